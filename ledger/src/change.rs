@@ -125,6 +125,12 @@ pub enum OrderNotice {
     /// The payment was declined after the buyer may have left the checkout page. Requires feature level 6.
     #[stored(since = 6)]
     Declined,
+    /// The order awaits a bank transfer. It is sent again if the performance is rescheduled.
+    #[stored(since = 12)]
+    PaymentDue,
+    /// The order no longer awaits a bank transfer, and its seats were released.
+    #[stored(since = 12)]
+    Expired,
     /// A notification for the recipient of a ticket transfer, not for the buyer. Requires feature level 6.
     #[stored(since = 6, fields = 2)]
     Ticket {

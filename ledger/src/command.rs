@@ -8,6 +8,7 @@ use crate::change::VenueChange;
 use crate::checkout::{Checkout, HoldOptions, Repricing};
 #[doc(hidden)]
 pub use crate::compat::command::*;
+use crate::comps::CompRequest;
 use crate::connected_charge::ConnectedCharge;
 use crate::debts::DebtSettlement;
 use crate::documents::DocumentCommand;
@@ -454,6 +455,9 @@ pub enum Command {
     /// Issues a receipt or invoice, or restarts the numbering. Requires feature level 12.
     #[stored(since = 12)]
     Document(DocumentCommand),
+    /// Books complimentary tickets and e-mails them to their recipient.
+    #[stored(since = 12)]
+    IssueComps(Box<CompRequest>),
     /// Closes a period of a venue's accounting journal. Requires feature level 12.
     #[stored(since = 12)]
     ClosePeriod(Box<PeriodClosing>),
@@ -562,6 +566,7 @@ impl Command {
             | Self::Buy { hold: HoldRequest { performance, .. }, .. } => performance.partition(),
             Self::RecordOnSale(record) => record.performance.partition(),
             Self::Document(command) => command.partition(),
+            Self::IssueComps(request) => request.performance.partition(),
             Self::Promo(command) => command.partition,
             Self::ReleaseHold { hold, .. } | Self::ExtendHold { hold, .. } => hold.partition(),
             Self::PlaceOrder(order) => order.hold.partition(),

@@ -43,7 +43,8 @@ pub enum DebtAction {
     #[stored(since = 9)]
     WriteOff(RefundId),
     /// Records a payment of the invoice in minor units, or with `None` of the whole open amount. A payment after a
-    /// write-off reverses it, and an overpayment becomes a debt.
+    /// write-off reverses it, and an overpayment becomes a debt. The first payment of an online order
+    /// [books its seats](crate::bank_transfer).
     #[stored(since = 9)]
     InvoicePaid(Option<i64>),
     /// Records that the rest of the invoice will never be paid. The tickets stay valid.
@@ -106,7 +107,9 @@ impl Order {
         let mut unassigned = self.refundable().max(0);
         let debts = (0..).zip(&self.refunds).filter_map(|(index, refund)| {
             let (kind, amount) = match refund.status {
-                RefundStatus::Requested if self.is_paid_at_counter() => (DebtKind::Manual, refund.amount),
+                RefundStatus::Requested if self.is_paid_without_gateway() => {
+                    (DebtKind::Manual, refund.amount)
+                }
                 RefundStatus::Held => (DebtKind::Held, refund.amount),
                 RefundStatus::Unpaid { .. } => (DebtKind::Failed, refund.amount),
                 RefundStatus::Failed { .. } => {
@@ -128,11 +131,14 @@ impl Order {
         debts.collect()
     }
 
-    /// Returns whether the order was sold on invoice at feature level 9 or later. Earlier invoices count as paid.
+    /// Returns whether the order was sold on invoice at feature level 9 or later. Earlier invoices count as paid. An
+    /// online order is one from the moment that its bank transfer is recorded.
     #[must_use]
     pub fn is_on_invoice(&self) -> bool {
         let sale = self.capture_posting();
-        sale.is_some_and(|sale| sale.lines.iter().any(|line| line.0 == PostingAccount::Receivable))
+        sale.is_some_and(|sale| {
+            self.is_paid_by_transfer() || sale.lines.iter().any(|line| line.0 == PostingAccount::Receivable)
+        })
     }
 
     /// Returns the unpaid part of the order's invoice, in minor units.
@@ -180,10 +186,10 @@ impl Order {
         self.refundable() + self.receivable()
     }
 
-    /// Returns whether the order has a debt or a receivable.
+    /// Returns whether the order has a debt or a receivable, or awaits a bank transfer.
     #[must_use]
     pub fn has_open_balance(&self) -> bool {
-        self.receivable() > 0 || !self.debts().is_empty()
+        self.receivable() > 0 || !self.debts().is_empty() || self.awaits_transfer()
     }
 }
 

@@ -134,6 +134,15 @@ pub enum OrderAction {
     /// This unpaid amount of the order's invoice, in minor units, was written off.
     #[stored(since = 9)]
     InvoiceWrittenOff(i64),
+    /// The buyer was asked for a bank transfer. The remark's reason is the seller's bank details.
+    #[stored(since = 12, fields = 1)]
+    PaymentRequested {
+        /// The due date, in Unix milliseconds.
+        due_at_ms: u64,
+    },
+    /// An organizer issued the order's tickets as comps.
+    #[stored(since = 12)]
+    Comped,
     /// A chargeback was reversed, and this number of tickets became valid again.
     #[stored(since = 9)]
     TicketsReissued(u16),

@@ -56,6 +56,7 @@
 pub mod accounting;
 mod apply;
 pub mod audit;
+pub mod bank_transfer;
 mod best_available;
 mod booking_number;
 pub mod buyer_correction;
@@ -65,6 +66,7 @@ pub mod checkout;
 pub mod command;
 mod compat;
 mod compiled_layout;
+pub mod comps;
 pub mod connected_charge;
 pub mod debts;
 pub mod documents;

@@ -3,6 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::bank_transfer::BankTransferRefusal;
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
@@ -95,6 +96,10 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 12)]
     Promo(PromoRefusal),
+    /// The order cannot be paid by bank transfer, or the payment cannot be recorded.
+    #[error(transparent)]
+    #[stored(since = 12)]
+    BankTransfer(BankTransferRefusal),
     /// Some of the seats are taken. Choose others, or retry in case another customer's hold expires.
     #[error("{} of the seats are taken", seats.len())]
     #[stored(since = 0, fields = 1)]
@@ -304,6 +309,7 @@ impl Refusal {
             Self::UnknownSection(_) => 34,
             Self::UnknownPrice => 35,
             Self::Promo(refusal) => refusal.code(),
+            Self::BankTransfer(refusal) => refusal.code(),
             Self::SeatsTaken { .. } => 40,
             Self::AreaFull { .. } => 41,
             Self::NoneSideBySide { .. } => 42,

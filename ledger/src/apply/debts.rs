@@ -8,6 +8,7 @@
 //! | invoice written off | | −amount | +amount | |
 
 use super::history::Cause;
+use super::payments::CaptureTiming;
 use super::refunds::REFUNDS_MAX;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
@@ -24,7 +25,9 @@ use crate::rules::{DisputeState, Prohibition};
 use crate::terms::PRICE_MAX;
 
 /// The highest amount that an order can cost, in minor units.
-const INVOICE_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
+pub(super) const INVOICE_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
+/// Reason of the refund that returns an overpayment.
+pub(super) const OVERPAID_REASON: &str = "The invoice was overpaid.";
 
 impl LedgerEntry<'_> {
     pub(super) fn settle_debt(&mut self, settlement: &DebtSettlement) -> CommandResult {
@@ -59,6 +62,9 @@ impl LedgerEntry<'_> {
                 self.close_debt(&mut order, debt, RefundStatus::WrittenOff);
                 self.add_posting(&mut order, &[(Goodwill, -debt.amount), (Owed, debt.amount)]);
                 self.add_remark(&mut order, OrderAction::RefundWrittenOff(refund), &cause);
+            }
+            DebtAction::InvoicePaid(amount) if order.awaits_transfer() || order.has_missed_transfer() => {
+                self.record_transfer(&mut order, amount, CaptureTiming::Now, &cause)?;
             }
             DebtAction::InvoicePaid(amount) => self.record_invoice_payment(&mut order, amount, &cause)?,
             DebtAction::WriteOffInvoice => {
@@ -143,8 +149,10 @@ impl LedgerEntry<'_> {
 
     /// Keeps the index of orders with a debt or receivable in step with the order.
     pub(super) fn index_open_balance(&mut self, order: &Order) -> Result<(), FatalError> {
-        // Most orders never had either, and need no lookup.
-        if !self.has_after_sales_rules() || (order.refunds.is_empty() && !order.is_on_invoice()) {
+        if order.is_paid_by_transfer() {
+            self.index_open_transfer(order)?;
+        } else if !self.has_after_sales_rules() || (order.refunds.is_empty() && !order.is_on_invoice()) {
+            // Most orders never had either, and need no lookup.
             return Ok(());
         }
         let office = order.performance.office().0;
@@ -175,10 +183,7 @@ impl LedgerEntry<'_> {
         }
         let amount = amount.unwrap_or(open);
         if !(1..=INVOICE_MAX).contains(&amount) {
-            return Err(Refusal::Invalid(
-                "the amount of the payment is not positive, or is too high".to_owned(),
-            )
-            .into());
+            return Err(invalid_payment().into());
         }
         self.check_history_length(order, MAX_REMARKS)?;
         // All checks passed; no rejection past this point.
@@ -189,11 +194,7 @@ impl LedgerEntry<'_> {
         self.add_posting(order, &lines);
         self.add_remark(order, OrderAction::InvoicePaid(amount), cause);
         order.update_invoice_status(self.at.now_ms);
-        self.request_refund(
-            order,
-            overpaid,
-            &Cause { reason: "The invoice was overpaid.", ..cause.clone() },
-        )?;
+        self.request_refund(order, overpaid, &Cause { reason: OVERPAID_REASON, ..cause.clone() })?;
         Ok(())
     }
 }
@@ -205,6 +206,10 @@ impl Order {
             self.payment = PaymentStatus::Captured { at_ms };
         }
     }
+}
+
+pub(super) fn invalid_payment() -> Refusal {
+    Refusal::Invalid("the amount of the payment is not positive, or is too high".to_owned())
 }
 
 /// Returns a debt that a person may settle. While a dispute is open, the bank may still return the same money.

@@ -240,7 +240,7 @@ impl LedgerEntry<'_> {
     }
 
     fn payment_of(&self, order: &Order) -> Result<DocumentPayment, FatalError> {
-        let amount_due = if order.is_billed_in_advance() { order.total } else { order.receivable() };
+        let amount_due = if order.awaits_transfer() { order.total } else { order.receivable() };
         let method = payment_method(order);
         let mut payment =
             DocumentPayment { method, amount_due, due_at_ms: None, bank_details: String::new() };
@@ -254,7 +254,7 @@ impl LedgerEntry<'_> {
             // A till's invoice has no deadline of its own. Its period starts with the document.
             payment.due_at_ms = Some(self.at.now_ms.saturating_add(u64::from(pay_later.days) * DAY_MS));
         }
-        if order.is_billed_in_advance() {
+        if order.awaits_transfer() {
             let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
             payment.due_at_ms = hold.map(|hold| hold.expires_at_ms);
         }

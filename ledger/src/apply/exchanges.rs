@@ -8,6 +8,7 @@ use super::holds::{ValidatedHold, check_may_hold};
 use super::orders::customer_keys;
 use super::refunds::resolve_ticket_indices;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
 use crate::command::{HoldRequest, OrderRequest, PaymentChoice, PricedSeat};
 use crate::error::FatalError;
@@ -19,7 +20,7 @@ use crate::ids::{PerformanceId, TicketId};
 use crate::money::PostingAccount::{Exchange, Fees, Goodwill, Owed, Sales};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Till};
-use crate::order::{Order, OrderStatus};
+use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::pricing::{PricingRefusal, SaleKind};
 use crate::purchase::{MAX_ORDERS, PurchasePart};
 use crate::refusal::Refusal;
@@ -80,6 +81,13 @@ impl LedgerEntry<'_> {
         let tax = self.inventory(hold.performance)?.offer.terms.rules().tax;
         if hold.pricing.as_ref().and_then(|pricing| pricing.tax) != tax {
             return Err(PricingRefusal::TaxChanged.into());
+        }
+        if hold.amount_due() > 0
+            && [&request.payment.gateway, &request.payment.method]
+                .iter()
+                .any(|name| *name == BANK_TRANSFER_GATEWAY)
+        {
+            return Err(BankTransferRefusal::NotOffered.into());
         }
         if hold.amount_due() > 0 && request.payment.method.is_empty() {
             return Err(ExchangeRefusal::PaymentRequired.into());

@@ -187,6 +187,7 @@ impl LedgerEntry<'_> {
     /// Applies a new clock correction: log time is `ahead_ms` ahead of real time. Open holds are shifted so
     /// that they keep their remaining lifetime. Reservations are not shifted if `guards_counter_sales` is
     /// set, because they expire relative to the performance's start, which the wrong clock did not affect.
+    /// Neither is the due date of a bank transfer, which the buyer knows.
     pub(super) fn apply_clock_correction(&mut self, ahead_ms: u64) -> Result<(), FatalError> {
         let before_ms = self.next_limits.map_or(self.limits.ahead_ms, |next| next.ahead_ms);
         if before_ms == ahead_ms {
@@ -198,7 +199,9 @@ impl LedgerEntry<'_> {
         for (at_ms, id) in open {
             let mut hold = tables::read_hold(&*self.tables.holds, id.0)?
                 .ok_or_else(|| FatalError::contradiction(format!("expired {id} does not exist")))?;
-            if self.guards_counter_sales && hold.holder == RESERVATION_HOLDER {
+            if (self.guards_counter_sales && hold.holder == RESERVATION_HOLDER)
+                || self.is_held_for_transfer(&hold)?
+            {
                 continue;
             }
             self.set_expiry(id, &mut hold, at_ms.saturating_add(before_ms).saturating_sub(ahead_ms));
@@ -229,6 +232,9 @@ impl LedgerEntry<'_> {
             FatalError::contradiction(format!("{id} names {order_id}, which does not exist"))
         })?;
         order.status = OrderStatus::Lapsed;
+        if order.is_paid_by_transfer() {
+            self.end_transfer(&mut order)?;
+        }
         self.subtract_live_tickets(order.performance, &order.customers, order.tickets.len())?;
         self.save_order(&mut order)
     }

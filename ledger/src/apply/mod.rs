@@ -17,6 +17,7 @@
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
 //! | `disputes`, `debts` | the outcome of a dispute; failed refunds and invoices |
+//! | `bank_transfers`, `comps` | orders that are paid later, and an organizer's free tickets |
 //! | `documents` | receipts, invoices and credit notes |
 //! | `history` | checking the rule table, and recording who changed an order |
 //! | `exchanges`, `purchases` | swapping tickets; refunds and disputes across the orders of a purchase |
@@ -44,8 +45,10 @@ mod account_linking;
 mod accounting;
 mod anonymization;
 mod attendance_confirmations;
+mod bank_transfers;
 mod buyer_changes;
 mod code_access;
+mod comps;
 mod debts;
 mod disputes;
 mod documents;
@@ -430,6 +433,7 @@ impl LedgerEntry<'_> {
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
             Command::PlaceOrder(request) => self.place_order(request),
             Command::Buy { hold, buyer, payment } => self.hold_and_order(hold, buyer, payment, None),
+            Command::IssueComps(request) => self.issue_comps(request),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
             Command::CancelTickets { order, tickets, ground, reason, by } => {
                 let (order, tickets, ground, reason) = (*order, tickets.clone(), *ground, reason.clone());

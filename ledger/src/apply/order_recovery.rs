@@ -4,13 +4,16 @@
 //! its payment is applied as a late payment. It books the same seats if they are free and is refunded
 //! otherwise.
 
+use super::history::Cause;
 use super::orders::set_booked;
 use super::payments::CaptureTiming;
 use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry};
-use crate::change::OutboxTask;
+use crate::bank_transfer::EXPIRED_CODE;
+use crate::change::{OrderNotice, OutboxTask};
 use crate::command::{Outcome, PaymentResult, PricedSeat};
 use crate::exchange::ExchangeRefusal;
+use crate::history::{AuditRemark, OrderAction};
 use crate::ids::{HoldId, OrderId};
 use crate::migration::OrderImport;
 use crate::money::{Money, PostingAccount};
@@ -54,6 +57,11 @@ impl LedgerEntry<'_> {
         self.tables.performance_orders.insert(&order_key(order.performance, id), ())?;
         self.save_order(&mut order)?;
         match (&lost.order.payment, &lost.order.intent) {
+            (PaymentStatus::Captured { at_ms }, _) if order.is_paid_by_transfer() => {
+                self.record_transfer(&mut order, None, CaptureTiming::Earlier(*at_ms), &Cause::system(""))?;
+                self.save_order(&mut order)?;
+            }
+            _ if lost.order.awaits_transfer() => self.notify_buyer(&order, OrderNotice::Expired)?,
             (PaymentStatus::Captured { at_ms }, Some(intent)) => {
                 let now_ms = self.at.now_ms;
                 let paid_ms = if lost.keeps_day { (*at_ms).min(now_ms) } else { now_ms };
@@ -90,6 +98,13 @@ impl LedgerEntry<'_> {
             ..lost.clone()
         };
         order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Pending);
+        if order.is_paid_by_transfer() {
+            order.status = OrderStatus::Declined;
+            order.decline_transfer(EXPIRED_CODE);
+            // The payment is recorded again.
+            let is_payment = |remark: &AuditRemark| matches!(remark.deed, OrderAction::InvoicePaid(_));
+            order.postings.retain(|posting| !posting.remark.as_ref().is_some_and(is_payment));
+        }
         order
     }
 

@@ -47,6 +47,12 @@ impl LedgerEntry<'_> {
             return self.order_exchange(request, hold, &replacement);
         }
         let more = self.check_buyer_limit(&hold, limit, &request.buyer)?;
+        self.check_transfer(
+            hold.performance,
+            (hold.places.len(), hold.total()),
+            &request.buyer,
+            &request.payment,
+        )?;
         let details =
             self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
         // All checks passed; no rejection past this point.
@@ -71,6 +77,7 @@ impl LedgerEntry<'_> {
         }
         let pricing = granted.pricing.as_deref();
         let total = quote(&granted.places).total + pricing.map_or(0, Pricing::extras);
+        self.check_transfer(request.performance, (granted.places.len(), total), buyer, payment)?;
         let details = self.check_checkout(request.performance, pricing, total, payment)?;
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
@@ -150,6 +157,10 @@ impl LedgerEntry<'_> {
             );
             let notice = self.swap_tickets(&mut order)?;
             self.notify_buyer(&order, notice)?;
+        } else if let Some(due_at_ms) = self.request_transfer(&mut order)? {
+            self.set_expiry(hold_id, &mut hold, due_at_ms);
+            hold.order = Some(id);
+            self.save_hold(hold_id, &hold)?;
         } else {
             let (choice, email) = (order.choice.clone(), buyer.email.clone());
             let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));

@@ -36,7 +36,7 @@ pub(super) enum CaptureTiming {
 }
 
 /// Availability of an order's seats when its payment is captured.
-enum SeatAvailability {
+pub(super) enum SeatAvailability {
     /// The order's hold still has the seats.
     Held(Hold),
     /// The hold is gone, but the seats are free.
@@ -59,6 +59,10 @@ impl LedgerEntry<'_> {
     ) -> CommandResult {
         use OrderStatus::{AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled};
         let mut order = self.load_order(id)?;
+        if order.is_paid_by_transfer() {
+            // No gateway knows the order.
+            return Err(Refusal::UnknownOrder.into());
+        }
         match (order.status, result) {
             (AwaitingPayment | Lapsed, PaymentResult::Processing { intent }) => {
                 self.update_pending_payment(&mut order, intent, PaymentStatus::Pending)?;
@@ -218,7 +222,7 @@ impl LedgerEntry<'_> {
         Ok(self.save_order(order)?)
     }
 
-    fn book_seats(
+    pub(super) fn book_seats(
         &mut self,
         order: &mut Order,
         places: &[PricedSeat],
@@ -231,18 +235,16 @@ impl LedgerEntry<'_> {
         self.consume_code(order.performance, order.pricing.as_deref())?;
         set_booked(order);
         let (total, due) = (order.total, order.amount_due());
+        let account =
+            if order.is_paid_by_transfer() { PostingAccount::Receivable } else { PostingAccount::Gateway };
         self.add_posting(
             order,
-            &[
-                (PostingAccount::Gateway, due),
-                (PostingAccount::Exchange, total - due),
-                (PostingAccount::Sales, -total),
-            ],
+            &[(account, due), (PostingAccount::Exchange, total - due), (PostingAccount::Sales, -total)],
         );
         Ok(())
     }
 
-    fn seat_availability(
+    pub(super) fn seat_availability(
         &mut self,
         order: &Order,
         places: &[PricedSeat],

@@ -103,6 +103,7 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         if terms.starts_at_ms != offer.terms.starts_at_ms {
             self.reschedule_reservations(performance, terms.starts_at_ms)?;
+            self.reschedule_transfers(performance, terms.starts_at_ms)?;
         }
         let coming =
             if terms.last_rescheduling() == offer.terms.last_rescheduling() { offer.coming } else { 0 };

@@ -48,6 +48,11 @@ impl LedgerEntry<'_> {
     pub(super) fn cancel_tickets(&mut self, request: &Cancellation, is_kept: bool) -> CommandResult {
         let Cancellation { order, tickets, ground, reason, by, frees_used_seats } = request;
         let mut order = self.load_order(*order)?;
+        if order.awaits_transfer() && tickets.is_empty() {
+            let otherwise =
+                if matches!(ground, CancellingParty::Buyer) { Actor::Buyer } else { Actor::System };
+            return self.withdraw_transfer(order, &Cause::account(reason, *by, otherwise));
+        }
         if order.status != OrderStatus::Booked {
             return Err(Refusal::NotBooked.into());
         }

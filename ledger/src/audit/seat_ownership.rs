@@ -15,6 +15,7 @@ use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata,
 use super::promo_codes::CodeAudit;
 use super::{Findings, migrations, money, purchases, sales_totals};
 use crate::apply::RESERVATION_HOLDER;
+use crate::bank_transfer::OpenTransfer;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
@@ -325,9 +326,21 @@ impl SeatAuditor {
             findings
                 .check(fits, || format!("{id} is to be charged by task {number}, which is another or gone"));
         }
-        findings.check(order.status != OrderStatus::AwaitingPayment || order.charge_task.is_some(), || {
-            format!("{id} awaits payment, but nobody asks for it")
-        });
+        findings.check(
+            order.status != OrderStatus::AwaitingPayment
+                || order.charge_task.is_some()
+                || order.awaits_transfer(),
+            || format!("{id} awaits payment, but nobody asks for it"),
+        );
+        if order.is_paid_by_transfer() {
+            let row = self
+                .offices
+                .as_ref()
+                .map(|rows| rows.one::<OpenTransfer>(order.performance.office().0, id.0));
+            findings.check(matches!(row, Some(Ok(Some(_)))) == order.awaits_transfer(), || {
+                format!("{id} and the list of open bank transfers disagree")
+            });
+        }
         // Debts from below feature level 9 are not in the index.
         if order.receivable() > 0 || order.refunds.iter().any(|refund| refund.status.is_unsent()) {
             let rows = self.offices.as_ref();
@@ -336,7 +349,7 @@ impl SeatAuditor {
                 .check(matches!(row, Some(Ok(Some(_)))), || format!("{id} is missing in the list of debts"));
         }
         for (nth, refund) in (0u16..).zip(&order.refunds) {
-            let open = refund.status == RefundStatus::Requested && !order.is_paid_at_counter();
+            let open = refund.status == RefundStatus::Requested && !order.is_paid_without_gateway();
             findings.check(open == refund.task.is_some(), || {
                 format!("{id}: refund {nth} is open without a task")
             });

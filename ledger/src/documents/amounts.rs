@@ -39,7 +39,7 @@ pub(crate) fn original_lines(order: &Order, labels: &[TicketLabel]) -> Vec<Docum
 
 /// Returns the items that are not reversed, the amounts retained from the others, and goodwill refunds.
 pub(crate) fn billable_lines(order: &Order, labels: &[TicketLabel]) -> Vec<DocumentLine> {
-    if order.is_billed_in_advance() {
+    if order.awaits_transfer() {
         return original_lines(order, labels);
     }
     let has_ticket = order.valid_tickets().next().is_some();

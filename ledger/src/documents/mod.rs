@@ -311,7 +311,7 @@ impl Order {
     /// Returns whether a first document can be issued: the order was booked, or awaits a bank transfer.
     #[must_use]
     pub fn can_have_documents(&self) -> bool {
-        matches!(self.status, OrderStatus::Booked | OrderStatus::Cancelled) || self.is_billed_in_advance()
+        matches!(self.status, OrderStatus::Booked | OrderStatus::Cancelled) || self.awaits_transfer()
     }
 
     /// Returns the amount that the order's documents sum to, in minor units: its sold items and retained amounts,
@@ -327,12 +327,7 @@ impl Order {
         self.details.as_ref().is_some_and(|details| !details.billing_address.is_empty())
             || self.is_invoice()
             || self.is_on_invoice()
-            || self.is_billed_in_advance()
-    }
-
-    pub(crate) fn is_billed_in_advance(&self) -> bool {
-        self.status == OrderStatus::AwaitingPayment
-            && self.choice.gateway == crate::order::BANK_TRANSFER_GATEWAY
+            || self.awaits_transfer()
     }
 }
 

@@ -89,7 +89,7 @@ impl Order {
     #[must_use]
     pub fn has_pending_gateway_work(&self) -> bool {
         let is_open = |refund: &crate::order::Refund| refund.status == RefundStatus::Requested;
-        self.charge_task.is_some() || (!self.is_paid_at_counter() && self.refunds.iter().any(is_open))
+        self.charge_task.is_some() || (!self.is_paid_without_gateway() && self.refunds.iter().any(is_open))
     }
 
     /// Returns whether the order has no live tickets, no pending charge, and no refund that the gateway has yet to pay.

@@ -14,6 +14,7 @@ use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
+use crate::bank_transfer::OpenTransfer;
 use crate::documents::{Document, DocumentSeries, OrderDocuments};
 use crate::erasure::{DeferredErasures, RetentionCursor};
 use crate::error::FatalError;
@@ -64,6 +65,7 @@ kinds! {
     21 ReturnedUnpaidSale;      // till, receipt number
     30 OpenBalance; // own office, order
     31 UsedReturn;  // own office, order
+    85 OpenTransfer; // own office, order
     32 DeferredErasures; // own office, order
     33 RetentionCursor;  // performance, 0
     80 Document;         // own office, `DocumentNumber::key`

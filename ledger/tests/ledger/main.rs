@@ -16,10 +16,12 @@
 #![allow(clippy::unwrap_used, reason = "tests may panic")]
 
 mod accounting;
+mod bank_transfers;
 mod booking_numbers;
 mod buyer_corrections;
 mod caches;
 mod category_renumbering;
+mod comps;
 mod documents;
 mod erasure;
 mod exchanges;

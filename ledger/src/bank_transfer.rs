@@ -1,0 +1,154 @@
+//! Online orders that are paid later, by bank transfer.
+//!
+//! Such an order awaits payment without a charge task, and its hold expires on the due date. If it expires or is
+//! withdrawn, it is [declined](OrderStatus::Declined). [`DebtAction::InvoicePaid`](crate::debts::DebtAction) records the
+//! payment. From then on the order is a paid invoice, so its refunds are debts that the seller pays.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::history::OrderAction;
+use crate::ids::{AccountId, PerformanceId};
+use crate::money::Money;
+use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus, PaymentStatus};
+use crate::pricing::PayLater;
+use crate::refusal::Refusal;
+
+/// Maximum number of one account's orders that may await a transfer at one venue.
+pub const MAX_OPEN_PER_ACCOUNT: usize = 3;
+/// Maximum number of orders that may await a transfer at one venue. Each new one reads them all.
+pub const MAX_OPEN_PER_VENUE: usize = 5_000;
+/// Decline code of an order whose seats were released without the buyer's or the seller's request.
+pub const EXPIRED_CODE: &str = "transfer_expired";
+/// Decline code of an order that the buyer or the seller withdrew.
+pub const WITHDRAWN_CODE: &str = "withdrawn";
+
+const DAY_MS: u64 = 86_400_000;
+/// A payment is due at least this long before the start, so that unpaid seats can still be sold.
+const DUE_BEFORE_START_MS: u64 = 2 * DAY_MS;
+/// The shortest time that a buyer gets to pay.
+const MIN_PAYMENT_PERIOD_MS: u64 = DAY_MS;
+
+/// The reason why an order cannot be paid by bank transfer, or its payment cannot be recorded.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+pub enum BankTransferRefusal {
+    /// The performance has no rule for paying later or starts too soon, or the order is an exchange.
+    #[error("this order cannot be paid by bank transfer")]
+    #[stored(since = 12)]
+    NotOffered,
+    /// Too many of the performance's tickets, or of the venue's orders, await a transfer.
+    #[error("too many tickets await a bank transfer")]
+    #[stored(since = 12)]
+    CapReached,
+    /// The buyer has [`MAX_OPEN_PER_ACCOUNT`] unpaid orders at the venue.
+    #[error("the buyer has too many orders that await a bank transfer")]
+    #[stored(since = 12)]
+    TooManyOpenOrders,
+    /// The order's e-mail address is not the verified one of the buyer's account. The leader returns this without
+    /// submitting a command.
+    #[error("paying by bank transfer requires an account with a verified e-mail address")]
+    #[stored(since = 12)]
+    EmailNotVerified,
+    /// The payment is less than the order's total, which this variant carries.
+    #[error("the payment is less than the order's total")]
+    #[stored(since = 12)]
+    Underpaid(Money),
+}
+
+/// The payment that an order awaits. Its reference is the order's booking number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TransferDue<'o> {
+    /// Time at which the order expires, in Unix milliseconds.
+    pub due_at_ms: u64,
+    /// The seller's bank details when the order was placed.
+    pub instructions: &'o str,
+}
+
+/// Index entry for an order that awaits a transfer.
+#[derive(Stored, Deserialize)]
+#[stored(since = 12, fields = 3)]
+pub(crate) struct OpenTransfer {
+    pub(crate) performance: PerformanceId,
+    pub(crate) tickets: u32,
+    pub(crate) account: Option<AccountId>,
+}
+
+impl BankTransferRefusal {
+    /// See [`Refusal::code`].
+    #[must_use]
+    pub const fn code(&self) -> u16 {
+        match self {
+            Self::NotOffered => 160,
+            Self::CapReached => 161,
+            Self::TooManyOpenOrders => 162,
+            Self::EmailNotVerified => 163,
+            Self::Underpaid(_) => 164,
+        }
+    }
+}
+
+impl From<BankTransferRefusal> for Refusal {
+    fn from(refusal: BankTransferRefusal) -> Self {
+        Self::BankTransfer(refusal)
+    }
+}
+
+impl PayLater {
+    /// Returns the due date of an order placed at `now_ms`, or `None` if the performance starts too soon.
+    #[must_use]
+    pub fn due_at_ms(&self, now_ms: u64, starts_at_ms: u64) -> Option<u64> {
+        let usual_ms = now_ms.saturating_add(u64::from(self.days) * DAY_MS);
+        let due_at_ms = usual_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS));
+        (due_at_ms >= now_ms.saturating_add(MIN_PAYMENT_PERIOD_MS)).then_some(due_at_ms)
+    }
+}
+
+impl Order {
+    /// Returns whether the buyer chose to pay by bank transfer, whether or not the money has arrived.
+    #[must_use]
+    pub fn is_paid_by_transfer(&self) -> bool {
+        self.choice.gateway == BANK_TRANSFER_GATEWAY && self.amount_due() > 0
+    }
+
+    /// Returns whether no gateway has the order's money, so that a person must pay its refunds.
+    #[must_use]
+    pub fn is_paid_without_gateway(&self) -> bool {
+        self.is_paid_at_counter() || self.is_paid_by_transfer()
+    }
+
+    /// Returns whether the order holds its seats until a bank transfer arrives.
+    #[must_use]
+    pub fn awaits_transfer(&self) -> bool {
+        self.status == OrderStatus::AwaitingPayment && self.is_paid_by_transfer()
+    }
+
+    /// Returns whether the order has released its seats, and no transfer has been recorded since.
+    #[must_use]
+    pub fn has_missed_transfer(&self) -> bool {
+        self.status == OrderStatus::Declined && self.is_paid_by_transfer()
+    }
+
+    /// Returns the due date and bank details if the order [awaits a transfer](Self::awaits_transfer).
+    #[must_use]
+    pub fn transfer_due(&self) -> Option<TransferDue<'_>> {
+        if !self.awaits_transfer() {
+            return None;
+        }
+        let requests = self.remarks().filter_map(|(_at_ms, remark)| {
+            let OrderAction::PaymentRequested { due_at_ms } = remark.deed else { return None };
+            Some(TransferDue { due_at_ms, instructions: &remark.reason })
+        });
+        requests.last()
+    }
+
+    /// Records why the transfer is no longer expected.
+    pub(crate) fn decline_transfer(&mut self, code: &str) {
+        self.payment = PaymentStatus::Declined { code: code.to_owned(), message: String::new() };
+    }
+}
+
+/// Returns the due date after a rescheduling. It never moves later, and leaves the buyer a day if the start allows.
+pub(crate) fn rescheduled_due_ms(due_at_ms: u64, now_ms: u64, starts_at_ms: u64) -> u64 {
+    let earliest_ms = now_ms.saturating_add(MIN_PAYMENT_PERIOD_MS).min(starts_at_ms);
+    due_at_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS).max(earliest_ms))
+}

@@ -1,0 +1,37 @@
+//! Complimentary tickets that an organizer issues without a till.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::command::{Secret, Selection};
+use crate::ids::{AccountId, PerformanceId};
+use crate::order::{Buyer, Order};
+
+/// The [gateway](crate::command::PaymentChoice::gateway) of a complimentary order. It is never called.
+pub const COMP_GATEWAY: &str = "comp";
+
+/// Arguments of [`Command::IssueComps`](crate::Command::IssueComps).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 6)]
+pub struct CompRequest {
+    /// The performance, which need not be on sale.
+    pub performance: PerformanceId,
+    /// The seats to book.
+    pub selection: Selection,
+    /// Secret that gives the recipient access to the order.
+    pub secret: Secret,
+    /// The person who receives the tickets, and becomes the order's buyer.
+    pub recipient: Buyer,
+    /// Free text that only staff see.
+    pub reason: String,
+    /// The account that issues the tickets.
+    pub by: AccountId,
+}
+
+impl Order {
+    /// Returns whether an organizer issued the order's tickets as comps. It is false for a till's comps.
+    #[must_use]
+    pub fn is_comp(&self) -> bool {
+        self.choice.gateway == COMP_GATEWAY
+    }
+}
