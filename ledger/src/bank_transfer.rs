@@ -128,6 +128,12 @@ impl Order {
         self.status == OrderStatus::Declined && self.is_paid_by_transfer()
     }
 
+    /// Returns the amount that the buyer has yet to transfer for this order or its invoice, in minor units.
+    #[must_use]
+    pub fn open_amount(&self) -> i64 {
+        if self.awaits_transfer() { self.total } else { self.receivable() }
+    }
+
     /// Returns the due date and bank details if the order [awaits a transfer](Self::awaits_transfer).
     #[must_use]
     pub fn transfer_due(&self) -> Option<TransferDue<'_>> {

@@ -198,7 +198,7 @@ enum RepairAction {
         intent: String,
     },
     /// An operator must decide: the group still has tickets that the buyer saw cancelled, and they may or may
-    /// not have been refunded.
+    /// not have been refunded, or it lacks a recorded bank transfer.
     Judgement,
 }
 
@@ -216,6 +216,10 @@ fn action_for_known_order(here: &Order, now: &Order) -> RepairAction {
     match (&here.payment, &here.intent) {
         (PaymentStatus::Captured { .. }, Some(intent)) if is_unpaid => {
             RepairAction::Payment { intent: intent.clone() }
+        }
+        // Staff must record the bank transfer again.
+        (PaymentStatus::Captured { .. }, None) if is_unpaid && here.is_paid_by_transfer() => {
+            RepairAction::Judgement
         }
         _ => RepairAction::Nothing,
     }

@@ -225,6 +225,14 @@ kinds! {
     EMAIL_UNCONFIRMED = 403 "email-unconfirmed", "This waiting room requires a confirmed e-mail address",
         "Open the link in the confirmation e-mail, then join the queue again.";
     SOLD_OUT = 409 "sold-out", "All tickets are sold", "Join the waitlist, or choose another performance.";
+    BANK_TRANSFER_NOT_OFFERED = 409 "bank-transfer-not-offered", "This order cannot be paid by bank transfer",
+        "Choose another payment method.";
+    BANK_TRANSFER_LIMIT = 409 "bank-transfer-limit", "Too many orders await a bank transfer",
+        "Pay or withdraw an earlier order, or choose another payment method.";
+    BANK_TRANSFER_UNVERIFIED = 403 "bank-transfer-unverified", "Paying by bank transfer requires a verified e-mail address",
+        "Sign in, and order with the account's verified e-mail address.";
+    BANK_TRANSFER_UNDERPAID = 422 "bank-transfer-underpaid", "The payment is less than the order's total",
+        "Record the payment once the whole total has arrived.";
     NOT_SOLD_OUT = 409 "not-sold-out", "Tickets are still available", "Choose seats instead of joining the waitlist.";
     LINE_FULL = 409 "line-full", "The waitlist is full", "Choose another performance.";
     WAITLIST_CLOSED = 409 "waitlist-closed", "The performance's waitlist takes no parties",

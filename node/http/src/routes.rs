@@ -333,6 +333,7 @@ routes! {
     GET    "/v1/performances/{id}/kills"                     Id            Organizer(View) Usual Small => PERFORMANCE_KILLS;
     POST   "/v1/performances/{id}/kills"                     Id            Organizer(EditCatalog) Usual Small => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                     Id            Organizer(EditCatalog) Usual Small => PERFORMANCE_KILLS_DELETE;
+    POST   "/v1/performances/{id}/comps"                     Id            Organizer(EditOrders) Usual Small => PERFORMANCE_COMPS;
     GET    "/v1/events/{id}/promo-codes"                      Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODES;
     POST   "/v1/events/{id}/promo-codes"                      Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODES_POST;
     PATCH  "/v1/events/{id}/promo-codes/{code}"               Events        Organizer(EditCatalog) Usual Small => EVENT_PROMO_CODE_PATCH;
@@ -447,6 +448,8 @@ routes! {
     GET    "/organizer/halls/{id}"                           Id            Organizer(EditCatalog) Usual Small => ORGANIZER_HALL;
     GET    "/organizer/venues/{id}/halls/new"                Id            Organizer(EditCatalog) Usual Small => ORGANIZER_HALL_NEW;
     GET    "/organizer/performances/{id}/kills"              Id            Organizer(EditCatalog) Usual Small => ORGANIZER_KILLS;
+    GET    "/organizer/performances/{id}/comps"              Id            Organizer(EditOrders) Usual Small => ORGANIZER_COMPS;
+    POST   "/organizer/performances/{id}/comps"              Id            Organizer(EditOrders) Usual Small => ORGANIZER_COMPS_POST;
     GET    "/organizer"                                      Anywhere      Organizer(View) Usual Small => ORGANIZER;
     POST   "/organizer/switch"                               Anywhere      SignedIn  Usual Small => ORGANIZER_SWITCH;
     GET    "/organizer/venues"                               Anywhere      Organizer(View) Usual Small => ORGANIZER_VENUES;
@@ -577,6 +580,7 @@ routes! {
     POST   "/bookings/{id}/email"                            Id            Holder    Usual Small => PAGE_EMAIL_CORRECTION;
     GET    "/bookings/{id}/question"                         Id            Holder    Usual Small => PAGE_BOOKING_QUESTION;
     POST   "/bookings/{id}/coming"                           Id            Holder    Usual Small => PAGE_COMING;
+    POST   "/bookings/{id}/withdrawal"                       Id            Holder    Usual Small => PAGE_WITHDRAWAL;
     POST   "/bookings/{id}/consent-withdrawal"               Id            Holder    Usual Small => PAGE_CONSENT_WITHDRAWAL;
     POST   "/bookings/{id}/tickets/{index}/transfer"         Id            Holder    Usual Small => PAGE_TRANSFER;
     POST   "/bookings/{id}/tickets/{index}/call-back"        Id            Holder    Usual Small => PAGE_CALL_BACK;

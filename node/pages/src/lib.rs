@@ -140,6 +140,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_EMAIL_CORRECTION, selling::confirmation::correct_email)
         .route(&routes::PAGE_BOOKING_QUESTION, support::conversations::ask_about_booking)
         .route(&routes::PAGE_COMING, selling::booking::confirm_attendance)
+        .route(&routes::PAGE_WITHDRAWAL, selling::bank_transfer::withdraw_order)
         .route(&routes::PAGE_CONSENT_WITHDRAWAL, selling::consent::withdraw_consent)
         .route(&routes::PAGE_TRANSFER, selling::booking::start_transfer)
         .route(&routes::PAGE_CALL_BACK, selling::booking::cancel_transfer)

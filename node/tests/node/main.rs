@@ -10,6 +10,7 @@ mod accounting;
 mod accounts;
 mod after_sales;
 mod api_operations;
+mod bank_transfers;
 mod best_seats;
 mod booking_lookup;
 mod bookings;

@@ -8,6 +8,7 @@ use marquee_cluster::divergence_resolution::ReconcileError;
 use marquee_cluster::planning::PlanError;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::Refusal;
+use marquee_ledger::bank_transfer::BankTransferRefusal;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::rules::Prohibition;
@@ -162,12 +163,30 @@ impl From<Prohibition> for Problem {
     }
 }
 
+impl From<BankTransferRefusal> for Problem {
+    fn from(refusal: BankTransferRefusal) -> Self {
+        match refusal {
+            BankTransferRefusal::NotOffered => Self::new(kinds::BANK_TRANSFER_NOT_OFFERED),
+            BankTransferRefusal::CapReached => {
+                Self::new(kinds::BANK_TRANSFER_NOT_OFFERED).detail(refusal.to_string())
+            }
+            BankTransferRefusal::TooManyOpenOrders => Self::new(kinds::BANK_TRANSFER_LIMIT),
+            BankTransferRefusal::EmailNotVerified => Self::new(kinds::BANK_TRANSFER_UNVERIFIED),
+            BankTransferRefusal::Underpaid(total) => {
+                let total = serde_json::json!({"amount": total.amount, "currency": total.currency.code()});
+                Self::new(kinds::BANK_TRANSFER_UNDERPAID).with_extension("total", total)
+            }
+        }
+    }
+}
+
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Self {
         let detail = refusal.to_string();
         match refusal {
             Refusal::Office(refusal) => refusal.into(),
             Refusal::Pricing(refusal) => refusal.into(),
+            Refusal::BankTransfer(refusal) => refusal.into(),
             Refusal::Prohibited(prohibition) => prohibition.into(),
             Refusal::Exchange(refusal) => refusal.into(),
             Refusal::NoDebt => Self::new(kinds::NO_DEBT),

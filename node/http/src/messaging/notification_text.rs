@@ -76,6 +76,8 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 | OrderNotice::VenueChanged(_)
                 | OrderNotice::RefundFailed { .. }
                 | OrderNotice::RefundSent { .. }
+                | OrderNotice::PaymentDue
+                | OrderNotice::Expired
                 | OrderNotice::ChargedBack
                 | OrderNotice::Reissued
                 | OrderNotice::Exchanged
@@ -85,6 +87,8 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 OrderNotice::Booked | OrderNotice::Exchanged => place(),
                 OrderNotice::Unfulfilled => says("letter-unfulfilled-words"),
                 OrderNotice::Declined => says("letter-unpaid-words"),
+                OrderNotice::PaymentDue => says("bank-transfer-see-booking"),
+                OrderNotice::Expired => says("bank-transfer-ended-words"),
                 OrderNotice::Cancelled { .. }
                 | OrderNotice::Refunded { .. }
                 | OrderNotice::RefundSent { .. } => Vec::new(),
@@ -289,6 +293,8 @@ pub fn kind_and_title_key(
         OrderNotice::Moved { .. } => ("moved", "letter-moved"),
         OrderNotice::VenueChanged(_) => ("venue_changed", "letter-venue-changed"),
         OrderNotice::Declined => ("unpaid", "letter-unpaid"),
+        OrderNotice::PaymentDue => ("payment_due", "email-payment-due"),
+        OrderNotice::Expired => ("expired", "email-order-expired"),
         OrderNotice::Ticket { what, .. } => match what {
             TicketNotice::Offered => ("offered", "letter-offered"),
             TicketNotice::Accepted => ("given", "letter-given"),

@@ -43,7 +43,8 @@ pub(crate) struct NotificationBody {
     /// Whether you have read it.
     read: bool,
     /// `booked`, `unfulfilled`, `unpaid`, `cancelled`, `refunded`, `moved`, `offered`, `given`, `reminder`, `announcement`, `news`,
-    /// `returned`, `waitlist`, `venue_changed`, `refund_failed`, `refund_sent`, `charged_back`, `reissued`, `blocked`, `valid_again`,
+    /// `returned`, `waitlist`, `payment_due`, `expired`,
+    /// `venue_changed`, `refund_failed`, `refund_sent`, `charged_back`, `reissued`, `blocked`, `valid_again`,
     /// `exchanged`, `dispute`, `refund_alert`, `conversation`, `question` or `password`.
     #[schema(example = "reminder")]
     kind: &'static str,

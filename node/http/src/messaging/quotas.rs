@@ -32,6 +32,8 @@ const HALL_SHARE_DIVISOR: u32 = 50;
 const MIN_FREE_SEAT_CAP: u32 = 30;
 /// The timeout for checking whether a recipient is the caller's own verified e-mail address.
 const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
+/// Maximum number of complimentary orders that one member or API key may e-mail per day.
+const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
 
 /// The quotas that one request counts toward.
 pub struct Quotas<'a> {
@@ -148,6 +150,18 @@ impl<'a> Quotas<'a> {
         let (kind, recipient) = (QuotaKind::TicketEmails, recipient_key(app, buyer).await);
         all.add(kind, "free_bookings_per_recipient", &recipient, 1, limits.free_bookings_per_recipient);
         all.add_network_email(kind, Some(network));
+        all
+    }
+
+    /// Returns the quotas for e-mailing an order of complimentary tickets.
+    pub(crate) async fn for_comps(app: &'a App, issuer: AccountId, recipient: &Buyer) -> Self {
+        let (mut all, kind) = (Self::none(app), QuotaKind::TicketEmails);
+        if app.settings.cluster.mail.is_enabled() {
+            let (recipient, max) =
+                (recipient_key(app, recipient).await, settings(app).free_bookings_per_recipient);
+            all.add(kind, "free_bookings_per_recipient", &recipient, 1, max);
+            all.add(kind, "comp_orders_per_account", &issuer.0.to_be_bytes(), 1, COMP_ORDERS_PER_ACCOUNT);
+        }
         all
     }
 

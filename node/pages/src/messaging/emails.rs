@@ -284,6 +284,8 @@ impl MessageComposer {
             | OrderNotice::Declined
             | OrderNotice::RefundFailed { .. }
             | OrderNotice::RefundSent { .. }
+            | OrderNotice::PaymentDue
+            | OrderNotice::Expired
             | OrderNotice::ChargedBack
             | OrderNotice::Ticket { .. } => Vec::new(),
         };

@@ -5,11 +5,11 @@ use marquee_http::api::display_text::{
     distinct_hall_name, format_door_time, format_order_refund_terms, format_venue,
 };
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
-use marquee_ledger::Order;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
-use marquee_ledger::order::RefundStatus;
+use marquee_ledger::order::{RefundId, RefundStatus};
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::messages::RefundAlert;
 use marquee_texts::Texts;
@@ -69,6 +69,10 @@ impl OrderEmailContext<'_> {
             is_off.then(|| texts.with("letter-off-words", "reason", &showing.performance.cancelled_because));
         match notice {
             OrderNotice::Booked => vec![unless_blocked("letter-booked-words")],
+            OrderNotice::Unfulfilled if order.is_paid_by_transfer() => {
+                let refund = describe_refund(texts, order, RefundId(0));
+                std::iter::once(say("bank-transfer-too-late")).chain(refund).collect()
+            }
             OrderNotice::Unfulfilled => {
                 let exchange = order.replacement().map(|_failed| say("email-exchange-failed"));
                 std::iter::once(say("letter-unfulfilled-words")).chain(exchange).collect()
@@ -99,6 +103,27 @@ impl OrderEmailContext<'_> {
                 paragraphs
             }
             OrderNotice::Declined => vec![say("letter-unpaid-words")],
+            OrderNotice::PaymentDue => {
+                let Some(due) = order.transfer_due() else { return Vec::new() };
+                let amount = texts.money(order.total, order.currency);
+                let mut paragraphs = vec![texts.with2(
+                    "bank-transfer-request",
+                    "amount",
+                    amount,
+                    "due",
+                    when(due.due_at_ms).text,
+                )];
+                paragraphs
+                    .extend(due.instructions.lines().filter(|line| !line.is_empty()).map(str::to_owned));
+                paragraphs.push(format!(
+                    "{}: {}",
+                    say("bank-transfer-reference"),
+                    BookingNumber::from(order.id)
+                ));
+                paragraphs.extend([say("bank-transfer-next"), say("bank-transfer-see-booking")]);
+                paragraphs
+            }
+            OrderNotice::Expired => reason.into_iter().chain([say("bank-transfer-ended-words")]).collect(),
             OrderNotice::Ticket { ticket, what: TicketNotice::Offered } => {
                 vec![texts.with("letter-offered-words", "name", self.transfer_sender_name(ticket))]
             }
@@ -145,6 +170,8 @@ pub(crate) fn is_outdated(order: &Order, notice: OrderNotice) -> bool {
         | OrderNotice::Moved { .. }
         | OrderNotice::VenueChanged(_) => !has_valid,
         OrderNotice::ChargedBack => has_valid,
+        OrderNotice::PaymentDue => !order.awaits_transfer(),
+        OrderNotice::Expired => !order.has_missed_transfer(),
         OrderNotice::RefundFailed { refund } => !RefundAlert::Failed(refund).applies_to(order),
         OrderNotice::RefundSent { refund } => !order
             .refunds

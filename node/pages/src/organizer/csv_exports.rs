@@ -303,6 +303,8 @@ fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
             "box_office"
         };
         (channel, order.choice.method.as_str())
+    } else if order.is_comp() {
+        ("organizer", "comp")
     } else {
         // The method of an online order is the gateway's token, which means nothing to an accountant.
         ("online", if order.total == 0 { "free" } else { order.choice.gateway.as_str() })

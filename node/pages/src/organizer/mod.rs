@@ -27,6 +27,7 @@
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
+//! | [`comps`] | complimentary tickets |
 //! | [`documents`] | receipts, invoices and credit notes, and their export |
 //! | [`csv_exports`] | exports of performances, orders and tickets |
 //! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
@@ -57,6 +58,7 @@ mod bulk_edit;
 mod bulk_form;
 mod cancellation;
 mod change_buyer;
+mod comps;
 mod csv_exports;
 mod customers;
 mod dashboard;
@@ -126,6 +128,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_VENUE_DELETION, venues::delete_venue)
         .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
+        .route(&routes::ORGANIZER_COMPS, comps::show_comp_form)
+        .route(&routes::ORGANIZER_COMPS_POST, comps::submit_comps)
         .route(&routes::ORGANIZER_REPORTS, venue_reports::show_reports)
         .route(&routes::ORGANIZER_REPORTS_CSV, venue_reports::export_report)
         .route(&routes::ORGANIZER_REPORTS_XLSX, venue_reports::export_report)

@@ -357,6 +357,8 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
         MessageSubject::Order { notice: OrderNotice::Moved { .. }, .. } => "org-letter-moved",
         MessageSubject::Order { notice: OrderNotice::VenueChanged(_), .. } => "org-letter-venue-changed",
         MessageSubject::Order { notice: OrderNotice::Declined, .. } => "org-letter-unpaid",
+        MessageSubject::Order { notice: OrderNotice::PaymentDue, .. } => "bank-transfer-awaited",
+        MessageSubject::Order { notice: OrderNotice::Expired, .. } => "bank-transfer-ended",
         MessageSubject::Order { notice: OrderNotice::Ticket { .. }, .. } => "org-letter-given",
         MessageSubject::Reminder(_) => "org-letter-reminder",
         MessageSubject::Announcement { .. } => "org-letter-announcement",
@@ -405,6 +407,9 @@ fn email_status_badge(say: &Localizer, state: &MessageStatus) -> (Badge, String)
 
 fn describe_payment(say: &Localizer, order: &Order) -> String {
     match &order.payment {
+        _ if order.awaits_transfer() => say.t("bank-transfer-awaited"),
+        _ if order.has_missed_transfer() => say.t("bank-transfer-ended"),
+        _ if order.is_comp() => say.t("comps-title"),
         PaymentStatus::Captured { .. } if order.is_on_invoice() => say.t("org-payment-invoice-paid"),
         PaymentStatus::Captured { .. } if order.is_paid_at_counter() => say.t(till_payment_key(order)),
         PaymentStatus::Invoiced => {

@@ -64,8 +64,11 @@ impl OrderHistory<'_> {
     /// Returns all entries, oldest first.
     pub(super) fn entries(&self) -> Vec<HistoryEntry> {
         let order = self.order;
-        let placed_by =
-            if order.channel() == Channel::Online { Some(&Actor::Buyer) } else { order.sold_by() };
+        let placed_by = if order.channel() == Channel::Online && !order.is_comp() {
+            Some(&Actor::Buyer)
+        } else {
+            order.sold_by()
+        };
         let placed = self.say.t("org-history-placed");
         let mut entries = vec![HistoryEntry::new(order.placed_at_ms, placed, &[self.actor(placed_by, None)])];
         // A posting names no actor, so it takes reason and actor from the refund that it created.
@@ -156,6 +159,8 @@ impl OrderHistory<'_> {
             OrderAction::Cancelled { tickets } => say.count("org-history-given-back", tickets.into()),
             OrderAction::BuyerChanged { .. } => say.t("org-history-buyer"),
             OrderAction::Printed => say.t("org-history-printed"),
+            OrderAction::PaymentRequested { .. } => say.t("bank-transfer-requested"),
+            OrderAction::Comped => say.t("comps-issued"),
             OrderAction::PaidOut(amount) => self.with_amount("org-history-paid-out", amount),
             OrderAction::UsedTicketsReturned { tickets, are_seats_freed } => {
                 describe_used_return(say, tickets, are_seats_freed)

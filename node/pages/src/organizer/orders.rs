@@ -208,6 +208,10 @@ pub(super) fn order_badge(say: &Localizer, order: &Order) -> Badge {
         OrderStatus::Booked if order.receivable() > 0 => {
             ("unpaid_invoice", say.t("balances-invoice"), "warn")
         }
+        OrderStatus::Booked if order.is_comp() => ("comp", say.t("comps-badge"), "good"),
+        OrderStatus::Declined if order.has_missed_transfer() => {
+            ("declined", say.t("bank-transfer-ended"), "bad")
+        }
         OrderStatus::Booked => ("booked", say.t("org-order-booked"), "good"),
         OrderStatus::Declined => ("declined", say.t("org-order-declined"), "bad"),
         OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),

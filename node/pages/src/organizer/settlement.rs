@@ -55,7 +55,7 @@ pub(super) struct SettlementLink {
     pub(super) label: String,
 }
 
-/// Returns the order's debts, followed by its open invoice.
+/// Returns the order's debts, followed by its open invoice or bank transfer.
 pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenBalance> {
     let say = &desk.say;
     let balance = |kind: &'static str, key: &str, amount: i64, since_ms: u64, actions: &[DebtAction]| {
@@ -91,6 +91,19 @@ pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenB
             order.placed_at_ms,
             &actions,
         ));
+    }
+    // A transfer can still arrive after its order has ended.
+    if order.awaits_transfer() || order.has_missed_transfer() {
+        let key = if order.awaits_transfer() { "bank-transfer-awaited" } else { "bank-transfer-ended" };
+        let mut open =
+            balance("bank_transfer", key, order.total, order.placed_at_ms, &[DebtAction::InvoicePaid(None)]);
+        if let (Some(due), Some(showing)) =
+            (order.transfer_due(), desk.visit.app.selling.performance_details(order.performance))
+        {
+            open.description =
+                say.with("bank-transfer-due", "due", &say.format_time(due.due_at_ms, &showing.zone).text);
+        }
+        balances.push(open);
     }
     balances
 }
@@ -220,7 +233,11 @@ fn build_page(
         balance: open_balances(desk, order)
             .into_iter()
             .find(|balance| balance.links.iter().any(|link| link.action == action)),
-        effect: say.t(effect),
+        effect: say.t(if order.awaits_transfer() || order.has_missed_transfer() {
+            "bank-transfer-record-effect"
+        } else {
+            effect
+        }),
         form: form.with_submit_label(say.t(name)).with_cancel_link(desk.order_path(order.id)),
     }
 }

@@ -33,6 +33,7 @@ use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
+use crate::selling::bank_transfer::BankTransferSection;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
@@ -75,6 +76,7 @@ struct BookingPage {
     confirmation: Option<Confirmation>,
     problem: Option<ProblemView>,
     notices: Vec<PaymentNotice>,
+    bank_transfer: Option<BankTransferSection>,
     /// Whether to redirect to the next payment step immediately.
     goes_on: bool,
     seller: String,
@@ -306,6 +308,7 @@ fn build_page(
         hold: order.hold.to_string(),
         hold_is_open,
         notices: payment_notice.into_iter().chain(build_balance_notices(texts, order)).collect(),
+        bank_transfer: BankTransferSection::for_order(visit, order, standing, &showing),
         goes_on: arrival == NavigationSource::Onward,
         seller: order.choice.seller.clone(),
         brand: selling.seller_presentation(&showing.event).brand,
@@ -439,6 +442,7 @@ pub(crate) fn total_after_refunds(order: &Order) -> i64 {
 fn headline_key(order: &Order) -> &'static str {
     match order.status {
         OrderStatus::Booked => "your-tickets",
+        OrderStatus::AwaitingPayment if order.awaits_transfer() => "bank-transfer-headline",
         OrderStatus::AwaitingPayment => match order.payment {
             PaymentStatus::ActionRequired { .. } => "one-more-step",
             PaymentStatus::Pending
@@ -481,8 +485,8 @@ fn needs_auto_refresh(order: &Order) -> bool {
     };
     let refunding = order.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
     let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
-    // A box office refund stays pending until the buyer collects the money, so refreshing would not help.
-    (waits && payment) || (refunding && !order.is_paid_at_counter())
+    // Without a gateway, payments and refunds wait for a person, so refreshing would not help.
+    ((waits && payment) || refunding) && !order.is_paid_without_gateway()
 }
 
 fn payment_status_code(payment: &PaymentStatus) -> &'static str {
@@ -501,6 +505,8 @@ pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
     let key = match &order.payment {
         PaymentStatus::Free if order.replacement().is_some() => "exchange-paid-by-credit",
         PaymentStatus::Free => "payment-free",
+        _ if order.awaits_transfer() => "bank-transfer-awaited",
+        _ if order.has_missed_transfer() => "bank-transfer-ended",
         PaymentStatus::Pending => "payment-pending",
         PaymentStatus::ActionRequired { .. } => "payment-action-required",
         PaymentStatus::Captured { .. } if order.is_paid_at_counter() => till_payment_key(order),

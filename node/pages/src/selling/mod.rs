@@ -1,5 +1,6 @@
 //! Pages for choosing seats, paying, and managing bookings and tickets.
 
+pub(crate) mod bank_transfer;
 pub(crate) mod booking;
 pub(crate) mod bookings;
 pub(crate) mod cancellation;

@@ -46,6 +46,13 @@ pub(super) fn build_payment_notice(
         Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
     };
     match (&order.status, &order.payment) {
+        _ if order.awaits_transfer() => None,
+        _ if order.has_missed_transfer() => {
+            say("warn", "bank-transfer-ended", "bank-transfer-ended-words", Some(again))
+        }
+        (OrderStatus::Unfulfilled, _) if order.is_paid_by_transfer() => {
+            say("bad", "paid-too-late", "bank-transfer-too-late", Some(again))
+        }
         (OrderStatus::AwaitingPayment, PaymentStatus::ActionRequired { .. }) if is_back => {
             say("warn", "payment-under-way", "payment-under-way-words", None)
         }

@@ -126,6 +126,17 @@ pub(crate) static ARTICLES: [HelpArticle; 13] = [
         own: BookingActions::Nothing,
     },
     HelpArticle {
+        name: "bank-transfer",
+        title: "art-bank-transfer",
+        parts: &[
+            plain_paragraph("art-bank-transfer-choose"),
+            linked_paragraph("art-bank-transfer-pay", "/bookings"),
+            plain_paragraph("art-bank-transfer-late"),
+        ],
+        also: "art-bank-transfer-also",
+        own: BookingActions::Nothing,
+    },
+    HelpArticle {
         name: "tickets",
         title: "help-tickets",
         parts: &[linked_paragraph("help-tickets-words", "/bookings")],

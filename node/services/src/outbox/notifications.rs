@@ -387,6 +387,8 @@ fn message_for_notice(order: &Order, notice: OrderNotice, index: u64) -> Option<
         OrderNotice::Moved { from_ms } => (4, from_ms),
         OrderNotice::VenueChanged(change) => (32, change.version),
         OrderNotice::Declined => (5, 0),
+        OrderNotice::PaymentDue => (85, 0),
+        OrderNotice::Expired => (86, 0),
         OrderNotice::RefundFailed { refund } => (6, refund.0.into()),
         OrderNotice::RefundSent { refund } => (7, refund.0.into()),
         OrderNotice::ChargedBack => (8, 0),

@@ -200,10 +200,12 @@ fn event_from_notice(order: &Order, notice: OrderNotice, now_ms: u64) -> Option<
         // The chargeback's amount is in the dispute's own report.
         OrderNotice::ChargedBack => (WebhookEventType::BookingCancelled, (now_ms, None)),
         OrderNotice::Reissued => (WebhookEventType::BookingReissued, (now_ms, None)),
-        // Rescheduling and ticket transfers have their own reports, and a decline has no webhook.
+        // Rescheduling and ticket transfers have their own reports, and an unpaid order has no webhook.
         OrderNotice::Moved { .. }
         | OrderNotice::VenueChanged(_)
         | OrderNotice::Declined
+        | OrderNotice::PaymentDue
+        | OrderNotice::Expired
         | OrderNotice::Ticket { .. } => return None,
     };
     Some(event_from_order(order, kind, at_ms, amount))

@@ -12,9 +12,11 @@
 //! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
 //! whether a seat is available.
 
+mod bank_transfers;
 pub mod branding;
 mod code_guesses;
 pub mod codes;
+mod comps;
 pub mod consistency_check;
 mod debts;
 mod documents;

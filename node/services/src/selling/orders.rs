@@ -8,7 +8,7 @@ use marquee_ledger::command::{
     BuyerChange, Cancellation, CancellingParty, HoldRequest, OrderRequest, PaymentChoice,
 };
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::quote::refund_quote;
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::waiting_room::RoomPass;
@@ -45,6 +45,10 @@ impl SalesService {
         self.choose_account_for_hold(&mut request.payment, request.hold)?;
         let (hold, secret) = (request.hold, request.secret);
         self.check_hold_not_suspended(hold)?;
+        let is_transfer = request.payment.method == BANK_TRANSFER_GATEWAY;
+        if is_transfer {
+            Box::pin(self.choose_bank_transfer(&mut request.payment, &request.buyer)).await?;
+        }
         self.complete_checkout(&mut request.payment, || {
             Ok(self.find_hold(hold)?.map(|found| found.performance))
         })?;
@@ -61,6 +65,9 @@ impl SalesService {
         if let Some(performance) = self.0.unpaid.performance_of(hold.0) {
             self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
             self.stop_counting_if_paid(order)?;
+        }
+        if is_transfer {
+            Box::pin(self.invoice_bank_transfer(order)).await;
         }
         Ok(order)
     }
@@ -96,6 +103,10 @@ impl SalesService {
     ) -> Result<OrderId, SalesError> {
         self.check_on_sale(key, hold.performance).await?;
         self.choose_account(&mut payment, Some(hold.performance));
+        let is_transfer = payment.method == BANK_TRANSFER_GATEWAY;
+        if is_transfer {
+            Box::pin(self.choose_bank_transfer(&mut payment, &buyer)).await?;
+        }
         self.complete_checkout(&mut payment, || Ok(Some(hold.performance)))?;
         let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
         let pending = self.0.replica.context().traces.begin_order(hold.secret);
@@ -107,6 +118,9 @@ impl SalesService {
             let (until_ms, now_ms) = (self.payment_deadline_ms(performance), self.0.replica.now_ms());
             self.0.unpaid.record_grant(asked, order.0, until_ms, now_ms);
             self.stop_counting_if_paid(order)?;
+        }
+        if is_transfer {
+            Box::pin(self.invoice_bank_transfer(order)).await;
         }
         Ok(order)
     }

@@ -296,6 +296,8 @@ impl MessageSubject {
                     | OrderNotice::Moved { .. }
                     | OrderNotice::VenueChanged(_)
                     | OrderNotice::ChargedBack
+                    | OrderNotice::PaymentDue
+                    | OrderNotice::Expired
                     | OrderNotice::Reissued
                     | OrderNotice::Exchanged
                     | OrderNotice::RefundFailed { .. }

@@ -112,6 +112,8 @@ impl NotificationKind {
                 | OrderNotice::Refunded { .. }
                 | OrderNotice::RefundFailed { .. }
                 | OrderNotice::RefundSent { .. }
+                | OrderNotice::PaymentDue
+                | OrderNotice::Expired
                 | OrderNotice::Ticket { what: TicketNotice::Accepted, .. } => Some(Self::Bookings),
                 OrderNotice::Unfulfilled
                 | OrderNotice::Cancelled { .. }

@@ -249,6 +249,13 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "InvoicePayment",
             json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
         ),
+        (
+            "CompForm",
+            json!({
+                "seats": some(json!({})), "areas": some(json!({})), "email": email_constraint(), "name": holder(),
+                "reason": non_blank_line(bookings::REASON_CHARS_MAX),
+            }),
+        ),
         ("InvoiceWriteOff", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         (
             "BillingDocumentRequest",

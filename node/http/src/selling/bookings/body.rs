@@ -73,9 +73,12 @@ pub(crate) struct OrderBody {
     answers: Vec<OrderAnswerBody>,
     /// The recipient of the invoice, as lines of text.
     billing_address: Option<String>,
-    /// The unpaid part of the invoice. Present only for an order sold on invoice.
+    /// The unpaid part of the invoice. Present only for an order sold on invoice or paid by bank transfer.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyBody>,
+    /// How to pay. Present only while the order awaits a bank transfer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bank_transfer: Option<BankTransferBody>,
     /// Sum of the refunds that are owed to the buyer but failed, wait for a dispute, or must be paid by staff.
     /// Omitted if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -146,6 +149,29 @@ struct PaymentBody {
     /// Reason for a declined payment, to show to the buyer.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
+}
+
+/// The bank transfer that an order awaits.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BankTransfer)]
+pub(super) struct BankTransferBody {
+    /// The seller's bank details, as lines of text.
+    instructions: String,
+    /// The text that the transfer must carry: the booking number.
+    #[schema(example = "7-4K2PQ")]
+    reference: String,
+    /// Time at which the order expires unless its payment has been recorded.
+    due_at: String,
+}
+
+impl BankTransferBody {
+    pub(super) fn for_order(order: &Order) -> Option<Self> {
+        order.transfer_due().map(|due| Self {
+            instructions: due.instructions.to_owned(),
+            reference: BookingNumber::from(order.id).to_string(),
+            due_at: format_timestamp(due.due_at_ms),
+        })
+    }
 }
 
 /// A ticket of an order.
@@ -351,7 +377,9 @@ impl<'a> OrderRenderer<'a> {
                 .map(|details| details.billing_address.clone())
                 .filter(|text| !text.is_empty()),
             marketing_consent: order.choice.marketing.map(MarketingConsentBody::new),
-            amount_due: order.is_on_invoice().then(|| money(order.receivable())),
+            amount_due: (order.is_on_invoice() || order.awaits_transfer())
+                .then(|| money(order.open_amount())),
+            bank_transfer: BankTransferBody::for_order(order),
             amount_owed: (owed > 0).then(|| money(owed)),
             seller: Some(order.choice.seller.clone()).filter(|seller| !seller.is_empty()),
             platform_fee: connected.map(|connected| money(connected.fee)),

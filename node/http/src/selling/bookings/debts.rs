@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::body::OrderBody;
+use super::body::{BankTransferBody, OrderBody};
 use super::history::HistoryEntryBody;
 use super::{
     REASON_CHARS_MAX, load_authorized_order, order_response, validate_line, validate_required_reason,
@@ -91,8 +91,11 @@ struct OpenBalanceBody {
     email: String,
     /// Time at which the order was placed.
     placed_at: String,
-    /// The unpaid part of the invoice, or zero.
+    /// The unpaid part of the invoice, the awaited bank transfer, or zero.
     amount_due: MoneyBody,
+    /// Present only while the order awaits a bank transfer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bank_transfer: Option<BankTransferBody>,
     /// The refunds that are owed to the buyer.
     debts: Vec<OwedRefundBody>,
 }
@@ -170,6 +173,9 @@ async fn settle_refund(
 ///
 /// For the event's organizer and support. The payment becomes `captured` once nothing is due. An overpayment
 /// becomes a refund that the organizer owes.
+///
+/// An online order that is paid by bank transfer needs its whole total at once, and is then booked. If it has expired
+/// and its seats are gone, it becomes `unfulfilled` and the organizer owes the payment.
 #[utoipa::path(
     post, operation_id = "record_invoice_payment", path = routes::BOOKING_INVOICE_PAYMENTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
@@ -209,8 +215,8 @@ async fn write_off_invoice(
 
 /// List a venue's open balances
 ///
-/// Returns the orders that have an unpaid invoice or an owed refund, oldest first. For the venue's organizer and
-/// support.
+/// Returns the orders that have an unpaid invoice or an owed refund, or await a bank transfer, oldest first. For the
+/// venue's organizer and support.
 #[utoipa::path(
     get, operation_id = "list_open_balances", path = routes::VENUE_OPEN_BALANCES.path, tag = "organizing",
     params(("id" = String, Path, description = "The venue"), Pagination),
@@ -314,7 +320,8 @@ fn render_open_balance(order: &Order) -> OpenBalanceBody {
         name: order.buyer.name.clone(),
         email: order.buyer.email.clone(),
         placed_at: format_timestamp(order.placed_at_ms),
-        amount_due: MoneyBody::new(order.receivable(), order.currency),
+        amount_due: MoneyBody::new(order.open_amount(), order.currency),
+        bank_transfer: BankTransferBody::for_order(order),
         debts: debts.collect(),
     }
 }

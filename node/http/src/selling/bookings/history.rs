@@ -23,7 +23,8 @@ pub(super) struct HistoryEntryBody {
     /// `attendance_confirmed`, `door_note_changed`, `transfer_offered`, `transfer_accepted`,
     /// `transfer_withdrawn`, `entered`, `exited`, `scan_undone`, `refund`, `paid_out`, `refund_failed`,
     /// `refund_paid_otherwise`, `refund_written_off`, `dispute`, `tickets_reissued`, `invoice_paid`,
-    /// `exchanged_for`, `exchanged_from`, `refunded_through`, `invoice_written_off` or `marketing_consent_withdrawn`.
+    /// `exchanged_for`, `exchanged_from`, `refunded_through`, `payment_requested`, `comped`,
+    /// `invoice_written_off` or `marketing_consent_withdrawn`.
     #[schema(example = "refund")]
     what: &'static str,
     /// The person or system that acted. Missing in events that earlier releases recorded without it.
@@ -121,6 +122,8 @@ impl HistoryEntryBody {
             | OrderAction::Printed
             | OrderAction::AttendanceConfirmed
             | OrderAction::MarketingConsentWithdrawn
+            | OrderAction::PaymentRequested { .. }
+            | OrderAction::Comped
             | OrderAction::LinkedToAccount => {}
         }
         entry
@@ -174,7 +177,7 @@ pub(super) fn render_history(
 ) -> Vec<HistoryEntryBody> {
     let money = |amount| Some(MoneyBody::new(amount, order.currency));
     let mut entries = Vec::new();
-    if order.sold_by().is_none() {
+    if order.sold_by().is_none() && !order.is_comp() {
         let actor = (!order.is_paid_at_counter()).then(|| ActorBody::new("buyer"));
         let placed = HistoryEntryBody::new(order.placed_at_ms, "placed", actor);
         entries.push((order.placed_at_ms, HistoryEntryBody { amount: money(order.total), ..placed }));
@@ -237,6 +240,8 @@ pub(super) const fn action_name(action: OrderAction) -> &'static str {
         OrderAction::RefundPaidOtherwise(_) => "refund_paid_otherwise",
         OrderAction::RefundWrittenOff(_) => "refund_written_off",
         OrderAction::InvoicePaid(_) => "invoice_paid",
+        OrderAction::PaymentRequested { .. } => "payment_requested",
+        OrderAction::Comped => "comped",
         OrderAction::InvoiceWrittenOff(_) => "invoice_written_off",
         OrderAction::TicketsReissued(_) => "tickets_reissued",
         OrderAction::ExchangedFor(_) => "exchanged_for",

@@ -2,6 +2,7 @@
 
 pub mod body;
 pub mod buyer_change;
+pub mod comps;
 mod consent;
 mod debts;
 pub mod free;
@@ -59,6 +60,7 @@ pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::BOOKINGS, routes!(book_hold))
         .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
+        .merge(comps::router(app))
         .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
         .api_route(&routes::BOOKING, routes!(read_booking))
         .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))
@@ -149,6 +151,8 @@ struct PaymentMethodForm {
     /// The gateway's payment method token, never card data.
     /// The sandbox accepts test tokens such as `card_ok`. With `hosted`, the buyer pays on the gateway's
     /// page, whose `url` is returned with the order.
+    /// With `bank_transfer`, the order holds its seats until the due date in its `bank_transfer`. That needs a
+    /// performance with `pay_later`, and an account with a verified e-mail address.
     #[schema(example = "card_ok")]
     method: String,
     /// Name of the gateway. If given, it must be the node's configured gateway.
@@ -359,6 +363,7 @@ async fn list_my_bookings(
 /// Cancels the listed tickets, or all valid ones. A buyer can cancel the order's `cancellable_tickets` and
 /// is refunded under the policy agreed at purchase. The event's organizer and support can cancel at any time,
 /// with a full refund. While the payment is disputed, the refund is `held` until the bank has decided.
+/// Without `tickets`, this also withdraws an order that awaits a bank transfer.
 #[utoipa::path(
     operation_id = "cancel_booking",
     post, path = routes::BOOKING_CANCELLATION.path, tag = "selling",

@@ -1,0 +1,158 @@
+//! `/organizer/performances/{id}/comps`: issues complimentary tickets.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_http::selling::bookings::comps::{CompForm, issue_comps};
+use marquee_ledger::PerformanceId;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use serde_json::{Value, json};
+
+use super::super::web::error_pages::ProblemView;
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::access::OrganizerContext;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
+use super::form_state::FormState;
+use super::refunds::REASON_CHARS_MAX;
+use super::view_models::Breadcrumb;
+
+/// Maximum number of seat numbers that are read from the form.
+const MAX_NAMED_SEATS: usize = 200;
+
+#[derive(Template)]
+#[template(path = "organizer/comps.html")]
+struct CompsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    form: FormView,
+}
+
+/// Shows the form for issuing complimentary tickets.
+pub(super) async fn show_comp_form(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
+    desk.visit.render(&build_page(&desk, &showing, &hall, &filled))
+}
+
+/// Books the tickets and redirects to their order.
+pub(super) async fn submit_comps(
+    visit: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let desk = OrganizerContext::authorize(visit)?;
+    let showing = desk.load_performance(id)?;
+    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let mut filled = FormState::from_submission(&posted);
+    if let Some(mut body) = parse_selection(&desk, &hall, &mut filled) {
+        for name in ["email", "name", "reason"] {
+            body[name] = filled.fields.get(name).into();
+        }
+        let form: CompForm = serde_json::from_value(body).map_err(|error| Problem::internal(&error))?;
+        let (keys, language) =
+            ((posted.idempotency_key(), posted.derive_token()), desk.say.texts().language());
+        let issued =
+            Box::pin(issue_comps(&desk.visit.app, keys, id, form, language, desk.grant.account)).await;
+        let field_of = |pointer: &str| match first_pointer_segment(pointer).as_str() {
+            "best_available" | "areas" => "quantity".to_owned(),
+            other => other.to_owned(),
+        };
+        if let Some(order) = filled.record_result(issued, field_of)? {
+            return Ok(redirect_to(&desk.order_path(order)));
+        }
+    }
+    desk.show_rejected_form(&filled, &build_page(&desk, &showing, &hall, &filled))
+}
+
+/// Returns the chosen seats as the API's JSON, or `None` after recording an error.
+fn parse_selection(desk: &OrganizerContext, hall: &HallMap, filled: &mut FormState) -> Option<Value> {
+    let FormState { fields, faulty, .. } = filled;
+    let (place, row, numbers) = (fields.get("place"), fields.get("row"), fields.get("seats"));
+    let section = place.strip_prefix("section:");
+    if row.is_empty() && numbers.is_empty() {
+        let Ok(quantity @ 1..) = fields.get("quantity").parse::<u16>() else {
+            faulty.add("quantity", "must be greater than zero");
+            return None;
+        };
+        return Some(match place.strip_prefix("area:") {
+            Some(area) => json!({"areas": [{"area": area, "quantity": quantity}]}),
+            None => json!({"best_available": {"quantity": quantity, "section": section}}),
+        });
+    }
+    let seats = (0..).map_while(|index| Some((index, hall.seat(index)?)));
+    let in_row: Vec<_> = seats
+        .filter(|(_index, seat)| {
+            section.is_none_or(|section| section == seat.section)
+                && seat.table.unwrap_or(seat.row).eq_ignore_ascii_case(&row)
+        })
+        .collect();
+    let mut ids = Vec::new();
+    for number in numbers.split(',').map(str::trim).take(MAX_NAMED_SEATS + 1) {
+        let mut found = in_row.iter().filter(|(_index, seat)| seat.number.eq_ignore_ascii_case(number));
+        let (Some((index, _seat)), None) = (found.next(), found.next()) else {
+            faulty.add("seats", desk.say.with("comps-unknown-seat", "seat", &format!("{row} {number}")));
+            return None;
+        };
+        ids.push(hall.id_prefix().seat_id(*index).to_string());
+    }
+    Some(json!({"seats": ids}))
+}
+
+fn build_page(
+    desk: &OrganizerContext,
+    showing: &PerformanceDetails,
+    hall: &HallMap,
+    filled: &FormState,
+) -> CompsPage {
+    let say = &desk.say;
+    let mut places = vec![FieldOption::new("", say.t("comps-any-section"))];
+    places.extend(
+        hall.map
+            .sections
+            .iter()
+            .map(|section| FieldOption::new(format!("section:{}", section.name), &section.name)),
+    );
+    places.extend((0..).zip(&hall.map.areas).map(|(index, area)| {
+        let label = say.with("comps-area", "name", &area.name);
+        FieldOption::new(format!("area:{}", hall.id_prefix().area_id(index)), label)
+    }));
+    let seats = vec![
+        Field::select("place", say.t("comps-place"), places),
+        Field::number("quantity", say.t("comps-quantity")),
+        Field::text("row", say.t("comps-row")),
+        Field::text("seats", say.t("comps-seats")).with_hint(say.t("comps-seats-hint")),
+    ];
+    let reason = Field::text("reason", say.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
+    let recipient = vec![
+        Field::text("name", say.t("name")),
+        Field::with_kind("email", "email", say.t("email")).required(),
+        reason.with_hint(say.t("comps-reason-hint")).required(),
+    ];
+    let groups = vec![
+        FieldGroup::new(say.t("comps-tickets"), seats).with_hint(say.t("comps-tickets-hint")),
+        FieldGroup::new(say.t("comps-recipient"), recipient),
+    ];
+    let form = FormView::new(
+        say,
+        format!("/organizer/performances/{}/comps", showing.performance.id),
+        groups,
+        filled,
+    );
+    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    CompsPage {
+        frame: desk.visit.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(say, showing, &when),
+        heading: say.t("comps-title"),
+        problem: filled.problem_view(),
+        form: form.with_submit_label(say.t("comps-issue")),
+    }
+}

@@ -1,0 +1,62 @@
+//! The booking page's section on an awaited bank transfer, and withdrawing such an order.
+
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::command::CancellingParty;
+use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::permissions::OrderRole;
+
+use super::booking::load_visible_order;
+use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
+
+/// The data of `bank_transfer.html`.
+pub(crate) struct BankTransferSection {
+    /// States the amount and the due date.
+    pub(crate) request: String,
+    pub(crate) instructions: String,
+    pub(crate) reference: String,
+    /// Action URL of the form that withdraws the order, if the visitor is its buyer.
+    pub(crate) withdrawal: Option<String>,
+}
+
+impl BankTransferSection {
+    /// Returns `None` unless the order awaits a transfer.
+    pub(crate) fn for_order(
+        visit: &PageContext,
+        order: &Order,
+        role: OrderRole,
+        showing: &PerformanceDetails,
+    ) -> Option<Self> {
+        let (due, texts) = (order.transfer_due()?, visit.texts());
+        let amount = texts.money(order.total, order.currency);
+        let due_at = texts.format_time(due.due_at_ms, &showing.zone, visit.app.now_ms());
+        Some(Self {
+            request: texts.with2("bank-transfer-request", "amount", amount, "due", due_at.text),
+            instructions: due.instructions.to_owned(),
+            reference: BookingNumber::from(order.id).to_string(),
+            withdrawal: (role == OrderRole::Buyer).then(|| format!("/bookings/{}/withdrawal", order.id)),
+        })
+    }
+}
+
+/// Withdraws an order that awaits a transfer. Does nothing if the order has since been paid or has expired.
+pub(crate) async fn withdraw_order(
+    visit: PageContext,
+    Id(id): Id<OrderId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let (found, role) = load_visible_order(&visit, id)?;
+    if role != OrderRole::Buyer {
+        return Err(Problem::forbidden("only the buyer can withdraw an order here"));
+    }
+    if found.order.awaits_transfer() {
+        visit
+            .app
+            .selling
+            .cancel_tickets(None, id, Vec::new(), CancellingParty::Buyer, String::new(), None)
+            .await?;
+    }
+    Ok(redirect_to(&format!("/bookings/{id}")))
+}

@@ -1,0 +1,93 @@
+//! Paying by bank transfer, and complimentary tickets.
+
+use marquee_node::accounts::Role;
+use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use serde_json::{Value, json};
+
+use crate::catalog::{CatalogClient, performance_body};
+use crate::email_verification::{sign_in_browser, verify_email};
+use crate::organizer::signed_in_browser;
+use crate::pages::body_text;
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+
+#[tokio::test]
+async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let host = CatalogClient::organizer(&show.house, 1);
+    let made = Box::pin(host.create_fixture()).await;
+    let mut body = performance_body(&made.event, &made.hall);
+    body["pay_later"] = json!({"days": 7, "max_tickets": 4, "instructions": "IBAN DE00 <b>"});
+    assert_eq!(
+        Box::pin(host.put(&format!("/v1/performances/{}", made.performance), "*", body)).await.status,
+        200
+    );
+
+    let token = show.sign_up("ann@example.com", "Ann").await;
+    let ann = [("authorization", token.as_str())];
+    let buy = format!("/v1/events/{}/bookings", made.event);
+    let purchase = json!({"performance_id": made.performance, "best_available": {"quantity": 2}, "payment": {"method": "bank_transfer"}});
+    show.post(&buy, &ann, &purchase).await.assert_problem(403, "bank-transfer-unverified");
+    let app = &show.house.app;
+    let account = show.get("/v1/accounts/me", &ann).await.json()["id"].as_str().unwrap().parse().unwrap();
+    let link = AccountLink::new(
+        account,
+        LinkAction::ProveAddress,
+        &"ann@example.com".parse().unwrap(),
+        app.now_ms(),
+    );
+    let mut browser = Box::pin(sign_in_browser(&show, "ann@example.com")).await;
+    let proof = format!("/account/address/proof?token={}", link.token(&app.request_secret));
+    Box::pin(verify_email(&mut browser, &proof)).await;
+
+    let first = show.post(&buy, &ann, &purchase).await.json();
+    let second = show.post(&buy, &ann, &purchase).await.json();
+    show.post(&buy, &ann, &purchase).await.assert_problem(409, "bank-transfer-not-offered");
+    assert_eq!(
+        (&first["status"], &first["bank_transfer"]["reference"]),
+        (&json!("awaiting_payment"), &first["number"])
+    );
+    let path = |order: &Value| format!("/bookings/{}", order["id"].as_str().unwrap());
+    let documents = show.get(&format!("/v1{}/documents", path(&first)), &ann).await.json();
+    assert_eq!(documents["items"][0]["kind"], "invoice");
+
+    let page = browser.get(&path(&second)).await;
+    let text = body_text(&page);
+    assert!(text.contains("IBAN DE00 &") && !text.contains(r#"data-testid="payment-pending""#), "{text}");
+    assert_eq!(browser.submit(&page, &format!("{}/withdrawal", path(&second)), &[]).await.status, 303);
+    let open = host.get(&format!("/v1/venues/{}/open-balances", made.venue)).await.json();
+    assert_eq!((&open["items"][0]["amount_due"], &open["items"][1]), (&first["total"], &Value::Null));
+
+    let payments = format!("/v1{}/invoice-payments", path(&first));
+    host.post(&payments, json!({"amount": 1, "reason": "Statement 4"}))
+        .await
+        .assert_problem(422, "bank-transfer-underpaid");
+    let paid = host.post(&payments, json!({"reason": "Statement 4"})).await.json();
+    assert_eq!((&paid["status"], &paid["payment"]["status"]), (&json!("booked"), &json!("captured")));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_organizer_issues_comps_through_the_api_and_the_page() {
+    let show = SalesFixture::open().await;
+    let path = format!("/performances/{}/comps", show.performance);
+    let comp = json!({"best_available": {"quantity": 2}, "email": "critic@example.com", "reason": "Press"});
+    let stranger = show.bearer(STRANGER, &[Role::Organizer]);
+    show.post(&format!("/v1{path}"), &[("authorization", &stranger)], &comp)
+        .await
+        .assert_problem(403, "forbidden");
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let order = show.post(&format!("/v1{path}"), &[("authorization", &organizer)], &comp).await.json();
+    assert_eq!((&order["status"], &order["total"]["amount"]), (&json!("booked"), &json!(0)));
+    assert_eq!(order["history"][0]["reason"], "Press");
+
+    let path = format!("/organizer/performances/{}/comps", show.other_performance);
+    let mut browser = signed_in_browser(&show.house, ORGANIZER, &[Role::Organizer]);
+    let page = browser.get(&path).await;
+    let fields =
+        |seats| [("row", "a"), ("seats", seats), ("email", "critic@example.com"), ("reason", "Press")];
+    let rejected = browser.submit(&page, &path, &fields("1, 99")).await;
+    assert!(body_text(&rejected).contains("does not exist"), "{}", body_text(&rejected));
+    let issued = browser.submit(&rejected, &path, &fields("1, 2")).await;
+    assert!(body_text(&browser.follow(&issued).await).contains("Issued as complimentary tickets"));
+    show.close().await;
+}

@@ -1,0 +1,17 @@
+comps-title = Freikarten
+comps-badge = Freikarte
+comps-lead = Die Tickets werden kostenlos gebucht und dem Empfänger per E-Mail geschickt, auch vor dem Verkaufsstart.
+comps-tickets = Plätze
+comps-tickets-hint = Geben Sie eine Anzahl ein, um die besten freien Plätze zu erhalten, oder nennen Sie Reihe und Plätze.
+comps-place = Bereich
+comps-any-section = Beliebiger Bereich
+comps-area = Freie Platzwahl: { $name }
+comps-quantity = Anzahl der Tickets
+comps-row = Reihe oder Tisch
+comps-seats = Platznummern
+comps-seats-hint = Durch Kommas getrennt, etwa 5, 6. Sie ersetzen die Anzahl der Tickets.
+comps-unknown-seat = Platz { $seat } gibt es nicht oder in mehreren Bereichen. Prüfen Sie Bereich, Reihe und Nummer.
+comps-recipient = Empfänger
+comps-reason-hint = Das sieht nur das Team.
+comps-issue = Tickets ausstellen
+comps-issued = Als Freikarten ausgestellt

@@ -1,0 +1,17 @@
+comps-title = Complimentary tickets
+comps-badge = Comp
+comps-lead = The tickets are booked free of charge and e-mailed to the recipient, even before the sale starts.
+comps-tickets = Seats
+comps-tickets-hint = Enter a number of tickets to get the best available seats, or name the row and seats.
+comps-place = Section or area
+comps-any-section = Any section
+comps-area = General admission: { $name }
+comps-quantity = Number of tickets
+comps-row = Row or table
+comps-seats = Seat numbers
+comps-seats-hint = Separated by commas, such as 5, 6. They replace the number of tickets.
+comps-unknown-seat = Seat { $seat } does not exist, or exists in several sections. Check the section, row and number.
+comps-recipient = Recipient
+comps-reason-hint = Only staff see this.
+comps-issue = Issue tickets
+comps-issued = Issued as complimentary tickets

@@ -1,0 +1,17 @@
+comps-title = Invitaciones
+comps-badge = Invitación
+comps-lead = Las entradas se reservan gratis y se envían por correo electrónico al destinatario, incluso antes de que empiece la venta.
+comps-tickets = Asientos
+comps-tickets-hint = Indique un número de entradas para obtener los mejores asientos libres, o indique la fila y los asientos.
+comps-place = Sección o zona
+comps-any-section = Cualquier sección
+comps-area = Entrada general: { $name }
+comps-quantity = Número de entradas
+comps-row = Fila o mesa
+comps-seats = Números de asiento
+comps-seats-hint = Separados por comas, por ejemplo 5, 6. Sustituyen al número de entradas.
+comps-unknown-seat = El asiento { $seat } no existe o existe en varias secciones. Compruebe la sección, la fila y el número.
+comps-recipient = Destinatario
+comps-reason-hint = Solo lo ve el personal.
+comps-issue = Emitir entradas
+comps-issued = Emitidas como invitaciones
