@@ -240,6 +240,8 @@ impl OrderAction {
             | Self::RefundPaidOtherwise(_)
             | Self::RefundWrittenOff(_)
             | Self::InvoicePaid(_)
+            | Self::PaymentRequested { .. }
+            | Self::Comped
             | Self::InvoiceWrittenOff(_) => false,
         }
     }

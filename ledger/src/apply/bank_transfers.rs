@@ -72,8 +72,9 @@ impl LedgerEntry<'_> {
         let Some(due_at_ms) = rule.due_at_ms(now_ms, terms.starts_at_ms) else { return Ok(None) };
         let instructions = rule.instructions.clone();
         // The booking page shows the instructions.
-        order.payment =
-            PaymentStatus::ActionRequired { url: format!("{}{}", order.choice.return_url, order.id) };
+        order.payment = PaymentStatus::ActionRequired {
+            url: [order.choice.return_url.clone(), order.id.to_string()].concat(),
+        };
         self.add_remark(order, OrderAction::PaymentRequested { due_at_ms }, &Cause::system(&instructions));
         self.notify_buyer(order, OrderNotice::PaymentDue)?;
         Ok(Some(due_at_ms))

@@ -61,6 +61,7 @@ async function pay(event, { gateway, elements }) {
   if (method.value !== "hosted") return;
   // Changing the order needs no token, and neither does an order that has become free.
   if (event.submitter?.hasAttribute("formaction") || place.closest("[hidden]")) return;
+  if (method.form.querySelector("[name=pay_later]:checked")) return;
   event.preventDefault();
   event.stopImmediatePropagation();
   if (place.dataset.asking) return;

@@ -1,4 +1,4 @@
-//! The booking page's section on an awaited bank transfer, and withdrawing such an order.
+//! Bank transfers at checkout and on the booking page, and withdrawing an order that awaits one.
 
 use axum::response::Response;
 use marquee_http::Problem;
@@ -11,6 +11,15 @@ use marquee_services::selling::permissions::OrderRole;
 use super::booking::load_visible_order;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
+/// The checkout's option to pay by bank transfer.
+pub(super) struct BankTransferChoice {
+    /// States the due date.
+    pub(super) hint: String,
+    /// False if the visitor must first sign in or verify their e-mail address.
+    pub(super) is_allowed: bool,
+    pub(super) is_chosen: bool,
+}
+
 /// The data of `bank_transfer.html`.
 pub(crate) struct BankTransferSection {
     /// States the amount and the due date.
@@ -19,6 +28,22 @@ pub(crate) struct BankTransferSection {
     pub(crate) reference: String,
     /// Action URL of the form that withdraws the order, if the visitor is its buyer.
     pub(crate) withdrawal: Option<String>,
+}
+
+impl BankTransferChoice {
+    /// Returns `None` if the performance does not offer bank transfers, or starts too soon.
+    pub(super) fn new(
+        visit: &PageContext,
+        showing: &PerformanceDetails,
+        is_allowed: bool,
+        is_chosen: bool,
+    ) -> Option<Self> {
+        let (performance, now_ms, texts) = (&showing.performance, visit.app.now_ms(), visit.texts());
+        let due_at_ms =
+            performance.rules().pay_later.as_ref()?.due_at_ms(now_ms, performance.schedule.starts_at_ms)?;
+        let due = texts.format_time(due_at_ms, &showing.zone, now_ms);
+        Some(Self { hint: texts.with("bank-transfer-choose-words", "due", due.text), is_allowed, is_chosen })
+    }
 }
 
 impl BankTransferSection {

@@ -17,7 +17,7 @@ use marquee_http::selling::bookings::{PAYMENT_METHOD_BYTES_MAX, free};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
 use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::{Buyer, PaymentStatus};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, PaymentStatus};
 use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::PerformanceDetails;
@@ -28,6 +28,7 @@ use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Language, Texts};
 
 use super::booking::GuestTokenQuery;
+use super::bank_transfer::BankTransferChoice;
 use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
 use super::exchange_review::{ExchangeReview, exchange_order_request, may_check_out, open_checkout};
@@ -86,6 +87,7 @@ struct CheckoutPage {
     form: Option<PaymentForm>,
     /// The connected account for which the form collects the payment details.
     payment_account: Option<String>,
+    bank_transfer: Option<BankTransferChoice>,
     /// Name of the seller.
     seller: String,
     /// The page with the seller's terms.
@@ -268,7 +270,9 @@ async fn build_page(
         selling.performance_details(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = selling.seat_map(&showing.performance)?;
     let sale = &showing.performance.sale;
-    let account = visit.load_account().await?.map(|account| AccountView {
+    let account = visit.load_account().await?;
+    let is_verified = account.as_ref().is_some_and(|account| account.address.is_proved);
+    let account = account.map(|account| AccountView {
         name: account.name.as_str().to_owned(),
         email: account.email.to_string(),
     });
@@ -321,6 +325,7 @@ async fn build_page(
             selling.gateway_name(),
             Money { amount: hold.amount_due(), currency: sale.currency },
         ),
+        bank_transfer: BankTransferChoice::new(visit, &showing, is_verified, form.is_paid_later()),
         payment_account,
         seller: seller.unwrap_or_else(|| selling.seller_name()),
         terms_href,
@@ -462,6 +467,7 @@ async fn build_order_request(
     // A free order never reaches the gateway.
     let method =
         if form.method.is_empty() && hold.amount_due() == 0 { "hosted" } else { form.method.as_str() };
+    let method = if form.is_paid_later() && hold.total() > 0 { BANK_TRANSFER_GATEWAY } else { method };
     let is_token = method.bytes().all(|byte| byte.is_ascii_graphic());
     if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&method.len()) {
         return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN));

@@ -70,6 +70,11 @@ impl CheckoutForm {
         self.optional_field(name).unwrap_or_default()
     }
 
+    /// Returns whether the buyer chose to pay by bank transfer.
+    pub(super) fn is_paid_later(&self) -> bool {
+        self.field("pay_later") == "yes"
+    }
+
     /// Returns the displayed total, the answers and the billing address, for the ledger to check.
     pub(super) fn checkout(&self, questions: &[Question]) -> Result<Option<Box<Checkout>>, Problem> {
         let answer =
