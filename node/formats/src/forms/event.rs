@@ -23,6 +23,10 @@ form! {
         /// empty string to remove it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub trailer: Option<String>,
+        /// Whether freed seats are held for the earliest party on the waitlist that fits them. In an update, omit it
+        /// to keep the setting; `false` deletes the waiting entries. Omitted from responses when false.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub waitlist_offers: Option<bool>,
     } with fields of EventDetails {
         /// Title of the event.
         #[schema(example = "Twelfth Night")]
@@ -58,10 +62,6 @@ form! {
         #[serde(default)]
         #[schema(example = 72)]
         pub reminder_hours: Option<u16>,
-        /// Whether freed seats are held for the earliest party on the waitlist that fits them. Turning it off
-        /// deletes the waiting entries. Omitted from responses when false.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-        pub waitlist_offers: bool,
     }
 }
 
@@ -73,6 +73,7 @@ impl EventForm {
             key: event.stamp.key.clone(),
             kind: Some(event.facts.kind.word().to_owned()),
             trailer: Some(event.facts.trailer.clone()).filter(|trailer| !trailer.is_empty()),
+            waitlist_offers: event.facts.waitlist_offers.then_some(true),
             ..Self::default()
         };
         others.with_facts(&event.facts)
@@ -92,6 +93,7 @@ impl EventForm {
         let mut facts =
             self.add_to(EventDetails { kind: kind.unwrap_or_default(), ..EventDetails::default() });
         facts.trailer = self.trailer.clone().unwrap_or_default();
+        facts.waitlist_offers = self.waitlist_offers.unwrap_or_default();
         validation::validate_event(&mut facts, faults);
         kind.map(|_known| facts)
     }

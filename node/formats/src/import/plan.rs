@@ -167,7 +167,7 @@ impl<'c> Plan<'c> {
             let found =
                 event.known.map_or_else(|| known.event_by_key(&event.key), |id| known.event_by_id(id));
             let compared = found.map(|found| {
-                (found.id, !event.is_told || found.facts == keep_existing_trailer(&event.facts, &found))
+                (found.id, !event.is_told || found.facts == keep_existing_settings(&event.facts, &found))
             });
             plan.events.push(to_comparison(compared));
         }
@@ -364,7 +364,7 @@ impl<'c> Plan<'c> {
                     let known = writer.replica().catalog_cache().read().event_or_draft(id).cloned();
                     let facts = known.map_or_else(
                         || event.facts.clone(),
-                        |known| keep_existing_trailer(&event.facts, &known),
+                        |known| keep_existing_settings(&event.facts, &known),
                     );
                     let action = Action::UpdateEvent { event: id, version: None, facts };
                     WriteTarget("event", &event.key).update(writer, action).await?;
@@ -622,10 +622,11 @@ fn build_offer(
     offer.unwrap_or_else(|| unreachable!("checked terms have an offer"))
 }
 
-/// Returns the imported event details, keeping the event's existing trailer if the file has none.
-fn keep_existing_trailer(told: &EventDetails, known: &Event) -> EventDetails {
+/// Returns the imported event details, keeping the event's trailer and waitlist offers if the file has none.
+fn keep_existing_settings(told: &EventDetails, known: &Event) -> EventDetails {
     let trailer = if told.trailer.is_empty() { &known.facts.trailer } else { &told.trailer };
-    EventDetails { trailer: trailer.clone(), ..told.clone() }
+    let waitlist_offers = told.waitlist_offers || known.facts.waitlist_offers;
+    EventDetails { trailer: trailer.clone(), waitlist_offers, ..told.clone() }
 }
 
 /// Classifies an imported object. If the file only refers to an existing object (`known`), it counts as

@@ -529,6 +529,7 @@ async fn update_event(
     let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
     let known = EventBody::load(&app, id, None)?;
     form.trailer = form.trailer.or(known.told.trailer);
+    form.waitlist_offers = form.waitlist_offers.or(known.told.waitlist_offers);
     let facts = validate_form(|faults| {
         check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
         form.validate(kind, faults)

@@ -36,6 +36,21 @@ async fn an_organizer_promotes_three_events_at_a_time() {
 }
 
 #[tokio::test]
+async fn waitlist_offers_are_kept_if_omitted() {
+    let show = SalesFixture::open().await;
+    let path = format!("/v1/events/{}", show.event);
+    for (form, then) in [
+        (json!({"title": "Harbour", "waitlist_offers": true}), json!(true)),
+        (json!({"title": "Harbour Lights"}), json!(true)),
+        (json!({"title": "Harbour", "waitlist_offers": false}), Value::Null),
+    ] {
+        assert_eq!(send_as_organizer(&show, "PUT", &path, form).await.status, 200);
+        assert_eq!(show.get(&path, &[]).await.json()["waitlist_offers"], then);
+    }
+    show.close().await;
+}
+
+#[tokio::test]
 async fn trailer_must_be_a_web_url_and_is_kept_if_omitted() {
     let show = SalesFixture::open().await;
     let path = format!("/v1/events/{}", show.event);
