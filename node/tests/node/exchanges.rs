@@ -20,6 +20,8 @@ fn one_seat(concession: &str) -> Value {
 
 async fn buy_one_seat(show: &SalesFixture, concession: &str) -> Value {
     let hold = show.post(&show.performance_path("holds"), &[], &one_seat(concession)).await.json();
+    let unpaid = json!({"hold_id": hold["id"], "hold_token": hold["token"], "email": "ada@example.com"});
+    show.post("/v1/bookings", &[], &unpaid).await.assert_problem(422, "invalid-body");
     show.book(&hold, "card_ok").await.json()
 }
 

@@ -222,7 +222,7 @@ async fn book_hold(
     let mut payment = match body.payment {
         Some(method) => validate_payment_method(&app, method, body.marketing_consent, &storefront)?,
         None if skips_buyer => payment_choice(&app, String::new(), false, &storefront),
-        None => return Err(Problem::new(kinds::PAYMENT_METHOD_REQUIRED)),
+        None => return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`")),
     };
     payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     let language = buyer_language(&app, &headers);
