@@ -40,6 +40,11 @@ impl LedgerEntry<'_> {
         // Consent belongs to an e-mail address, so only a corrected name keeps it.
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
             order.choice.marketing = None;
+            // Staff may be handing the order to another person. Buyers only correct their own e-mail address.
+            if by.is_some() {
+                order.details = None;
+                self.mark_former_buyers_documents(order.id)?;
+            }
         }
         order.buyer = buyer.clone();
         let epoch = self.rollback_epoch(order.id.partition());

@@ -84,6 +84,18 @@ impl LedgerEntry<'_> {
         self.save_order_documents(order, &OrderDocuments { named_at_ms: None, ..known })
     }
 
+    /// Hides the documents that name a recipient from the order's next buyer. Later amendments inherit the mark.
+    pub(super) fn mark_former_buyers_documents(&mut self, order: OrderId) -> Result<(), FatalError> {
+        let Some(known) = read_order_documents(&*self.tables.offices, order)? else { return Ok(()) };
+        for number in known.numbers {
+            let document = read_document(&*self.tables.offices, number)?;
+            if !document.recipient.is_empty() {
+                self.save_document(&Document { names_former_buyer: true, ..document })?;
+            }
+        }
+        Ok(())
+    }
+
     fn issue_document(&mut self, request: &DocumentRequest) -> CommandResult {
         let order = self.load_order(request.order)?;
         let recipient = request.billing_address.trim();
@@ -132,6 +144,7 @@ impl LedgerEntry<'_> {
             heading: request.heading.clone(),
             recipient,
             is_redacted: false,
+            names_former_buyer: false,
             supplied_at_ms,
             currency: order.currency,
             is_tax_recorded: order.pricing.is_some(),
@@ -156,7 +169,7 @@ impl LedgerEntry<'_> {
     ) -> CommandResult {
         let recipient = request.billing_address.trim();
         let current = read_document(&*self.tables.offices, known.current)?;
-        if recipient.is_empty() || recipient == current.recipient {
+        if recipient.is_empty() || (recipient == current.recipient && !current.names_former_buyer) {
             return Ok(Outcome::Done);
         }
         if known.billed.is_empty() {
@@ -178,6 +191,7 @@ impl LedgerEntry<'_> {
             heading: request.heading.clone(),
             recipient: recipient.to_owned(),
             is_redacted: false,
+            names_former_buyer: false,
             lines: known.billed.clone(),
             ..credit_note.clone()
         };

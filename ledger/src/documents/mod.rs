@@ -97,7 +97,7 @@ pub struct TicketLabel {
 
 /// A receipt, invoice or credit note.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 12, fields = 13)]
+#[stored(since = 12, fields = 14)]
 pub struct Document {
     /// The number, which no other document has.
     pub number: DocumentNumber,
@@ -115,6 +115,9 @@ pub struct Document {
     pub recipient: String,
     /// Whether an erasure removed the recipient.
     pub is_redacted: bool,
+    /// Whether staff changed the order's e-mail address after the recipient was entered. Only staff may read such a
+    /// document through its order.
+    pub names_former_buyer: bool,
     /// The start of the performance, in Unix milliseconds.
     pub supplied_at_ms: u64,
     /// Currency of all amounts.

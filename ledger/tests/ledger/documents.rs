@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::command::{CancellingParty, PaymentChoice};
+use marquee_ledger::checkout::Checkout;
+use marquee_ledger::command::{BuyerChange, CancellingParty, PaymentChoice, Secret};
 use marquee_ledger::documents::DocumentKind::{CreditNote, Invoice, Receipt};
 use marquee_ledger::documents::{
     Document, DocumentCommand, DocumentHeading, DocumentKind, DocumentRequest, MAX_CORRECTIONS, TicketLabel,
@@ -12,7 +13,7 @@ use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::pricing::{PayLater, Percent, SalesRules, Tax, TaxRounding};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{Command, OrderId, OrganizationId, Outcome, Refusal, levels};
+use marquee_ledger::{AccountId, Command, OrderId, OrganizationId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
 
@@ -151,6 +152,29 @@ fn each_seller_year_and_rollback_has_its_own_series() {
     });
     assert_eq!(numbers.map(|number| number.sequence), [2, 1, 1, 1, 1]);
     assert_eq!(BTreeSet::from(numbers).len(), 5);
+}
+
+#[test]
+fn a_new_buyer_does_not_inherit_the_billing_address() {
+    let mut ledger = open_ledger();
+    let checkout = Checkout { billing_address: "Acme".to_owned(), ..Checkout::default() };
+    let payment = PaymentChoice { checkout: Some(Box::new(checkout)), ..fixture::sandbox_payment() };
+    let order = place_order(&mut ledger, 0, payment);
+    ledger.apply_command(fixture::capture_command(order, 2_000)).unwrap();
+    issue(&mut ledger, 1, order, "").unwrap();
+    let staff = Some(AccountId(9));
+    for (name, by, is_kept) in [("ann", staff, true), ("anne", None, true), ("eve", staff, false)] {
+        let buyer = fixture::guest_buyer(name);
+        let change = BuyerChange { order, buyer, secret: Secret(7), reason: String::new(), by };
+        ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
+        let stored = ledger.read(|reader| reader.order(order)).unwrap().unwrap();
+        assert_eq!(stored.details.is_some(), is_kept, "{name}");
+        assert_eq!(documents(&ledger, order)[0].names_former_buyer, !is_kept, "{name}");
+    }
+    issue(&mut ledger, 1, order, "Eve Ltd").unwrap();
+    let marks: Vec<_> =
+        documents(&ledger, order).iter().map(|known| (known.kind, known.names_former_buyer)).collect();
+    assert_eq!(marks, [(Invoice, true), (CreditNote, true), (Invoice, false)]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Receipts, invoices and credit notes through the API and the pages.
 
+use marquee_http::selling::guest_tokens;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
@@ -51,6 +52,15 @@ async fn a_buyer_gets_a_receipt_then_an_invoice_and_a_credit_note() {
     assert_eq!(rest["items"], json!([last]));
     let stranger = show.bearer(STRANGER, &[Role::Organizer]);
     show.get(&list, &[("authorization", stranger.as_str())]).await.assert_problem(403, "forbidden");
+
+    let change = json!({"email": "eve@example.com", "reason": "Someone else attends"});
+    assert_eq!(show.send("PATCH", &booking, &organizer, &change).await.status, 200);
+    let changed = show.house.app.selling.order_with_receipt(order["id"].as_str().unwrap().parse().unwrap());
+    let token = guest_tokens::encode(changed.unwrap().unwrap().order.secret);
+    let new_buyer = [("x-order-token", token.as_str())];
+    assert_eq!(column(&show.get(&path, &new_buyer).await.json(), "recipient"), json!(["", ""]));
+    assert_eq!(show.get(pdf, &new_buyer).await.status, 404);
+    assert_eq!(show.get(&path, &organizer).await.json(), all);
     show.close().await;
 }
 

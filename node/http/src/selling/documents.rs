@@ -5,7 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentNumber};
-use marquee_ledger::{BookingNumber, OrderId, OrganizationId, VenueId};
+use marquee_ledger::{BookingNumber, Order, OrderId, OrganizationId, VenueId};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
@@ -93,7 +93,7 @@ struct BillingDocumentTaxBody {
 /// List an order's documents
 ///
 /// Returns its receipts, invoices and credit notes, oldest first, on one page. The list is empty until a document is
-/// requested.
+/// requested. Buyers do not see the invoices that were issued before staff changed the order's e-mail address.
 #[utoipa::path(
     get, operation_id = "list_booking_documents", path = routes::BOOKING_DOCUMENTS.path, tag = "selling",
     params(
@@ -108,8 +108,9 @@ async fn list_booking_documents(
     caller: Caller,
     headers: HeaderMap,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
-    load_authorized_order(&app, id, &guest_tokens::caller_credentials(&caller, &headers))?;
-    Ok(render_list(&app.selling.order_documents(id).await?, None))
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (found, _role) = load_authorized_order(&app, id, &asker)?;
+    Ok(render_list(&load_documents(&app, &found.order, &asker).await?, None))
 }
 
 /// Issue a receipt or invoice
@@ -134,13 +135,13 @@ async fn issue_document(
     idempotency: IdempotencyKey,
     Json(form): Json<DocumentForm>,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
-    let (found, role) =
-        load_authorized_order(&app, id, &guest_tokens::caller_credentials(&caller, &headers))?;
+    let asker = guest_tokens::caller_credentials(&caller, &headers);
+    let (found, role) = load_authorized_order(&app, id, &asker)?;
     app.authorize_seller(&caller, Permission::Refund, &found.order, role)?;
     let address = validate_recipient(&form.billing_address.unwrap_or_default())?;
     let language = Language::negotiate(&headers, None).tag();
     app.selling.request_document(idempotency.key(), &found.order, address, language).await?;
-    Ok(render_list(&app.selling.order_documents(id).await?, None))
+    Ok(render_list(&load_documents(&app, &found.order, &asker).await?, None))
 }
 
 /// Download a document
@@ -199,11 +200,26 @@ pub async fn document_pdf_response(
     asker: &CallerCredentials,
 ) -> Result<Response, Problem> {
     let order: OrderId = order.parse().map_err(|_no_id| Problem::not_found("order"))?;
-    load_authorized_order(app, order, asker)?;
+    let (found, _role) = load_authorized_order(app, order, asker)?;
     let number: DocumentNumber = number.parse().map_err(|_no_number| Problem::new(kinds::NOT_FOUND))?;
-    let documents = app.selling.order_documents(order).await?;
+    let documents = load_documents(app, &found.order, asker).await?;
     let document = documents.iter().find(|document| document.number == number);
     document_response(document.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?).await
+}
+
+/// Removes the documents that name a former buyer, unless the caller acts for the seller.
+pub fn retain_readable(app: &App, order: &Order, asker: &CallerCredentials, documents: &mut Vec<Document>) {
+    documents.retain(|document| !document.names_former_buyer || app.selling.may_manage_order(order, asker));
+}
+
+async fn load_documents(
+    app: &App,
+    order: &Order,
+    asker: &CallerCredentials,
+) -> Result<Vec<Document>, Problem> {
+    let mut documents = app.selling.order_documents(order.id).await?;
+    retain_readable(app, order, asker, &mut documents);
+    Ok(documents)
 }
 
 /// Checks that the caller may list an organization's documents at a venue: the organization has some there, as a guest

@@ -7,7 +7,9 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::document_pdf::{document_title, format_issue_date};
-use marquee_http::selling::documents::{document_path, document_pdf_response, validate_recipient};
+use marquee_http::selling::documents::{
+    document_path, document_pdf_response, retain_readable, validate_recipient,
+};
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentKind};
 use marquee_ledger::{Order, OrderId};
@@ -59,23 +61,25 @@ impl DocumentsSection {
         if app.replica.group().level() < levels::ORDER_LINES {
             return Ok(None);
         }
-        let documents = app.selling.unconfirmed_documents(order.id)?;
+        let mut documents = app.selling.unconfirmed_documents(order.id)?;
+        let is_first = documents.is_empty();
+        retain_readable(app, order, &visit.credentials(), &mut documents);
         let may_issue = order.can_have_documents()
             && app.selling.order_role(order, &visit.credentials()).is_some_and(|role| {
                 app.authorize_seller(visit.caller.caller(), Permission::Refund, order, role).is_ok()
             });
-        if documents.is_empty() && !may_issue {
+        let takes_address = may_issue && (is_first || order.billable_amount() > 0);
+        if documents.is_empty() && !takes_address {
             return Ok(None);
         }
         let has_invoice = documents.iter().any(|document| document.kind == DocumentKind::Invoice);
         let first_key = if order.needs_invoice() { "invoicing-get-invoice" } else { "invoicing-get-receipt" };
         let address_key = if has_invoice { "invoicing-correct" } else { "invoicing-with-address" };
-        let takes_address = may_issue && (documents.is_empty() || order.billable_amount() > 0);
         Ok(Some(Self {
             links: documents.iter().map(|document| DocumentLink::new(texts, document)).collect(),
             action: format!("/bookings/{}/documents", order.id),
             back,
-            first_label: documents.is_empty().then(|| texts.t(first_key)),
+            first_label: is_first.then(|| texts.t(first_key)),
             address_label: takes_address.then(|| texts.t(address_key)),
             recipient: documents.last().map_or_else(String::new, |document| document.recipient.clone()),
             max_chars: MAX_ANSWER_CHARS,
