@@ -10,8 +10,9 @@ use std::collections::HashMap;
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::checkout::{HoldOptions, Repricing};
+use marquee_ledger::command::Holder;
 use marquee_ledger::promo_codes::{CodeAccess, PromoCode, PromoRefusal, code_key, normalize_code};
-use marquee_ledger::{HoldId, PerformanceId, Refusal};
+use marquee_ledger::{AccountId, HoldId, PerformanceId, Refusal};
 use parking_lot::Mutex;
 
 use super::unpaid_limit::ClientNetwork;
@@ -35,7 +36,9 @@ enum Guesser {
     Network(ClientNetwork),
     /// An IPv6 /48, by its first network.
     Site(ClientNetwork),
-    /// The owner of a hold whose network is unknown.
+    /// The account that owns a hold whose network is unknown. Sellers' accounts can place any number of such holds.
+    Account(AccountId),
+    /// The guest who owns a hold whose network is unknown.
     Hold(HoldId),
     /// All of a performance's clients that are exempt from network limits.
     Exempt(PerformanceId),
@@ -95,11 +98,12 @@ impl SalesService {
             && hold.secret == request.secret
             && !hold.options().promo_code.eq_ignore_ascii_case(entered)
         {
-            let client = self
-                .0
-                .unpaid
-                .network_of(request.hold.0)
-                .map_or(Guesser::Hold(request.hold), Guesser::Network);
+            let owner = if let Holder::Account(account) = hold.holder {
+                Guesser::Account(account)
+            } else {
+                Guesser::Hold(request.hold)
+            };
+            let client = self.0.unpaid.network_of(request.hold.0).map_or(owner, Guesser::Network);
             self.try_code(client, hold.performance, entered)?;
         }
         Ok(())
