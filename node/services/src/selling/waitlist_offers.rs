@@ -123,6 +123,10 @@ pub async fn find_request(
     performance: PerformanceId,
     token: ConfirmationToken,
 ) -> Result<Option<(Party, Buyer)>, Failure> {
+    // During a rolling upgrade, the shard's leader may not know the query.
+    if replica.group().level() < levels::ORDER_LINES {
+        return Ok(None);
+    }
     let messages = fetch_messages(replica, token.shard, token.message, Some(performance)).await?;
     Ok(messages.into_iter().find_map(|Message { draft, written_ms, .. }| {
         let MessageSubject::Waitlist(WaitlistNotice::Confirm { party, secret }) = draft.about else {
