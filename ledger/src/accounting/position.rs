@@ -3,19 +3,21 @@
 //! The journal stores differences between results of [`Order::position`]. A change to the result for an existing order
 //! therefore needs a feature level and a correcting entry.
 
+use std::collections::BTreeMap;
+
 use super::{Channel, JournalAccount, JournalLine, PaymentMethod, TaxClass};
 use crate::history::Actor;
 use crate::money::PostingAccount;
 use crate::office::till::{INVOICE_METHOD, Tender};
 use crate::order::{Order, TicketStatus};
-use crate::pricing::{LineKind, LineRefund, OrderLine, Percent, TaxTotal, tax_totals};
+use crate::pricing::{LineKind, LineRefund, OrderLine, TaxTotal, tax_totals};
 use crate::purchase::{TillMethod, TillPayment};
 
 impl Order {
     /// Returns the order's balances by account and tax rate. They sum to zero, and none is zero.
     ///
     /// An amount retained from a cancellation keeps the tax of the canceled lines. Goodwill refunds and write-offs
-    /// reduce the tax of the valid lines in proportion, or of all lines if none is valid.
+    /// reduce the tax of the valid lines and the retained amounts in proportion.
     #[must_use]
     pub fn position(&self) -> Vec<JournalLine> {
         let mut position = Balances(Vec::new());
@@ -46,22 +48,24 @@ impl Order {
             position.add(JournalAccount::CashRounding, -payment.rounding);
         }
         for line in self.live_lines() {
-            position.add_revenue(revenue_account(&line.kind), line.tax_rate, -line.net, -line.tax);
+            let class = line.tax_rate.map_or(TaxClass::None, TaxClass::Rate);
+            position.add_revenue(revenue_account(&line.kind), class, -line.net, -line.tax);
             sales += line.amount();
         }
-        if retained != 0 {
-            retained = self.spread_retained(&mut position, retained);
-        }
-        if goodwill != 0 {
-            let has_ticket = self.valid_tickets().next().is_some();
-            let totals = if has_ticket { tax_totals(self.live_lines()) } else { tax_totals(self.lines()) };
-            goodwill = position.spread(JournalAccount::Goodwill, goodwill, &totals);
-        }
+        let untaxed = if self.pricing.is_some() { TaxClass::None } else { TaxClass::NotRecorded };
         // No order line explains what is left.
-        let tax = if self.pricing.is_some() { TaxClass::None } else { TaxClass::NotRecorded };
-        position.add_taxed(JournalAccount::Tickets, tax, sales);
-        position.add_taxed(JournalAccount::CancellationFees, tax, retained);
-        position.add_taxed(JournalAccount::Goodwill, tax, goodwill);
+        position.add_taxed(JournalAccount::Tickets, untaxed, sales);
+        if retained != 0 || goodwill != 0 {
+            let retained = self.retained_by_rate(-retained);
+            for part in self.goodwill_by_rate(goodwill, &retained) {
+                let class = part.rate.map_or(untaxed, TaxClass::Rate);
+                position.add_revenue(JournalAccount::Goodwill, class, part.net, part.tax);
+            }
+            for part in retained {
+                let class = part.rate.map_or(untaxed, TaxClass::Rate);
+                position.add_revenue(JournalAccount::CancellationFees, class, -part.net, -part.tax);
+            }
+        }
         if let Some(connected) = &self.choice.connected
             && self.is_first_posted_to(PostingAccount::Gateway)
         {
@@ -126,9 +130,10 @@ impl Order {
         self.capture_posting().is_some_and(|posting| posting.lines.iter().any(|line| line.0 == account))
     }
 
-    /// Assigns the credit `retained` to the reversed lines, starting with those that are never refunded. Returns the
-    /// rest.
-    fn spread_retained(&self, position: &mut Balances, mut retained: i64) -> i64 {
+    /// Divides an amount retained from cancellations among the tax rates of the reversed lines, starting with those
+    /// that are never refunded. Documents use the same result, so that their tax agrees with the journal.
+    pub(crate) fn retained_by_rate(&self, amount: i64) -> Vec<TaxTotal> {
+        let mut parts = Vec::new();
         let is_ended = self.valid_tickets().next().is_none();
         let is_void =
             |index: usize| self.tickets.get(index).is_none_or(|ticket| ticket.status != TicketStatus::Valid);
@@ -136,10 +141,18 @@ impl Order {
             let is_reversed =
                 |line: &&OrderLine| line.refund == rule && line.ticket().map_or(is_ended, is_void);
             let totals = tax_totals(self.lines().iter().filter(is_reversed));
-            let part = retained.max(-gross(&totals));
-            retained += position.spread(JournalAccount::CancellationFees, part, &totals) - part;
+            let part = (amount - gross(&parts)).min(gross(&totals));
+            parts.extend(divide(part, &totals));
         }
-        retained
+        with_untaxed_rest(amount, parts)
+    }
+
+    /// Divides a goodwill amount among the tax rates of the valid lines and of `retained`, or of all lines if those are
+    /// worth nothing. Refunding everything therefore leaves no tax at any rate.
+    pub(crate) fn goodwill_by_rate(&self, amount: i64, retained: &[TaxTotal]) -> Vec<TaxTotal> {
+        let billed = merge_rates(tax_totals(self.live_lines()).iter().chain(retained));
+        let basis = if gross(&billed) > 0 { billed } else { tax_totals(self.lines()) };
+        with_untaxed_rest(amount, divide(amount, &basis))
     }
 }
 
@@ -168,24 +181,9 @@ impl Balances {
         }
     }
 
-    fn add_revenue(&mut self, account: JournalAccount, rate: Option<Percent>, net: i64, tax: i64) {
-        let class = rate.map_or(TaxClass::None, TaxClass::Rate);
+    fn add_revenue(&mut self, account: JournalAccount, class: TaxClass, net: i64, tax: i64) {
         self.add_taxed(account, class, net);
         self.add_taxed(JournalAccount::Tax, class, tax);
-    }
-
-    /// Divides a gross amount among tax rates, and into net and tax, in the proportions of `totals`. Returns the rest,
-    /// which is zero unless the totals are.
-    fn spread(&mut self, account: JournalAccount, mut amount: i64, totals: &[TaxTotal]) -> i64 {
-        let mut whole = gross(totals);
-        for total in totals.iter().filter(|total| total.net + total.tax > 0) {
-            let weight = total.net + total.tax;
-            let part = share(amount, weight, whole);
-            let tax = share(part, total.tax, weight);
-            self.add_revenue(account, total.rate, part - tax, tax);
-            (amount, whole) = (amount - part, whole - weight);
-        }
-        amount
     }
 
     fn into_lines(mut self) -> Vec<JournalLine> {
@@ -202,6 +200,37 @@ const fn revenue_account(kind: &LineKind) -> JournalAccount {
         LineKind::AddOn { .. } => JournalAccount::AddOns,
         LineKind::Donation => JournalAccount::Donations,
     }
+}
+
+/// Divides a gross amount among tax rates, and into net and tax, in the proportions of `totals`. The parts sum to the
+/// amount unless the totals are zero.
+fn divide(mut amount: i64, totals: &[TaxTotal]) -> Vec<TaxTotal> {
+    let (mut whole, mut parts) = (gross(totals), Vec::new());
+    for total in totals.iter().filter(|total| total.net + total.tax > 0) {
+        let weight = total.net + total.tax;
+        let part = share(amount, weight, whole);
+        let tax = share(part, total.tax, weight);
+        parts.push(TaxTotal { rate: total.rate, net: part - tax, tax });
+        (amount, whole) = (amount - part, whole - weight);
+    }
+    parts
+}
+
+/// Sums `parts` by rate, and adds an untaxed part if they do not reach `amount`.
+fn with_untaxed_rest(amount: i64, mut parts: Vec<TaxTotal>) -> Vec<TaxTotal> {
+    parts.push(TaxTotal { rate: None, net: amount - gross(&parts), tax: 0 });
+    merge_rates(parts.iter())
+}
+
+/// Returns one total for each rate that has an amount.
+fn merge_rates<'t>(parts: impl Iterator<Item = &'t TaxTotal>) -> Vec<TaxTotal> {
+    let mut totals = BTreeMap::new();
+    for part in parts.filter(|part| part.net != 0 || part.tax != 0) {
+        let total = totals.entry(part.rate).or_insert(TaxTotal { rate: part.rate, net: 0, tax: 0 });
+        total.net += part.net;
+        total.tax += part.tax;
+    }
+    totals.into_values().collect()
 }
 
 fn gross(totals: &[TaxTotal]) -> i64 {

@@ -5,17 +5,16 @@ use std::collections::BTreeMap;
 use super::{DocumentItem, DocumentLine, TicketLabel};
 use crate::money::PostingAccount;
 use crate::order::{Order, RefundStatus, TicketStatus};
-use crate::pricing::{LineKind, LineRefund, TaxTotal};
+use crate::pricing::{LineKind, TaxTotal};
 
 /// Positions of the lines that follow the sold items.
 const RETAINED_POSITION: u32 = u32::MAX - 1;
 const GOODWILL_POSITION: u32 = u32::MAX;
 
-/// A sold item, with the facts that decide whether it is still billed.
+/// A sold item, with the ticket that decides whether it is still billed.
 struct SoldLine {
     line: DocumentLine,
     ticket: Option<usize>,
-    refund: LineRefund,
 }
 
 pub(crate) fn total(lines: &[DocumentLine]) -> i64 {
@@ -45,14 +44,13 @@ pub(crate) fn billable_lines(order: &Order, labels: &[TicketLabel]) -> Vec<Docum
     let has_ticket = order.valid_tickets().next().is_some();
     let is_valid =
         |index: usize| order.tickets.get(index).is_some_and(|ticket| ticket.status == TicketStatus::Valid);
-    let (live, reversed): (Vec<_>, Vec<_>) =
-        sold_lines(order, labels).into_iter().partition(|sold| sold.ticket.map_or(has_ticket, is_valid));
-    let mut lines: Vec<DocumentLine> = live.into_iter().map(|sold| sold.line).collect();
-    let retained = -order.balance(PostingAccount::Fees);
-    lines.extend(spread(retained, &retainable(order, reversed), RETAINED_POSITION, &DocumentItem::Retained));
-    let goodwill = granted_goodwill(order).min(total(&lines));
-    let goodwill = spread(goodwill, &lines, GOODWILL_POSITION, &DocumentItem::Goodwill);
-    lines.extend(goodwill.into_iter().map(negate));
+    let live = sold_lines(order, labels).into_iter().filter(|sold| sold.ticket.map_or(has_ticket, is_valid));
+    let mut lines: Vec<DocumentLine> = live.map(|sold| sold.line).collect();
+    let retained = order.retained_by_rate((-order.balance(PostingAccount::Fees)).max(0));
+    lines.extend(retained.iter().map(|part| line_of(part, RETAINED_POSITION, DocumentItem::Retained)));
+    let goodwill = order.goodwill_by_rate(granted_goodwill(order).min(total(&lines)).max(0), &retained);
+    lines
+        .extend(goodwill.iter().map(|part| negate(line_of(part, GOODWILL_POSITION, DocumentItem::Goodwill))));
     lines
 }
 
@@ -89,7 +87,6 @@ fn sold_lines(order: &Order, labels: &[TicketLabel]) -> Vec<SoldLine> {
                 tax: 0,
             },
             ticket: Some(index),
-            refund: LineRefund::ByPolicy,
         });
         return lines.collect();
     }
@@ -103,27 +100,9 @@ fn sold_lines(order: &Order, labels: &[TicketLabel]) -> Vec<SoldLine> {
         SoldLine {
             line: DocumentLine { position, item, tax_rate: line.tax_rate, net: line.net, tax: line.tax },
             ticket: line.ticket(),
-            refund: line.refund,
         }
     });
     lines.collect()
-}
-
-/// Returns the parts of the reversed lines that their refund rules let the seller keep, or else the whole lines. The
-/// postings record only the sum that was kept, so these parts determine its tax rates.
-fn retainable(order: &Order, reversed: Vec<SoldLine>) -> Vec<DocumentLine> {
-    let kept = reversed.iter().map(|SoldLine { line, refund, .. }| {
-        let amount = line.net + line.tax;
-        let kept = match refund {
-            LineRefund::ByPolicy => amount - order.refund_policy.refunded_amount(amount),
-            LineRefund::Refunded => 0,
-            LineRefund::Retained => amount,
-        };
-        let tax = share(line.tax, kept, amount);
-        DocumentLine { net: kept - tax, tax, ..line.clone() }
-    });
-    let kept: Vec<DocumentLine> = kept.collect();
-    if total(&kept) > 0 { kept } else { reversed.into_iter().map(|sold| sold.line).collect() }
 }
 
 /// Returns the refunds that canceled no ticket. Write-offs share their account, but do not change the price.
@@ -133,32 +112,6 @@ fn granted_goodwill(order: &Order) -> i64 {
         + written_off.map(|refund| refund.amount).sum::<i64>()
 }
 
-/// Divides `amount` among the tax rates of `basis`, in proportion to their amounts. Returns no line unless it is positive.
-fn spread(mut amount: i64, basis: &[DocumentLine], position: u32, item: &DocumentItem) -> Vec<DocumentLine> {
-    let (mut rest, mut lines) = (total(basis), Vec::new());
-    for rate in by_rate(basis) {
-        let gross = rate.net + rate.tax;
-        let part = share(amount, gross, rest);
-        let tax = share(rate.tax, part, gross);
-        (amount, rest) = (amount - part, rest - gross);
-        if part > 0 {
-            lines.push(DocumentLine {
-                position,
-                item: item.clone(),
-                tax_rate: rate.rate,
-                net: part - tax,
-                tax,
-            });
-        }
-    }
-    lines
-}
-
-/// Returns `amount * part / whole`, rounded half up, or 0 if `whole` is not positive.
-fn share(amount: i64, part: i64, whole: i64) -> i64 {
-    if whole <= 0 {
-        return 0;
-    }
-    let rounded = (i128::from(amount) * i128::from(part) + i128::from(whole / 2)) / i128::from(whole);
-    i64::try_from(rounded).unwrap_or(amount)
+const fn line_of(part: &TaxTotal, position: u32, item: DocumentItem) -> DocumentLine {
+    DocumentLine { position, item, tax_rate: part.rate, net: part.net, tax: part.tax }
 }

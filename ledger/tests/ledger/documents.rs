@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::checkout::Checkout;
+use marquee_ledger::accounting::JournalAccount;
 use marquee_ledger::command::{BuyerChange, CancellingParty, PaymentChoice, Secret};
 use marquee_ledger::documents::DocumentKind::{CreditNote, Invoice, Receipt};
 use marquee_ledger::documents::{
@@ -11,7 +12,7 @@ use marquee_ledger::documents::{
 };
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::pricing::{PayLater, Percent, SalesRules, Tax, TaxRounding};
+use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, PayLater, Percent, SalesRules, Tax, TaxRounding};
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::{AccountId, Command, OrderId, OrganizationId, Outcome, Refusal, levels};
 
@@ -19,6 +20,10 @@ use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
 
 /// Tickets cost 10.00 including 19 % tax, and a buyer who cancels gets 80 % back.
 fn open_ledger() -> TestLedger {
+    open_ledger_with_fees(Vec::new())
+}
+
+fn open_ledger_with_fees(fees: Vec<Fee>) -> TestLedger {
     let mut ledger = TestLedger::new();
     ledger.level = levels::ORDER_LINES;
     let layout = fixture::parse_layout("........");
@@ -28,6 +33,7 @@ fn open_ledger() -> TestLedger {
     terms.rules = Some(Arc::new(SalesRules {
         tax: Some(Tax { rate: Percent(190_000), is_included: true, rounding: TaxRounding::Line }),
         pay_later: Some(PayLater { days: 7, max_tickets: 8, instructions: "IBAN DE00".to_owned() }),
+        fees,
         ..SalesRules::default()
     }));
     ledger.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
@@ -99,6 +105,39 @@ fn every_reversal_is_credited_with_its_tax() {
         [(Receipt, 2_000, 320), (CreditNote, -800, -128), (CreditNote, -300, -48), (CreditNote, -900, -144)]
     );
     assert!(documents(&ledger, order).iter().all(|document| document.recipient.is_empty()));
+}
+
+#[test]
+fn documents_and_the_journal_agree_on_tax_with_two_rates() {
+    let mut ledger = open_ledger_with_fees(vec![Fee {
+        name: "Service".to_owned(),
+        scope: FeeScope::Ticket,
+        fixed: 300,
+        percent: Percent(0),
+        is_grossed_up: false,
+        tax_rate: Some(Percent(70_000)),
+        refund: LineRefund::Retained,
+        is_online_only: false,
+    }]);
+    let order = place_order(&mut ledger, 0, fixture::sandbox_payment());
+    ledger.apply_command(fixture::capture_command(order, 2_600)).unwrap();
+    issue(&mut ledger, 1, order, "").unwrap();
+    let agreed_tax = |ledger: &TestLedger| {
+        let position = ledger.read(|reader| reader.order(order)).unwrap().unwrap().position();
+        let taxes = position.iter().filter(|line| line.account == JournalAccount::Tax);
+        let journaled: i64 = taxes.map(|line| -line.amount).sum();
+        let billed: i64 = amounts(ledger, order).iter().map(|(_kind, _total, tax)| tax).sum();
+        assert_eq!(billed, journaled);
+        billed
+    };
+    cancel(&mut ledger, order, 0, CancellingParty::Buyer);
+    agreed_tax(&ledger);
+    cancel(&mut ledger, order, 1, CancellingParty::Seller);
+    assert!(agreed_tax(&ledger) > 0);
+    // The seller refunds the retained fee and share as well.
+    let rest = Command::RefundOrder { order, amount: Some(500), reason: String::new(), by: None };
+    ledger.apply_command(rest).unwrap();
+    assert_eq!(agreed_tax(&ledger), 0);
 }
 
 #[test]
