@@ -1,6 +1,6 @@
 //! The trait that every gateway implements, and its request, response and error types.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, ops::Range, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
 use futures_util::future::BoxFuture;
@@ -115,8 +115,14 @@ pub trait PaymentGateway: Send + Sync + 'static {
         })
     }
 
-    /// Like [`events`](Self::events), with times and amounts. Omits events that cannot be parsed.
-    fn dated_events(&self, _since: Timestamp, _after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+    /// Lists the outcomes of payments, refunds and disputes in `time`, however long ago. A gateway that no longer has
+    /// its events returns each object's current state, dated at the object's creation, and may add earlier disputes.
+    /// Omits records that cannot be parsed.
+    fn dated_events(
+        &self,
+        _time: Range<Timestamp>,
+        _after: Option<EventId>,
+    ) -> GatewayFuture<'_, DatedEventPage> {
         Box::pin(async {
             Err(GatewayError::refused("not_offered", "this gateway does not support listing events"))
         })
@@ -462,7 +468,7 @@ pub struct DatedEventPage {
 pub struct DatedEvent {
     /// The event as a webhook reports it.
     pub event: GatewayEvent,
-    /// The time of the event by the gateway's clock, in Unix milliseconds.
+    /// The time of the event, or else of its object's creation, by the gateway's clock, in Unix milliseconds.
     pub created_ms: i64,
     /// The amount of the intent, for [`EventKind::Intent`].
     pub intent_amount: Option<Money>,

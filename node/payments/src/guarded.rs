@@ -3,6 +3,7 @@
 
 use std::{
     collections::BTreeMap,
+    ops::Range,
     sync::{Arc, OnceLock},
     time::Duration,
 };
@@ -334,8 +335,12 @@ impl PaymentGateway for GuardedGateway {
         Box::pin(self.call(Endpoint::Other, self.inner.events(since, after)))
     }
 
-    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
-        Box::pin(self.call(Endpoint::Other, self.inner.dated_events(since, after)))
+    fn dated_events(
+        &self,
+        time: Range<Timestamp>,
+        after: Option<EventId>,
+    ) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(self.call(Endpoint::Other, self.inner.dated_events(time, after)))
     }
 
     fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {

@@ -321,8 +321,6 @@ struct SettlementAccountBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = GatewayComparison)]
 struct GatewayComparisonBody {
-    /// The time at which the comparison begins, if the gateway no longer lists the earlier part; otherwise null.
-    shortened_from: Option<String>,
     /// The totals of each currency.
     totals: Vec<GatewayAmountsBody>,
     /// Up to 1,000 orders whose amounts differ, mismatches first.
@@ -351,7 +349,7 @@ struct GatewayDifferenceBody {
     /// The order.
     #[schema(value_type = String)]
     booking_id: OrderId,
-    /// `timing` if the amounts agree once the days before and after are included, and otherwise `mismatch`.
+    /// `timing` if both sides have the same amounts on different days, and otherwise `mismatch`.
     cause: &'static str,
     /// The order's amounts in the selected time.
     amounts: GatewayAmountsBody,
@@ -542,10 +540,6 @@ impl From<GatewayComparison> for GatewayComparisonBody {
                 cause: found.cause(),
                 amounts: amounts(found.currency, found.journal, found.gateway),
             });
-        Self {
-            shortened_from: comparison.shortened_from_ms.map(format_timestamp),
-            totals: totals.collect(),
-            differences: differences.collect(),
-        }
+        Self { totals: totals.collect(), differences: differences.collect() }
     }
 }

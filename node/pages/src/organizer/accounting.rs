@@ -129,7 +129,6 @@ pub(super) async fn show_accounting(
     {
         periods = Some(PeriodsView::new(&desk, only, &closed));
     }
-    let zone = books.venues.first().map(|first| first.zone.clone());
     let settlement = Settlement::load(app, books, is_compared).await;
     let missing = settlement.unreachable.iter();
     let mut warnings: Vec<String> = missing
@@ -142,9 +141,6 @@ pub(super) async fn show_accounting(
         Some(Ok(comparison)) => {
             tables.push(SettlementTable::Gateway);
             tables.extend((!comparison.differences.is_empty()).then_some(SettlementTable::Differences));
-            if let Some((at_ms, zone)) = comparison.shortened_from_ms.zip(zone) {
-                warnings.push(say.with("accounting-shortened", "time", &say.format_time(at_ms, &zone).text));
-            }
         }
     }
     let sections = tables

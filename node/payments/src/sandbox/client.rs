@@ -1,6 +1,6 @@
 //! The sandbox as a [`PaymentGateway`].
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::Range, sync::Arc, time::Duration};
 
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use bytes::Bytes;
@@ -245,13 +245,17 @@ impl PaymentGateway for Client {
 
     fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
         Box::pin(async move {
-            let DatedEventPage { events, next } = self.dated_events(since, after).await?;
+            let DatedEventPage { events, next } = self.dated_events(since..Timestamp::MAX, after).await?;
             let events = events.into_iter().map(|dated| dated.event).collect();
             Ok(EventPage { events, unreadable: Vec::new(), next })
         })
     }
 
-    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
+    fn dated_events(
+        &self,
+        time: Range<Timestamp>,
+        after: Option<EventId>,
+    ) -> GatewayFuture<'_, DatedEventPage> {
         Box::pin(async move {
             let query = form_urlencoded::Serializer::new(String::new())
                 .append_pair("limit", &EVENTS_PAGE_SIZE.to_string())
@@ -261,8 +265,9 @@ impl PaymentGateway for Client {
             let is_last = listed.data.len() < EVENTS_PAGE_SIZE;
             let next =
                 listed.data.last().map(|event| EventId::new(event.id.clone())).filter(|_last| !is_last);
-            let recent = listed.data.into_iter().filter(|event| event.created_ms >= since.as_millisecond());
-            Ok(DatedEventPage { events: recent.filter_map(to_dated_event).collect(), next })
+            let time_ms = time.start.as_millisecond()..time.end.as_millisecond();
+            let selected = listed.data.into_iter().filter(|event| time_ms.contains(&event.created_ms));
+            Ok(DatedEventPage { events: selected.filter_map(to_dated_event).collect(), next })
         })
     }
 

@@ -19,6 +19,7 @@
 //! | refund | `POST /v1/refunds` with `metadata[order]`, `[key]` and `[reason]`; `requires_action` is `Pending`, `canceled` is `Failed` |
 //! | metadata | `metadata[recovery_0]` and following: see `metadata` |
 //! | find a refund | `GET /v1/refunds` of the intent, by `metadata[key]` |
+//! | settlement | `GET /v1/payment_intents`, `/v1/refunds` and `/v1/disputes` by creation time: see `history` |
 //! | connected accounts | `/v1/accounts`, `/v1/account_links`, and the same calls with `Stripe-Account`: see `connect` |
 //!
 //! Cards, wallets and instant bank payments are offered as enabled in the Stripe account. Methods that settle
@@ -45,6 +46,7 @@
 mod amount;
 mod checkout;
 mod connect;
+mod history;
 mod metadata;
 mod methods;
 mod webhook;
@@ -56,6 +58,7 @@ pub use amount::{amount_step, check_price, minimum_charge};
 mod tests;
 
 use std::{
+    ops::Range,
     sync::{Arc, atomic::AtomicBool},
     time::Duration,
 };
@@ -493,11 +496,12 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    fn dated_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, DatedEventPage> {
-        Box::pin(async move {
-            let (data, next) = self.list_events(since, after).await?;
-            Ok(DatedEventPage { events: data.iter().filter_map(webhook::parse_dated_event).collect(), next })
-        })
+    fn dated_events(
+        &self,
+        time: Range<Timestamp>,
+        after: Option<EventId>,
+    ) -> GatewayFuture<'_, DatedEventPage> {
+        Box::pin(self.list_history(time, after))
     }
 
     /// Registers the domain, which is idempotent, then revalidates it, which may activate a wallet.

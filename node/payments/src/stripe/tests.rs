@@ -216,6 +216,34 @@ const MOCK_EXCHANGES: &[MockExchange] = &[
         400,
         shape!("error_checkout_not_open"),
     ),
+    mock_exchange(
+        "GET",
+        "/v1/payment_intents?created%5Bgte%5D=1764000000&created%5Blte%5D=1765000000&limit=100&starting_after=pi_3SpaidKwdIwHu7ix28a3tqPa",
+        &[],
+        200,
+        concat!(r#"{"has_more": false, "data": ["#, "]}"),
+    ),
+    mock_exchange(
+        "GET",
+        "/v1/payment_intents?created%5Bgte%5D=1764000000&created%5Blte%5D=1765000000&limit=100",
+        &[],
+        200,
+        concat!(r#"{"has_more": true, "data": ["#, shape!("intent_succeeded"), "]}"),
+    ),
+    mock_exchange(
+        "GET",
+        "/v1/refunds?created%5Bgte%5D=1764000000&created%5Blte%5D=1765000000&limit=100",
+        &[],
+        200,
+        concat!(r#"{"has_more": false, "data": ["#, shape!("refund_failed"), "]}"),
+    ),
+    mock_exchange(
+        "GET",
+        "/v1/disputes?created%5Bgte%5D=1748448000&created%5Blte%5D=1765000000&limit=100",
+        &[],
+        200,
+        concat!(r#"{"has_more": false, "data": ["#, shape!("dispute_lost"), "]}"),
+    ),
     mock_exchange("GET", "/v1/disputes/dp_1Mlost", &[], 200, shape!("dispute_lost")),
     mock_exchange(
         "GET",
@@ -482,4 +510,22 @@ fn keys_are_not_printed() {
     let options = StripeOptions::new(Secret::new("sk_live_x"), Secret::new("whsec_x"));
     let printed = format!("{options:?}");
     assert!(!printed.contains("sk_live") && !printed.contains("whsec"), "{printed}");
+}
+
+#[tokio::test]
+async fn the_history_pages_through_intents_refunds_and_disputes() {
+    let mock = MockStripe::start().await;
+    let [start, end] = [1_764_000_000, 1_765_000_000].map(|second| Timestamp::from_second(second).unwrap());
+    let (mut events, mut after) = (Vec::new(), None);
+    for _page in 0..4 {
+        let page = mock.stripe.dated_events(start..end, after).await.unwrap();
+        events.extend(page.events);
+        after = page.next;
+    }
+    assert_eq!(after, None);
+    let times: Vec<i64> = events.iter().map(|dated| dated.created_ms).collect();
+    assert_eq!(times, [1_764_000_000_000, 1_764_000_100_000, 1_764_000_600_000]);
+    assert!(events.iter().all(|dated| dated.event.intent.as_str() == PAID_INTENT_ID));
+    assert_eq!(events[0].intent_amount.as_ref().map(|amount| amount.minor), Some(2_500));
+    assert!(matches!(&events[2].event.kind, EventKind::Dispute(lost) if lost.status == DisputeStatus::Lost));
 }

@@ -8,8 +8,7 @@ use serde::{Deserialize, de::IgnoredAny};
 
 use super::wire::{DisputeObject, IntentObject, RefundObject};
 use crate::{
-    DatedEvent, Dispute, EventId, EventKind, GatewayError, GatewayEvent, Intent, Refund, Secret,
-    WebhookError,
+    Dispute, EventId, EventKind, GatewayError, GatewayEvent, Intent, Refund, Secret, WebhookError,
     signature::{check_timestamp, header_text, hmac_sha256},
 };
 
@@ -114,19 +113,6 @@ pub(super) fn parse_event(body: &[u8]) -> Result<Option<GatewayEvent>, EventErro
         }
         _ => None,
     })
-}
-
-/// Like [`parse_event`], with the event's time and its intent's amount. Returns `None` for a malformed event too.
-pub(super) fn parse_dated_event(listed: &serde_json::Value) -> Option<DatedEvent> {
-    let event = parse_event(listed.to_string().as_bytes()).ok()??;
-    let intent_amount = match event.kind {
-        EventKind::Intent(_) => {
-            let object: IntentObject = serde_json::from_value(listed["data"]["object"].clone()).ok()?;
-            Some(Intent::try_from(object).ok()?.amount)
-        }
-        EventKind::Refund(_) | EventKind::Dispute(_) => None,
-    };
-    Some(DatedEvent { event, created_ms: listed["created"].as_i64()?.saturating_mul(1_000), intent_amount })
 }
 
 /// Returns `None` for an object that does not belong to Marquee.

@@ -104,7 +104,7 @@ pub(super) struct DisputeObject {
     status: String,
 }
 
-/// A page of events, newest first.
+/// A page of events or other unparsed objects, newest first.
 #[derive(Debug, Deserialize)]
 pub(super) struct EventList {
     pub(super) data: Vec<Value>,

@@ -1,4 +1,4 @@
-//! Compares the journal's gateway account with the gateway's own events for the same time.
+//! Compares the journal's gateway account with the gateway's own records for the same time.
 //!
 //! The two sides stamp a movement a little apart. Both are therefore also summed for a margin around the selected time.
 //! An order that agrees once the margin is included differs only in timing.
@@ -22,8 +22,6 @@ use super::merchants::Merchant;
 use crate::accounting::{Books, VenueBooks};
 
 const DAY_MS: u64 = 86_400_000;
-/// Stripe keeps events for 30 days. One day is left for the margin.
-const HISTORY_MS: u64 = 29 * DAY_MS;
 const MARGIN_MS: u64 = DAY_MS;
 /// How far before the selected time the events begin, so that a refund's earlier status is known when it changes.
 const LOOKBACK_MS: u64 = 7 * DAY_MS;
@@ -35,8 +33,6 @@ const TIMEOUT: Duration = Duration::from_secs(40);
 /// The journal's and the gateway's totals for the same time.
 #[derive(Debug, Default)]
 pub struct GatewayComparison {
-    /// The time at which the comparison begins if the gateway no longer lists the earlier part, in Unix milliseconds.
-    pub shortened_from_ms: Option<u64>,
     /// Payments minus refunds and chargebacks in each currency: the journal's, then the gateway's.
     pub totals: BTreeMap<Currency, (i64, i64)>,
     /// The orders whose amounts differ, mismatches first.
@@ -54,7 +50,7 @@ pub struct GatewayDifference {
     pub journal: i64,
     /// The gateway's amount, in minor units.
     pub gateway: i64,
-    /// Whether the amounts agree once the days before and after are included.
+    /// Whether the amounts agree once the days before and after are included, or differ only in a chargeback's date.
     pub is_timing: bool,
 }
 
@@ -97,6 +93,8 @@ impl ComparisonError {
 struct Sums {
     inside: i64,
     with_margin: i64,
+    /// The gateway's lost disputes, whatever their time.
+    chargebacks: i64,
 }
 
 impl Sums {
@@ -118,6 +116,7 @@ struct Movement {
     at_ms: u64,
     currency: Currency,
     amount: i64,
+    is_dispute: bool,
 }
 
 impl Outbox {
@@ -139,17 +138,13 @@ impl Outbox {
         gateway: &str,
         books: &Books,
     ) -> Result<GatewayComparison, ComparisonError> {
-        let oldest_ms = self.0.replica.now_ms().saturating_sub(HISTORY_MS);
-        let is_shortened = books.venues.iter().any(|venue| venue.time.start < oldest_ms);
-        let mut comparison = GatewayComparison {
-            shortened_from_ms: is_shortened.then_some(oldest_ms),
-            ..GatewayComparison::default()
-        };
+        let now_ms = self.0.replica.now_ms();
+        let mut comparison = GatewayComparison::default();
         let times: BTreeMap<u32, Range<u64>> = books
             .venues
             .iter()
-            .map(|venue| (venue.id.partition(), venue.time.start.max(oldest_ms)..venue.time.end))
-            .filter(|(_venue, time)| !time.is_empty())
+            .map(|venue| (venue.id.partition(), venue.time.clone()))
+            .filter(|(_venue, time)| !time.is_empty() && time.start <= now_ms)
             .collect();
         if times.is_empty() {
             return Ok(comparison);
@@ -174,7 +169,10 @@ impl Outbox {
             let total = comparison.totals.entry(currency).or_default();
             *total = (total.0.saturating_add(journal), total.1.saturating_add(gateway));
             if journal != gateway {
-                let is_timing = ours.with_margin == theirs.with_margin;
+                // Stripe dates a dispute by its opening, and the journal by its loss, which can be months later.
+                let gap = ours.with_margin.abs_diff(theirs.with_margin);
+                let is_timing = gap == 0
+                    || (gap == theirs.chargebacks.unsigned_abs() && is_charged_back(books, order).await?);
                 comparison.differences.push(GatewayDifference {
                     order,
                     currency,
@@ -197,10 +195,13 @@ impl Outbox {
     ) -> Result<(), ComparisonError> {
         let client = self.require_client(merchant)?;
         let start_ms = times.values().map(|time| time.start).min().unwrap_or(0).saturating_sub(LOOKBACK_MS);
-        let since = Timestamp::from_millisecond(start_ms as i64).unwrap_or(Timestamp::MAX);
+        let end_ms = times.values().map(|time| with_margin(time).end).max().unwrap_or(0);
+        let end_ms = end_ms.min(self.0.replica.now_ms().saturating_add(MARGIN_MS));
+        let [start, end] = [start_ms, end_ms]
+            .map(|at_ms| Timestamp::from_millisecond(at_ms as i64).unwrap_or(Timestamp::MAX));
         let (mut events, mut after) = (Vec::new(), None);
         loop {
-            let page = client.dated_events(since, after).await?;
+            let page = client.dated_events(start..end, after).await?;
             if events.len() + page.events.len() > RECORDS_MAX {
                 return Err(ComparisonError::TooLarge);
             }
@@ -216,7 +217,7 @@ impl Outbox {
                 orders.insert(event.intent.clone(), order.parse().ok());
             }
         }
-        for Movement { intent, at_ms, currency, amount } in movements(&events) {
+        for Movement { intent, at_ms, currency, amount, is_dispute } in movements(&events) {
             if !orders.contains_key(&intent) {
                 let order = match self.order_for_intent(merchant, &intent).await {
                     // The gateway account may also serve another shop.
@@ -227,9 +228,13 @@ impl Outbox {
             }
             if let Some(order) = orders.get(&intent).copied().flatten()
                 && let Some(time) = times.get(&order.partition())
-                && with_margin(time).contains(&at_ms)
+                && (is_dispute || with_margin(time).contains(&at_ms))
             {
-                sums.entry((order, currency)).or_default().add(time, at_ms, amount);
+                let sum = sums.entry((order, currency)).or_default();
+                sum.add(time, at_ms, amount);
+                if is_dispute {
+                    sum.chargebacks = sum.chargebacks.saturating_add(amount);
+                }
             }
         }
         Ok(())
@@ -288,6 +293,14 @@ async fn remove_other_sellers(
     Ok(())
 }
 
+/// Returns whether the ledger has recorded a lost dispute for the order.
+async fn is_charged_back(books: &Books, order: OrderId) -> Result<bool, Failure> {
+    let venue = books.venues.iter().find(|venue| venue.id.partition() == order.partition());
+    let Some(venue) = venue else { return Ok(false) };
+    let found = books.query(venue.id, OrdersByIdQuery(vec![order])).await?;
+    Ok(found.iter().any(|(order, _receipt)| order.is_charged_back()))
+}
+
 const fn with_margin(time: &Range<u64>) -> Range<u64> {
     time.start.saturating_sub(MARGIN_MS)..time.end.saturating_add(MARGIN_MS)
 }
@@ -312,16 +325,24 @@ fn movements(events: &[DatedEvent]) -> Vec<Movement> {
             },
         };
         let Ok(currency) = money.currency.parse::<Currency>() else { continue };
-        states.push((*created_ms, money.minor.saturating_mul(sign), object, currency, &event.intent));
+        let is_dispute = matches!(event.kind, EventKind::Dispute(_));
+        states.push((
+            *created_ms,
+            money.minor.saturating_mul(sign),
+            object,
+            currency,
+            &event.intent,
+            is_dispute,
+        ));
     }
     // At the same time, a failed refund or won dispute sorts after the amount that it reverses.
     states.sort_unstable();
     let (mut effects, mut movements) = (BTreeMap::new(), Vec::new());
-    for (created_ms, effect, object, currency, intent) in states {
+    for (created_ms, effect, object, currency, intent, is_dispute) in states {
         let amount = effect.saturating_sub(effects.insert(object, effect).unwrap_or(0));
         if amount != 0 {
             let at_ms = u64::try_from(created_ms).unwrap_or(0);
-            movements.push(Movement { intent: intent.clone(), at_ms, currency, amount });
+            movements.push(Movement { intent: intent.clone(), at_ms, currency, amount, is_dispute });
         }
     }
     movements
