@@ -54,7 +54,7 @@ const fn email_only_paragraph(key: &'static str, href: &'static str) -> Paragrap
 }
 
 /// All articles, with the most common questions first.
-pub(crate) static ARTICLES: [HelpArticle; 13] = [
+pub(crate) static ARTICLES: [HelpArticle; 14] = [
     HelpArticle {
         name: "no-ticket",
         title: "art-no-ticket",
