@@ -170,7 +170,7 @@ fn ticket_limit_and_cutoff_apply() {
 }
 
 /// Returns whether the party can sit in `free`, by trying every position in the layout.
-fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
+pub(crate) fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
     let (mut free, mut run, mut longest, mut total) = (free.iter(), 0, 0, 0);
     for (nth, seat) in layout.rows.iter().flat_map(|row| row.seats.iter().enumerate()) {
         let category = &layout.categories[usize::from(seat.category)];
@@ -239,6 +239,6 @@ fn no_earlier_fitting_party_is_passed_over() {
     assert!(offers > 40, "only {offers} offers were checked");
 }
 
-fn seat_statuses(stage: &TestLedger) -> Vec<SeatStatus> {
+pub(crate) fn seat_statuses(stage: &TestLedger) -> Vec<SeatStatus> {
     stage.read(|ledger| ledger.availability(PERFORMANCE).unwrap().unwrap().statuses)
 }

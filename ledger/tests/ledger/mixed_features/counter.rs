@@ -5,7 +5,7 @@ use std::ops::Range;
 use marquee_ledger::command::Selection;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::office::allotment::{
-    AllotmentCommand, AllotmentSeats, Branch, BranchCommand, BranchRequest,
+    AllotmentCommand, AllotmentSeats, Branch, BranchCommand, BranchRequest, SalesLogEntry,
 };
 use marquee_ledger::office::door::{DoorCommand, Scan, ScanUndo};
 use marquee_ledger::office::member::ClerkPermissions;
@@ -13,7 +13,8 @@ use marquee_ledger::office::till::{
     DeviceJob, Operation, ReceiptEvent, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{AllotmentId, Command, OfficeId, OrderId, Outcome, TillId};
+use marquee_ledger::pricing::OrderLine;
+use marquee_ledger::{AllotmentId, Command, OfficeId, OrderId, Outcome, TillId, levels};
 
 use super::oracle::{Identifier, Invariant};
 use super::world::{Admission, Incident, Message, Method, Purchase, World};
@@ -24,6 +25,8 @@ pub(super) const OPENING_FLOAT: i64 = 100_000;
 const VENUE_OFFICE: OfficeId = OfficeId::for_venue(VENUE);
 /// The branch's index in [`Counters::tills`]. The other tills are the venue's.
 const BRANCH_TILL: usize = 2;
+/// The smallest cash amount of each till from feature level 12 on.
+const CASH_INCREMENTS: [i64; 3] = [1, 5, 10];
 
 #[derive(Clone)]
 pub(super) struct Counters {
@@ -61,8 +64,13 @@ impl Counters {
         let Some(OfficeOutcome::Allotted(allotment)) = allotted else { panic!("{allotted:?}") };
         let grant = ledger.read(|reader| reader.allotment_grant(allotment)).unwrap().unwrap();
         run(ledger, branch, OfficeCommand::Branch(BranchCommand::Accept(Box::new(grant))));
-        let tills = [VENUE_OFFICE.till(1), VENUE_OFFICE.till(2), branch.till(1)].map(|id| {
-            let open = Operation::Open(default_terms().currency, OPENING_FLOAT);
+        let tills = [VENUE_OFFICE.till(1), VENUE_OFFICE.till(2), branch.till(1)];
+        let tills = std::array::from_fn(|till| {
+            let (id, currency, increment) = (tills[till], default_terms().currency, CASH_INCREMENTS[till]);
+            let open = match ledger.level >= levels::ORDER_LINES && increment > 1 {
+                true => Operation::OpenWithRounding(currency, OPENING_FLOAT, increment),
+                false => Operation::Open(currency, OPENING_FLOAT),
+            };
             run(ledger, id.office(), ring(id, open, ClerkPermissions::default()));
             TillContents { id, drawer: OPENING_FLOAT, terminal: 0 }
         });
@@ -100,7 +108,7 @@ impl World {
         let method = match self.purchases[index].method {
             Method::Web | Method::Comp => self.pick_method(),
             Method::Reseller => Method::Invoice,
-            method @ (Method::Cash | Method::Card | Method::Invoice) => method,
+            method @ (Method::Cash | Method::Card | Method::Split | Method::Invoice) => method,
         };
         let is_supervisor = self.has_after_sales() && self.chance(40);
         let permissions = if is_supervisor { ClerkPermissions::ALL } else { ClerkPermissions::default() };
@@ -139,6 +147,18 @@ impl World {
         }
         self.counters.unsold_at_branch.retain(|seat| !seats.contains(seat));
         Some(())
+    }
+
+    /// Returns the lines of a sale in the branch's log.
+    pub(super) fn branch_lines(&self, order: OrderId) -> Vec<OrderLine> {
+        let Counters { branch, allotment, .. } = self.counters;
+        let log =
+            self.ledger.read(|reader| reader.sales_log_entries(branch, allotment, 0, u32::MAX)).unwrap();
+        let pricing = log.into_iter().find_map(|entry| {
+            let SalesLogEntry::Sold(sale) = entry else { return None };
+            sale.pricing.filter(|_pricing| sale.order == order)
+        });
+        pricing.map(|pricing| pricing.lines).unwrap_or_default()
     }
 
     /// Voids a sale at the branch, which does not know what has happened to the order at the venue.
@@ -254,6 +274,9 @@ impl World {
     }
 
     fn pick_method(&mut self) -> Method {
+        if self.has_order_lines() && self.chance(25) {
+            return Method::Split;
+        }
         [
             Method::Cash,
             Method::Cash,
@@ -277,17 +300,37 @@ impl World {
         let tender = match method {
             Method::Cash => Tender::Cash { given: None },
             Method::Card => Tender::Card,
+            Method::Split => Tender::Split { card: 333, given: None },
             Method::Invoice => Tender::Invoice { to: "School".to_owned() },
             Method::Comp => Tender::Free { reason: "press".to_owned() },
             Method::Web | Method::Reseller => panic!("a till has no tender {method:?}"),
         };
         let (id, (returned, back)) = (self.counters.tills[till].id, back.unzip());
-        let trade = TillTransaction { sale: seats.as_deref().map(sale), back, tender, expected: None };
+        let sale = seats.as_deref().map(|seats| Sale { options: self.pick_options(), ..sale(seats) });
+        let has_code =
+            sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
+        let trade = TillTransaction { sale, back, tender, expected: None };
         let outcome = self.apply_at(id.office(), ring(id, Operation::Trade(Box::new(trade)), permissions))?;
         let OfficeOutcome::Receipt(number) = outcome else { panic!("unexpected outcome {outcome:?}") };
         self.check_unique(Identifier::Receipt(id, number));
         let (receipt, _annotations) =
             self.ledger.read(|reader| reader.till_receipt(id, number)).unwrap().unwrap();
+        let paid = receipt.payment_totals();
+        let cash = paid.cash + paid.rounding;
+        let increment = if self.has_order_lines() { CASH_INCREMENTS[till] } else { 1 };
+        let is_right = match method {
+            Method::Cash => (paid.cash, paid.card) == (receipt.amount, 0),
+            Method::Card => (cash, paid.card) == (0, receipt.amount),
+            Method::Split => paid.cash + paid.card == receipt.amount,
+            Method::Invoice | Method::Comp | Method::Web | Method::Reseller => (cash, paid.card) == (0, 0),
+        };
+        if !is_right || cash % increment != 0 {
+            self.report(Invariant::BooksMatchMoney, format!("{receipt:?} moves {paid:?}"));
+        }
+        self.reached.extend((paid.rounding != 0).then_some("CashRounded"));
+        self.reached.extend((paid.cash > 0 && paid.card > 0).then_some("SplitPayment"));
+        self.reached.extend((paid.cash < 0 && paid.card < 0).then_some("SplitRefund"));
+        self.reached.extend((has_code && till == BRANCH_TILL).then_some("CodeAtBranch"));
         let ReceiptEvent::Traded { sold, .. } = receipt.event else { panic!("the receipt is not a trade") };
         let bought = sold.zip(seats).map(|(lines, seats)| self.add_purchase(lines.order, method, seats));
         if let Some(returned) = returned {
@@ -300,14 +343,11 @@ impl World {
         } else if let Some(index) = bought {
             self.check(receipt.amount == self.purchases[index].total(), Invariant::BooksMatchMoney, index);
         }
-        if method == Method::Cash {
-            self.counters.tills[till].drawer += receipt.amount;
-        } else if method == Method::Card && receipt.amount != 0 {
-            self.counters.tills[till].terminal += receipt.amount;
-            let paid = OfficeCommand::Till(
-                id.number(),
-                TillCommand::Paid(number, receipt.amount, "approved".to_owned()),
-            );
+        self.counters.tills[till].drawer += cash;
+        if paid.card != 0 {
+            self.counters.tills[till].terminal += paid.card;
+            let paid =
+                OfficeCommand::Till(id.number(), TillCommand::Paid(number, paid.card, "approved".to_owned()));
             self.apply(Command::Office(id.office(), Box::new(paid))).unwrap();
         }
         Some(())

@@ -61,9 +61,10 @@ impl World {
     /// Disputes a whole payment, a part of it, or slightly more, as after a currency conversion.
     pub(super) fn open_dispute(&mut self) -> Option<()> {
         let purchase = self.pick_captured_purchase()?;
-        let total = self.purchases[purchase].total();
-        let amount = [total, total, total, total / 2, 300, total + 40][self.rng.usize(..6)];
+        let total = self.purchases[purchase].due();
+        let amount = [total, total, total, total / 2, 300, total + 40][self.rng.usize(..6)].max(1);
         self.purchases[purchase].incidents.insert(Incident::Disputed);
+        self.reached.extend((self.linked(purchase).len() > 1).then_some("ExchangeDisputed"));
         let item = self.add_item(purchase, ItemKind::Dispute, amount);
         self.send(Message::Gateway(item, Stage::Open), 60);
         Some(())

@@ -6,13 +6,18 @@
 //! | [`online`] | web sales, cancellations, transfers, settlements and schedule changes |
 //! | [`counter`] | tills, the branch, the reseller and the door |
 //! | [`gateway`] | refunds and disputes at the payment gateway |
-//! | [`recovery`] | backups, rollbacks and the reconciliation with the gateway |
+//! | [`recovery`] | backups, rollbacks, venue moves and the reconciliation with the gateway |
 //! | [`waiting_room`] | the scheduled waiting room in front of web sales |
 //! | [`sellers`] | connected accounts, the operator's fee and marketing consent |
+//! | [`checkout`] | sales rules, promo codes, holds and exchanges |
+//! | [`waitlist`] | waiting parties and their offers |
+//! | [`bookkeeping`] | documents, the accounting journal and its periods |
 //! | [`oracle`] | the invariants |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 
+mod bookkeeping;
+mod checkout;
 mod counter;
 mod gateway;
 mod online;
@@ -20,9 +25,11 @@ mod oracle;
 mod recovery;
 mod sellers;
 mod waiting_room;
+mod waitlist;
 mod world;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use marquee_ledger::{Level, levels};
 
@@ -72,13 +79,80 @@ const RECOVERY_ACTIONS: &[(u32, Action)] = &[
     (2, World::write_off_allotment),
 ];
 
+/// The actions that all seeds add from feature level 12 on.
+const ORDER_LINE_ACTIONS: &[(u32, Action)] = &[
+    (8, World::hold_online),
+    (3, World::reprice_hold),
+    (8, World::check_out),
+    (16, World::start_exchange),
+    (2, World::change_tax),
+    (4, World::join_waitlist),
+    (2, World::leave_waitlist),
+    (6, World::issue_document),
+    (2, World::close_period),
+    (1, World::move_venue_and_back),
+];
+
 #[test]
 fn random_sequences_keep_money_and_tickets_right() {
-    let setting = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let first = setting("MIXED_FIRST_SEED", 0);
-    for seed in first..first + setting("MIXED_SEQUENCES", DEFAULT_SEQUENCES) {
-        run_passing_sequence(seed);
+    for seed in selected_seeds() {
+        run_passing_sequence(seed, earlier_level(seed));
     }
+}
+
+/// Runs further seeds until every action has succeeded and every listed state has occurred.
+#[test]
+fn random_sequences_with_order_lines_keep_money_and_tickets_right() {
+    let mut missing = BTreeSet::from([
+        "TaxIncluded",
+        "TaxExcluded",
+        "TaxRoundedPerLine",
+        "TaxRoundedPerOrder",
+        "TaxChangedDuringHold",
+        "ticket_fee",
+        "order_fee",
+        "add_on",
+        "donation",
+        "Tier",
+        "Group",
+        "FEW",
+        "BUDGET",
+        "ANY",
+        "CodeUsedUp",
+        "CodeAtBranch",
+        "Repriced",
+        "ExchangeWithPayment",
+        "ExchangeWithRefund",
+        "ExchangeChain",
+        "ExchangeOfTillSale",
+        "ExchangeRejectedAtCheckout",
+        "ExchangeRefundedAtCapture",
+        "ExchangeDisputed",
+        "ExchangeLost",
+        "RefundedThrough",
+        "SplitPayment",
+        "SplitRefund",
+        "CashRounded",
+        "SeatsOffered",
+        "LaterPartyServedFirst",
+        "OfferOrdered",
+        "LeftWaitlist",
+        "Receipt",
+        "Invoice",
+        "CreditNote",
+        "PeriodClosed",
+        "VenueMoved",
+        "TakenOver",
+    ]);
+    let seeds = selected_seeds();
+    for seed in seeds.start..seeds.end + SEARCH_SEQUENCES_MAX {
+        let reached = run_passing_sequence(seed, levels::ORDER_LINES).reached_states();
+        missing.retain(|state| !reached.contains(*state));
+        if missing.is_empty() && seed + 1 >= seeds.end {
+            return;
+        }
+    }
+    panic!("no sequence reached {missing:?}");
 }
 
 /// The ledger keeps the behavior of feature level 8 for old logs, so running at that level puts the faults back.
@@ -151,7 +225,7 @@ fn the_sequences_reach_the_rare_states() {
         "MarketingConsentWithdrawn",
     ]);
     for seed in DEFAULT_SEQUENCES..SEARCH_SEQUENCES_MAX {
-        let reached = run_passing_sequence(seed).reached_states();
+        let reached = run_passing_sequence(seed, earlier_level(seed)).reached_states();
         missing.retain(|state| !reached.contains(*state));
         if missing.is_empty() {
             return;
@@ -160,8 +234,18 @@ fn the_sequences_reach_the_rare_states() {
     panic!("no sequence reached {missing:?}");
 }
 
-fn run_passing_sequence(seed: u64) -> World {
-    let level = [levels::AFTER_SALES, levels::WAITING_ROOMS, levels::ORGANIZATIONS][(seed / 2 % 3) as usize];
+fn selected_seeds() -> Range<u64> {
+    let setting = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
+    let first = setting("MIXED_FIRST_SEED", 0);
+    first..first + setting("MIXED_SEQUENCES", DEFAULT_SEQUENCES)
+}
+
+/// Returns one of the feature levels that have no order lines.
+const fn earlier_level(seed: u64) -> Level {
+    [levels::AFTER_SALES, levels::WAITING_ROOMS, levels::ORGANIZATIONS][(seed / 2 % 3) as usize]
+}
+
+fn run_passing_sequence(seed: u64, level: Level) -> World {
     let world = run_sequence(seed, level);
     assert!(
         world.violations.is_empty(),
@@ -175,8 +259,9 @@ fn run_passing_sequence(seed: u64) -> World {
 fn run_sequence(seed: u64, level: Level) -> World {
     let mut world = World::new(seed, level);
     let recovery = if world.has_after_sales() && seed % 2 == 1 { RECOVERY_ACTIONS } else { &[] };
+    let order_lines = if world.has_order_lines() { ORDER_LINE_ACTIONS } else { &[] };
     // Each sequence emphasizes different actions, so that long chains of rare actions occur too.
-    let weighted = ACTIONS.iter().chain(recovery).flat_map(|(weight, action)| {
+    let weighted = ACTIONS.iter().chain(recovery).chain(order_lines).flat_map(|(weight, action)| {
         std::iter::repeat_n(*action, (weight * [1, 1, 2, 4][world.rng.usize(..4)]) as usize)
     });
     let actions: Vec<Action> = weighted.collect();
@@ -190,6 +275,12 @@ fn run_sequence(seed: u64, level: Level) -> World {
     }
     world.deliver_everything();
     world.check_final_state();
+    if world.has_order_lines() {
+        world.check_bookkeeping();
+        if seed.is_multiple_of(4) {
+            world.check_takeover();
+        }
+    }
     if level >= levels::ERASURE {
         world.check_retention();
     }

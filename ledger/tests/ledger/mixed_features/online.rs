@@ -1,17 +1,19 @@
 //! Actions of buyers, ticket holders and the organizer on the website.
 
-use marquee_ledger::command::{Cancellation, CancellingParty};
+use marquee_ledger::command::{Cancellation, CancellingParty, HoldRequest, PaymentChoice};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
+use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{Buyer, Order};
+use marquee_ledger::pricing::{LineRefund, OrderLine};
 use marquee_ledger::terms::{HallOccupancy, Rescheduling};
-use marquee_ledger::{AccountId, Command, Outcome};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome};
 
 use super::oracle::Invariant;
-use super::world::{Incident, Message, Method, Purchase, World, seat_price};
+use super::world::{Incident, Message, Method, Purchase, World};
 use crate::fixture::{PERFORMANCE, guest_buyer, hold_seats, secret_for};
 
-const ORGANIZER: AccountId = AccountId::from_parts(1, 0, 1);
+pub(super) const ORGANIZER: AccountId = AccountId::from_parts(1, 0, 1);
 const HOUR_MS: u64 = 3_600_000;
 
 impl World {
@@ -23,7 +25,7 @@ impl World {
         }
         let payment = self.next_payment();
         let buy = Command::Buy {
-            hold: hold_seats(&name, &seats),
+            hold: HoldRequest { options: self.pick_options(), ..hold_seats(&name, &seats) },
             buyer: guest_buyer(&name),
             payment: payment.clone(),
         };
@@ -32,16 +34,26 @@ impl World {
             panic!("the purchase has no order")
         };
         self.reached.extend(pass.map(|_pass| "BoughtWithPass"));
-        self.record_account(order, &payment, seats.iter().copied().map(seat_price).sum());
-        let purchase = self.add_purchase(order, Method::Web, seats);
-        self.purchases[purchase].consent = payment.marketing.map(|choice| choice.is_granted);
-        self.check(!self.recovery.are_sales_paused, Invariant::RestorePausesOnlineSales, purchase);
-        self.send(Message::Captured(purchase), 85);
+        self.pay_online(order, seats, &payment);
         Some(())
     }
 
+    /// Records a new web order and pays it.
+    pub(super) fn pay_online(&mut self, order: OrderId, seats: Vec<SeatIndex>, payment: &PaymentChoice) {
+        let due = self.ledger.read(|reader| reader.order(order)).unwrap().unwrap().amount_due();
+        self.record_account(order, payment, due);
+        let index = self.add_purchase(order, Method::Web, seats);
+        let purchase = &mut self.purchases[index];
+        let is_exchange = purchase.replaces.is_some();
+        purchase.consent = payment.marketing.filter(|_choice| !is_exchange).map(|choice| choice.is_granted);
+        self.check(!self.recovery.are_sales_paused, Invariant::RestorePausesOnlineSales, index);
+        if due > 0 {
+            self.send(Message::Captured(index), if is_exchange { 55 } else { 85 });
+        }
+    }
+
     pub(super) fn cancel_as_buyer(&mut self) -> Option<()> {
-        let (index, price) = self.cancel(CancellingParty::Buyer)?;
+        let (index, before) = self.cancel(CancellingParty::Buyer)?;
         let (purchase, now_ms) = (&mut self.purchases[index], self.ledger.now_ms);
         let moved = self.terms.occupancy.and_then(|occupancy| occupancy.moved);
         let is_rescheduled = moved.is_some_and(|moved| {
@@ -50,15 +62,28 @@ impl World {
         if purchase.method != Method::Web {
             // Nobody showed this buyer a refund policy.
             purchase.incidents.insert(Incident::CounterBuyerCancelled);
-        } else if !is_rescheduled && self.terms.refund.share_basis_points < 10_000 {
-            purchase.fees += price * i64::from(10_000 - self.terms.refund.share_basis_points) / 10_000;
-            self.reached.insert("CancellationFee");
+        } else if !is_rescheduled {
+            let share = i64::from(self.terms.refund.share_basis_points);
+            let half = if purchase.order.as_ref()?.refund_policy.halves_up { 5_000 } else { 0 };
+            let by_policy = |amount: i64| amount - (amount * share + half) / 10_000;
+            let line_fee = |line: &OrderLine| match line.refund {
+                LineRefund::ByPolicy => by_policy(line.amount()),
+                LineRefund::Refunded => 0,
+                LineRefund::Retained => line.amount(),
+            };
+            let fee_for = |tickets: &[usize]| match purchase.lines.is_empty() {
+                true => by_policy(purchase.value_of(tickets)),
+                false => purchase.lines_of(tickets).map(line_fee).sum(),
+            };
+            let fee = fee_for(&before) - fee_for(&Vec::from_iter(purchase.valid_tickets()));
+            purchase.fees += fee;
+            self.reached.extend((fee > 0).then_some("CancellationFee"));
         }
         Some(())
     }
 
     pub(super) fn cancel_as_seller(&mut self) -> Option<()> {
-        let (index, _price) = self.cancel(CancellingParty::Seller)?;
+        let (index, _tickets) = self.cancel(CancellingParty::Seller)?;
         self.note_counter_refund(index);
         Some(())
     }
@@ -115,8 +140,10 @@ impl World {
                 before.postings.extend(after.postings.last().cloned());
                 before.changed_at_index = after.changed_at_index;
             }
-            let is_needed =
-                before.is_on_invoice() || !before.debts().is_empty() || before.has_pending_gateway_work();
+            let is_needed = before.is_on_invoice()
+                || !before.debts().is_empty()
+                || before.has_pending_gateway_work()
+                || self.has_named_document(before.id);
             if is_needed {
                 assert_eq!(before, after);
             } else if !before.is_blocked() && before.choice.method != "invoice" {
@@ -187,10 +214,10 @@ impl World {
         self.apply(Command::Announce { performance, from_ms }).map(drop)
     }
 
-    /// Cancels one ticket or a whole order. Returns the purchase and the price of the tickets that it lost.
-    fn cancel(&mut self, ground: CancellingParty) -> Option<(usize, i64)> {
+    /// Cancels one ticket or a whole order. Returns the purchase and the tickets that were valid before.
+    fn cancel(&mut self, ground: CancellingParty) -> Option<(usize, Vec<usize>)> {
         let index = self.pick_purchase(Purchase::has_valid_ticket)?;
-        let (order, before) = (self.purchases[index].id, self.purchases[index].valid_value());
+        let (order, before) = (self.purchases[index].id, self.purchases[index].valid_tickets().collect());
         let ticket = self.pick(self.purchases[index].valid_tickets().collect())?;
         let tickets = if self.chance(50) { vec![order.ticket(ticket as u8)] } else { Vec::new() };
         let by = (ground == CancellingParty::Seller).then_some(ORGANIZER);
@@ -203,7 +230,7 @@ impl World {
             by,
             frees_used_seats,
         }))?;
-        Some((index, before - self.purchases[index].valid_value()))
+        Some((index, before))
     }
 
     fn settle(&mut self, index: usize, action: DebtAction) -> Option<()> {

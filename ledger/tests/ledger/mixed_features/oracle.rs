@@ -1,6 +1,6 @@
 //! Compares the ledger with the model. It uses neither the ledger's rule table nor its quotes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::audit::audit;
 use marquee_ledger::money::PostingAccount;
@@ -56,6 +56,21 @@ pub(super) enum Invariant {
     FeeRefundIsProRata,
     /// Only the buyer's choices set an order's marketing consent. A recovered payment has none.
     ConsentFollowsBuyer,
+    /// An order's lines never change, sum to its total, and have the tax that applied when it was placed.
+    LinesAddUp,
+    /// The old tickets of an exchange are canceled exactly when the new ones become valid, and stay canceled.
+    OldOrNewTicketsAreValid,
+    /// A promo code exceeds its limit only through orders that a rollback lost.
+    CodeKeepsItsLimit,
+    /// Freed seats are offered at once to the earliest waiting party that fits them.
+    NoPartyIsPassedOver,
+    /// A number never names two documents or two journal entries, even across rollbacks.
+    RecordsNeverChange,
+    /// An order's documents credit no line twice.
+    LineIsCreditedOnce,
+    /// The journal has the money that was collected, and the revenue of the lines that are not reversed.
+    JournalMatchesOrders,
+    ClosedPeriodNeverChanges,
 }
 
 /// A value that a buyer or the gateway has received, and that the ledger must therefore never issue again.
@@ -85,9 +100,18 @@ struct Listings {
     clashes: Vec<OrderId>,
 }
 
+/// What the seller has from a purchase, and may have. Exchanges move money between purchases, so only the sum over a
+/// chain of exchanges is bounded.
+#[derive(Clone, Copy, Default)]
+struct Proceeds {
+    net: i64,
+    min: i64,
+    max: i64,
+}
+
 impl Purchase {
     pub(super) fn valid_value(&self) -> i64 {
-        self.valid_tickets().map(|ticket| self.price(ticket)).sum()
+        self.value_of(&Vec::from_iter(self.valid_tickets()))
     }
 
     fn unpaid_invoice(&self) -> i64 {
@@ -129,7 +153,11 @@ impl World {
         let is_balanced =
             order.postings.iter().all(|posting| posting.lines.iter().map(|line| line.1).sum::<i64>() == 0)
                 && balance(order, PostingAccount::Sales) == -purchase.valid_value();
+        let adds_up = order.total == purchase.total()
+            && order.pricing.as_ref().is_none_or(|pricing| pricing.lines == purchase.lines)
+            && purchase.lines.iter().all(|line| line.list_price - line.discount == line.net + line.tax);
         self.check(is_balanced, Invariant::BooksBalance, index);
+        self.check(adds_up, Invariant::LinesAddUp, index);
         new_codes.into_iter().for_each(|code| self.check_unique(code));
         if is_late {
             self.purchases[index].is_reported_after_write_off = true;
@@ -159,11 +187,7 @@ impl World {
             }
         });
         let purchase = &self.purchases[index];
-        self.check(
-            returned + purchase.transferred_out <= purchase.total(),
-            Invariant::RefundIsCovered,
-            index,
-        );
+        self.check(returned + purchase.transferred_out <= purchase.due(), Invariant::RefundIsCovered, index);
     }
 
     pub(super) fn check_door_decision(
@@ -202,6 +226,7 @@ impl World {
                     || other.valid_tickets().any(|ticket| other.seats[ticket] == *seat)
             };
             self.purchases.iter().any(has_seat)
+                || self.shop.holds.iter().any(|hold| hold.seats.contains(seat))
                 || (BRANCH_SEATS.contains(seat) && !self.counters.is_seized)
                 || self.admissions.iter().any(|one| self.purchases[one.purchase].seats[one.ticket] == *seat)
         };
@@ -241,7 +266,17 @@ impl World {
                 .collect(),
         });
         self.reached.extend((!listings.clashes.is_empty()).then_some("Clash"));
-        let net = (0..self.purchases.len()).map(|index| self.check_purchase(index, &listings)).sum();
+        let mut chains: BTreeMap<OrderId, Proceeds> = BTreeMap::new();
+        for index in 0..self.purchases.len() {
+            let own = self.check_purchase(index, &listings);
+            let sum = chains.entry(self.purchases[index].first_order).or_default();
+            *sum = Proceeds { net: sum.net + own.net, min: sum.min + own.min, max: sum.max + own.max };
+        }
+        for (first, Proceeds { net, min, max }) in &chains {
+            self.check(net <= max, Invariant::BuyerLosesNothing, self.index_of(*first));
+            self.check(net >= min, Invariant::SellerLosesNothing, self.index_of(*first));
+        }
+        let net = chains.values().map(|chain| chain.net).sum();
         (0..self.purchases.len()).for_each(|index| self.check_fee_and_consent(index));
         self.check_sales_totals(net);
         self.check_tills();
@@ -251,20 +286,23 @@ impl World {
         report.violations.into_iter().for_each(|details| self.report(Invariant::AuditIsClean, details));
     }
 
-    /// Returns the seller's net revenue from the purchase.
-    fn check_purchase(&mut self, index: usize, listings: &Listings) -> i64 {
+    fn check_purchase(&mut self, index: usize, listings: &Listings) -> Proceeds {
         let purchase = &self.purchases[index];
         let is_listed = !purchase.is_reported_after_write_off || listings.clashes.contains(&purchase.id);
         self.check(is_listed, Invariant::LateReportIsClash, index);
         let purchase = &self.purchases[index];
+        let exchange_fee = purchase.replaces.as_ref().map_or(0, |replacement| replacement.fee);
+        // A lost refund can restore the fee of a lost exchange.
+        let lost_fees = purchase.lost_fees + if self.recovery.has_rolled_back { exchange_fee } else { 0 };
         let Some(order) = &purchase.order else {
-            let is_settled = purchase.is_lost && (purchase.method != Method::Web || purchase.collected <= 0);
+            let is_settled = purchase.is_lost
+                && (purchase.method != Method::Web || purchase.collected <= 0 || purchase.replaces.is_some());
             self.check(is_settled, Invariant::BuyerLosesNothing, index);
-            return 0;
+            return Proceeds { max: lost_fees, ..Proceeds::default() };
         };
         if purchase.is_voided_at_branch && listings.clashes.contains(&order.id) {
             // The branch and the venue may both have paid. The organizer resolves that from the list.
-            return order.net_revenue();
+            return Proceeds { net: order.net_revenue(), min: i32::MIN.into(), max: i32::MAX.into() };
         }
         let listed = listings.open_balances.iter().find(|listed| listed.id == order.id);
         let debts: i64 = listed.iter().flat_map(|order| order.debts()).map(|debt| debt.amount).sum();
@@ -272,13 +310,23 @@ impl World {
         let books = [PostingAccount::Gateway, PostingAccount::Bank, PostingAccount::Receivable]
             .map(|account| balance(order, account));
         let net = purchase.collected + bank + unpaid - debts;
-        let earned = purchase.valid_value() + purchase.fees + purchase.debts_written_off;
+        let earned = purchase.valid_value()
+            + purchase.fees
+            + purchase.debts_written_off
+            + if purchase.was_booked() { exchange_fee } else { 0 };
         // Known limitation: the recovery books a lost refund that followed a chargeback as goodwill. The seller can lose
         // the price of a ticket that is valid again, or a cancellation fee, but never returns more than the payment.
         let is_lost_remainder = |item: &GatewayItem| {
             item.kind == ItemKind::LostRefund && item.stage == Stage::Paid && item.follows_chargeback
         };
+        // Known limitation: a lost refund names only the tickets of the order whose payment it drew on. It is booked as
+        // goodwill if it was for another order of the chain.
+        let is_in_chain = self
+            .purchases
+            .iter()
+            .any(|other| other.first_order == purchase.first_order && other.replaces.is_some());
         let granted = purchase.goodwill
+            + self.sum_items(index, |item| is_in_chain && item.kind == ItemKind::LostRefund)
             + self.sum_items(index, is_lost_remainder).min(earned)
             + self.sum_items(index, |item| item.kind == ItemKind::DashboardRefund)
             + self.sum_items(index, |item| item.kind == ItemKind::Dispute && item.stage == Stage::Paid)
@@ -294,23 +342,19 @@ impl World {
                 books == [purchase.collected, bank, unpaid] && (unpaid == 0 || listed.is_some()),
                 Invariant::BooksMatchMoney,
             ),
-            (
-                net <= earned + purchase.lost_fees && !(self.is_cancelled && purchase.has_valid_ticket()),
-                Invariant::BuyerLosesNothing,
-            ),
-            (net >= earned - granted, Invariant::SellerLosesNothing),
+            (!(self.is_cancelled && purchase.has_valid_ticket()), Invariant::BuyerLosesNothing),
             (has_actors, Invariant::EveryChangeNamesItsActor),
         ] {
             self.check(holds, invariant, index);
         }
-        net
+        Proceeds { net, min: earned - granted, max: earned + lost_fees }
     }
 
     fn check_sales_totals(&mut self, net: i64) {
         let totals = self.ledger.read(|reader| reader.sales_totals(PERFORMANCE)).unwrap().unwrap();
         let sums = totals.sales.get(&self.terms.currency).map(|sales| sales.sums).unwrap_or_default();
         let sold: i64 =
-            self.purchases.iter().filter(|purchase| purchase.order.is_some()).map(Purchase::total).sum();
+            self.purchases.iter().filter(|purchase| purchase.order.is_some()).map(Purchase::due).sum();
         if (sums.net, sums.refunded) != (net, sold - net) {
             self.report(
                 Invariant::SalesTotalsMatch,
@@ -372,8 +416,10 @@ impl World {
         self.counters.is_branch_order(purchase.id) && !self.counters.is_seized
     }
 
+    /// Returns whether the ledger knows of such a dispute of the purchase, or of one that is linked to it.
     pub(super) fn has_delivered_dispute(&self, purchase: usize, stage: Stage) -> bool {
-        self.sum_items(purchase, |item| item.kind == ItemKind::Dispute && item.delivered == Some(stage)) > 0
+        let counts = |item: &GatewayItem| item.kind == ItemKind::Dispute && item.delivered == Some(stage);
+        self.linked(purchase).into_iter().any(|index| self.sum_items(index, counts) > 0)
     }
 
     pub(super) fn sum_items(&self, purchase: usize, counts: impl Fn(&GatewayItem) -> bool) -> i64 {

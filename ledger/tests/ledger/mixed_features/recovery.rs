@@ -8,14 +8,17 @@ use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery};
 use marquee_ledger::order::RefundStatus;
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::terms::Terms;
+use marquee_ledger::waitlist::WaitlistCommand;
 use marquee_ledger::{Command, Money};
 use redb::Savepoint;
 
+use super::checkout::Shop;
 use super::counter::Counters;
 use super::gateway::{GatewayItem, ItemKind, Stage};
 use super::oracle::Invariant;
 use super::world::{Admission, Message, Method, Purchase, World};
-use crate::fixture::sandbox_payment;
+use crate::fixture::{PERFORMANCE, TestLedger, sandbox_payment};
+use crate::migration_coordinator::TestCoordinator;
 
 #[derive(Default)]
 pub(super) struct Recovery {
@@ -36,6 +39,7 @@ struct Backup {
     /// [`GatewayItem::delivered`] of each item.
     delivered: Vec<Option<Stage>>,
     counters: Counters,
+    shop: Shop,
     admissions: Vec<Admission>,
     in_transit: Vec<Message>,
     is_restored: bool,
@@ -59,6 +63,7 @@ impl World {
             purchases: self.purchases.clone(),
             delivered: self.gateway.iter().map(|item| item.delivered).collect(),
             counters: self.counters.clone(),
+            shop: self.shop.clone(),
             admissions: self.admissions.clone(),
             in_transit: self.in_transit.clone(),
             is_restored: false,
@@ -69,6 +74,7 @@ impl World {
     /// Loses everything since the latest backup, which may have been restored before.
     pub(super) fn roll_back(&mut self) -> Option<()> {
         let backup = self.recovery.backup.take()?;
+        self.check_records();
         let mut transaction = self.ledger.state.begin_write().unwrap();
         transaction.restore_savepoint(&backup.storage).unwrap();
         transaction.commit().unwrap();
@@ -103,8 +109,33 @@ impl World {
         } else {
             std::mem::take(&mut self.recovery.are_sales_paused).then_some(())?;
             self.apply(Command::ReopenSales).unwrap();
+            if self.has_order_lines() {
+                self.apply(Command::Waitlist(PERFORMANCE, Box::new(WaitlistCommand::Offer))).unwrap();
+            }
         }
         Some(())
+    }
+
+    /// Moves the venue to another ledger and back, because the branch stays in this one. No earlier backup is restored.
+    pub(super) fn move_venue_and_back(&mut self) -> Option<()> {
+        if self.recovery.are_sales_paused || self.recovery.needs_replay || !self.lost_payments().is_empty() {
+            return None;
+        }
+        self.recovery.backup = None;
+        let (mut other, epoch) = (self.empty_ledger(), self.ledger.now_ms);
+        let move_venue = |from: &mut TestLedger, to: &mut TestLedger, epoch| {
+            let mut coordinator = TestCoordinator::start_attempt(from, epoch, 1_000);
+            coordinator.finish_migration(from, to);
+            coordinator
+        };
+        move_venue(&mut self.ledger, &mut other, epoch).delete_source_rows(&mut self.ledger);
+        move_venue(&mut other, &mut self.ledger, epoch + 1);
+        self.reached.insert("VenueMoved");
+        Some(())
+    }
+
+    pub(super) fn empty_ledger(&self) -> TestLedger {
+        TestLedger { level: self.ledger.level, durability: self.ledger.durability, ..TestLedger::new() }
     }
 
     /// Books all lost refunds of an order that the ledger has, including those that are already booked.
@@ -124,13 +155,15 @@ impl World {
 
     fn roll_back_model(&mut self, backup: &Backup) {
         (self.terms, self.is_cancelled) = (backup.terms.clone(), backup.is_cancelled);
-        self.counters = backup.counters.clone();
+        (self.counters, self.shop) = (backup.counters.clone(), backup.shop.clone());
         (self.admissions, self.in_transit) = (backup.admissions.clone(), backup.in_transit.clone());
         for (index, purchase) in self.purchases.iter_mut().enumerate() {
-            let mut restored = backup.purchases.get(index).cloned().unwrap_or_else(|| Purchase {
-                is_lost: true,
-                ..Purchase::new(purchase.id, purchase.method, purchase.seats.clone(), purchase.placed_at_ms)
-            });
+            let mut restored = backup
+                .purchases
+                .get(index)
+                .cloned()
+                .unwrap_or_else(|| Purchase { is_lost: true, ..purchase.as_sold() });
+            self.reached.extend((restored.is_lost && purchase.replaces.is_some()).then_some("ExchangeLost"));
             if purchase.method == Method::Web {
                 restored.collected = purchase.collected;
                 restored.lost_fees = purchase.lost_fees + purchase.fees - restored.fees;
@@ -148,13 +181,15 @@ impl World {
         }));
     }
 
-    /// Returns the web purchases that the ledger lacks and that the gateway has not fully refunded.
+    /// Returns the web purchases that the ledger lacks and that the gateway has not fully refunded. The payment of a
+    /// lost exchange is left out, because it is refunded without the ledger.
     fn lost_payments(&self) -> Vec<usize> {
         let is_listed = |index: &usize| {
             let purchase = &self.purchases[*index];
             let is_paid = |item: &GatewayItem| item.kind != ItemKind::Dispute && item.stage == Stage::Paid;
             purchase.method == Method::Web
                 && purchase.order.is_none()
+                && purchase.replaces.is_none()
                 && self.sum_items(*index, is_paid) < purchase.total()
         };
         (0..self.purchases.len()).filter(is_listed).collect()
@@ -164,7 +199,11 @@ impl World {
     /// Like the node's reconciliation, it books the lost refunds before a dispute.
     fn replay_events(&mut self, index: usize) {
         let purchase = &self.purchases[index];
-        if purchase.method == Method::Web && purchase.order.is_some() && !purchase.is_captured() {
+        if purchase.method == Method::Web
+            && purchase.order.is_some()
+            && purchase.due() > 0
+            && !purchase.is_captured()
+        {
             self.deliver(Message::Captured(index));
         }
         for item in 0..self.gateway.len() {

@@ -43,8 +43,10 @@ impl World {
         let step = i64::from(requested.step);
         self.accounts
             .insert(order, ConnectedCharge { fee: uncapped.min(total) / step * step, ..requested.clone() });
-        let charged = self.charges[&order].connected.clone();
-        self.check_account(order, charged.as_deref());
+        if total > 0 {
+            let charged = self.charges[&order].connected.clone();
+            self.check_account(order, charged.as_deref());
+        }
     }
 
     /// Checks the account and fee of an order, or of its charge or refund.
@@ -71,7 +73,7 @@ impl World {
         let purchase = &self.purchases[index];
         let Some(order) = &purchase.order else { return };
         let is_consent_right = order.choice.marketing.map(|choice| choice.is_granted) == purchase.consent;
-        let (fee, total) = (self.accounts.get(&order.id).map_or(0, |charge| charge.fee), purchase.total());
+        let (fee, total) = (self.accounts.get(&order.id).map_or(0, |charge| charge.fee), purchase.due());
         // Known limitation: a refund that a rollback lost is booked like one from the dashboard, without its fee.
         let paid = self
             .sum_items(index, |item| matches!(item.kind, ItemKind::Refund(_)) && item.stage == Stage::Paid);

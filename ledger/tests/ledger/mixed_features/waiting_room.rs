@@ -21,15 +21,23 @@ impl World {
         if self.ledger.level < levels::WAITING_ROOMS {
             return None;
         }
-        let room = self.ledger.read(|reader| reader.waiting_room(PERFORMANCE)).unwrap().unwrap().id;
-        // Time advances with every step, even across rollbacks, so this place is not admitted yet.
-        let place = self.ledger.now_ms;
-        let pass = RoomPass { room, owner: CustomerKey(place.into()), place };
+        let pass = self.enter_room();
         self.expect_rejection(buy, Some(pass));
-        self.apply(Command::Room(PERFORMANCE, Box::new(RoomCommand::Advance { room, threshold: place + 1 })));
+        self.admit(pass);
         self.expect_rejection(buy, None);
-        self.expect_rejection(buy, Some(RoomPass { room: room + 1, ..pass }));
+        self.expect_rejection(buy, Some(RoomPass { room: pass.room + 1, ..pass }));
         Some(pass)
+    }
+
+    /// Returns a pass that is not admitted yet, because time advances with every step, even across rollbacks.
+    pub(super) fn enter_room(&self) -> RoomPass {
+        let room = self.ledger.read(|reader| reader.waiting_room(PERFORMANCE)).unwrap().unwrap().id;
+        let place = self.ledger.now_ms;
+        RoomPass { room, owner: CustomerKey(place.into()), place }
+    }
+
+    pub(super) fn admit(&mut self, RoomPass { room, place, .. }: RoomPass) {
+        self.apply(Command::Room(PERFORMANCE, Box::new(RoomCommand::Advance { room, threshold: place + 1 })));
     }
 
     /// Accepts any reason for the rejection, because the ledger checks the seats and the sale before the pass.

@@ -7,13 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::change::{Change, OutboxTask};
 use marquee_ledger::connected_charge::ConnectedCharge;
+use marquee_ledger::exchange::Replacement;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::office::door::Scan;
 use marquee_ledger::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
+use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{BookingNumber, Command, Level, OrderId, Outcome, Refusal, levels, lost_payments};
 
+use super::bookkeeping::Records;
+use super::checkout::{Shop, create_codes, sales_rules};
 use super::counter::{BRANCH_SEATS, Counters};
 use super::gateway::{GatewayItem, RefundMetadata, Stage};
 use super::oracle::{Identifier, Invariant, Violation};
@@ -21,7 +25,7 @@ use super::recovery::Recovery;
 use super::waiting_room::schedule_room;
 use crate::fixture::{HALL, PERFORMANCE, TestLedger, capture_command, default_terms, parse_layout};
 
-const LAYOUT: &str = "....... ,,,,,";
+pub(super) const LAYOUT: &str = "....... ,,,,,";
 pub(super) const SEAT_COUNT: SeatIndex = 12;
 
 pub(super) struct World {
@@ -40,6 +44,8 @@ pub(super) struct World {
     /// The identifiers that the ledger has issued, including those of discarded histories.
     pub(super) issued: BTreeSet<Identifier>,
     pub(super) counters: Counters,
+    pub(super) shop: Shop,
+    pub(super) records: Records,
     pub(super) admissions: Vec<Admission>,
     pub(super) in_transit: Vec<Message>,
     pub(super) violations: Vec<Violation>,
@@ -55,6 +61,12 @@ pub(super) struct Purchase {
     pub(super) method: Method,
     pub(super) seats: Vec<SeatIndex>,
     pub(super) placed_at_ms: u64,
+    /// The lines that the buyer saw. Empty below feature level 12.
+    pub(super) lines: Vec<OrderLine>,
+    /// The exchange that the buyer agreed to, which may be pending or have failed.
+    pub(super) replaces: Option<Replacement>,
+    /// The first order in the chain of exchanges.
+    pub(super) first_order: OrderId,
     /// The ledger's latest version. `None` until a branch reports its sale or a lost payment is recovered.
     pub(super) order: Option<Order>,
     /// Net amount that the gateway, the drawers, the terminals or the reseller hold.
@@ -85,6 +97,7 @@ pub(super) enum Method {
     Web,
     Cash,
     Card,
+    Split,
     Invoice,
     Comp,
     Reseller,
@@ -120,17 +133,20 @@ pub(super) enum Message {
     CancelOrders,
 }
 
-pub(super) const fn seat_price(seat: SeatIndex) -> i64 {
+const fn seat_price(seat: SeatIndex) -> i64 {
     if seat < 7 { 1_000 } else { 2_000 }
 }
 
 impl Purchase {
-    pub(super) fn new(id: OrderId, method: Method, seats: Vec<SeatIndex>, placed_at_ms: u64) -> Self {
-        let mut purchase = Self {
+    fn new(id: OrderId, method: Method, seats: Vec<SeatIndex>, placed_at_ms: u64) -> Self {
+        Self {
             id,
             method,
             seats,
             placed_at_ms,
+            lines: Vec::new(),
+            replaces: None,
+            first_order: id,
             order: None,
             collected: 0,
             transferred_in: 0,
@@ -145,21 +161,54 @@ impl Purchase {
             is_reported_after_write_off: false,
             consent: None,
             incidents: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the purchase as it was when the buyer had just paid.
+    pub(super) fn as_sold(&self) -> Self {
+        let mut purchase = Self {
+            lines: self.lines.clone(),
+            replaces: self.replaces.clone(),
+            first_order: self.first_order,
+            ..Self::new(self.id, self.method, self.seats.clone(), self.placed_at_ms)
         };
-        if method == Method::Invoice {
+        if self.method == Method::Invoice {
             purchase.incidents.insert(Incident::SoldOnInvoice);
         } else {
-            purchase.collected = purchase.total();
+            purchase.collected = purchase.due();
         }
         purchase
     }
 
-    pub(super) fn price(&self, ticket: usize) -> i64 {
-        if self.method == Method::Comp { 0 } else { seat_price(self.seats[ticket]) }
+    /// Returns the lines of `tickets`, and those of the whole order if there are any tickets.
+    pub(super) fn lines_of<'p>(&'p self, tickets: &'p [usize]) -> impl Iterator<Item = &'p OrderLine> {
+        self.lines
+            .iter()
+            .filter(|line| line.ticket().map_or(!tickets.is_empty(), |own| tickets.contains(&own)))
+    }
+
+    /// Returns the price of the order if it has only these tickets.
+    pub(super) fn value_of(&self, tickets: &[usize]) -> i64 {
+        if self.lines.is_empty() && self.method != Method::Comp {
+            return tickets.iter().map(|ticket| seat_price(self.seats[*ticket])).sum();
+        }
+        self.lines_of(tickets).map(|line| line.net + line.tax).sum()
     }
 
     pub(super) fn total(&self) -> i64 {
-        (0..self.seats.len()).map(|ticket| self.price(ticket)).sum()
+        self.value_of(&Vec::from_iter(0..self.seats.len()))
+    }
+
+    /// Returns the amount of the order's own payment. Exchanged tickets pay for the rest of the total.
+    pub(super) fn due(&self) -> i64 {
+        self.total() - self.replaces.as_ref().map_or(0, |replacement| replacement.credit)
+    }
+
+    /// Returns whether the tickets are valid or once were.
+    pub(super) fn was_booked(&self) -> bool {
+        self.order
+            .as_ref()
+            .is_some_and(|order| matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled))
     }
 
     pub(super) fn valid_tickets(&self) -> impl Iterator<Item = usize> {
@@ -183,6 +232,7 @@ impl World {
         (ledger.level, ledger.tells_programs, ledger.writes_to_all) = (level, true, true);
         ledger.durability = redb::Durability::None;
         terms.refund.share_basis_points = [10_000, 8_000, 5_000, 0][rng.usize(..4)];
+        terms.rules = (level >= levels::ORDER_LINES).then(|| sales_rules(&mut rng));
         for command in [
             Command::DefineLayout { hall: HALL, version: 1, layout: parse_layout(LAYOUT) },
             Command::OpenPerformance { performance: PERFORMANCE, terms: terms.clone() },
@@ -192,6 +242,9 @@ impl World {
         }
         if level >= levels::WAITING_ROOMS {
             schedule_room(&mut ledger);
+        }
+        if level >= levels::ORDER_LINES {
+            create_codes(&mut ledger);
         }
         let counters = Counters::open(&mut ledger);
         let (purchases, gateway, admissions, in_transit, violations, reached, log) = Default::default();
@@ -207,6 +260,8 @@ impl World {
             accounts: BTreeMap::new(),
             issued: BTreeSet::new(),
             counters,
+            shop: Shop::default(),
+            records: Records::default(),
             admissions,
             in_transit,
             violations,
@@ -218,6 +273,11 @@ impl World {
     /// Returns whether the commands and fields of feature level 9 are available.
     pub(super) fn has_after_sales(&self) -> bool {
         self.ledger.level >= levels::AFTER_SALES
+    }
+
+    /// Returns whether the commands and fields of feature level 12 are available.
+    pub(super) fn has_order_lines(&self) -> bool {
+        self.ledger.level >= levels::ORDER_LINES
     }
 
     /// Applies a command that the waiting room must not stop.
@@ -232,6 +292,9 @@ impl World {
     /// Applies a command, reads the orders that it changed, and checks the invariants that hold at all times.
     pub(super) fn try_apply(&mut self, command: Command) -> Result<Outcome, Refusal> {
         let result = self.ledger.apply_command(command.clone());
+        let are_offers_due = !self.recovery.are_sales_paused
+            && !self.is_cancelled
+            && !matches!(command, Command::ReopenSales | Command::CancelPerformance { .. });
         self.log.push((command, result.clone()));
         for change in std::mem::take(&mut self.ledger.changes) {
             if let Change::Order { order, .. } = change {
@@ -241,6 +304,7 @@ impl World {
             }
         }
         self.check_seats();
+        self.check_offers(are_offers_due);
         result
     }
 
@@ -248,10 +312,23 @@ impl World {
     pub(super) fn add_purchase(&mut self, id: OrderId, method: Method, seats: Vec<SeatIndex>) -> usize {
         self.check_unique(Identifier::Order(id));
         self.check_unique(Identifier::BookingNumber(BookingNumber::from(id).to_string()));
-        self.purchases.push(Purchase::new(id, method, seats, self.ledger.now_ms));
+        let mut purchase = Purchase::new(id, method, seats, self.ledger.now_ms);
+        if self.counters.is_branch_order(id) {
+            purchase.lines = self.branch_lines(id);
+        } else if let Some(order) = self.ledger.read(|reader| reader.order(id)).unwrap() {
+            (purchase.lines, purchase.replaces) = (order.lines().to_vec(), order.replacement().cloned());
+        }
+        if let Some(replacement) = &purchase.replaces {
+            purchase.first_order = self.purchases[self.index_of(replacement.order)].first_order;
+        }
+        self.purchases.push(purchase.as_sold());
         self.reload(id);
         self.check_seats();
         self.purchases.len() - 1
+    }
+
+    pub(super) fn index_of(&self, id: OrderId) -> usize {
+        self.purchases.iter().position(|purchase| purchase.id == id).unwrap()
     }
 
     pub(super) fn chance(&mut self, percent: u32) -> bool {
@@ -319,7 +396,10 @@ impl World {
                 None => format!("{:?}", refund.status),
             }));
         }
-        states.iter().map(|state| state.chars().take_while(char::is_ascii_alphabetic).collect()).collect()
+        let lines = self.purchases.iter().flat_map(|purchase| &purchase.lines);
+        states.extend(lines.flat_map(|line| [line.kind.name().to_owned(), line.name.clone()]));
+        let is_name = |letter: &char| letter.is_ascii_alphabetic() || *letter == '_';
+        states.iter().map(|state| state.chars().take_while(is_name).collect()).collect()
     }
 
     /// Returns all commands with their results, one per line.
@@ -331,7 +411,7 @@ impl World {
         match message {
             Message::Captured(index) => {
                 let purchase = &self.purchases[index];
-                self.apply(capture_command(purchase.id, purchase.total())).unwrap();
+                self.apply(capture_command(purchase.id, purchase.due())).unwrap();
             }
             Message::Gateway(item, stage) => self.deliver_gateway_event(item, stage),
             Message::OfflineScan(admission) => self.report_offline_scan(admission),
@@ -353,7 +433,7 @@ impl World {
         } = task
         {
             self.check_account(order, connected.as_deref());
-            let purchase = self.purchases.iter().position(|purchase| purchase.id == order).unwrap();
+            let purchase = self.index_of(order);
             let (key, void_tickets) = (Some((refund, epoch)), void_tickets.unwrap_or_default());
             self.queue_refund(purchase, amount.amount, RefundMetadata { key, void_tickets, fees });
             self.check_refund_request(purchase);
@@ -368,5 +448,6 @@ impl World {
         }
         let before = std::mem::replace(&mut self.purchases[index].order, order);
         self.check_changed_order(index, before.as_ref());
+        self.check_exchange(index, before.as_ref());
     }
 }
