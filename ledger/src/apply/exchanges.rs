@@ -176,7 +176,11 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let old = self.load_linked_order(replacement.order)?;
         let terms = &self.inventory_mut(old.performance)?.offer.terms;
-        let old = old.with_current_deadlines(terms);
+        let mut old = old.with_current_deadlines(terms);
+        if old.is_paid_at_counter() {
+            // Its policy is a placeholder that refunds nothing, and its buyer cannot cancel online.
+            (old.cancel_until_ms, old.refund_policy.share_basis_points) = (0, 10_000);
+        }
         let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
         order.cancel_until_ms = order.cancel_until_ms.min(old.cancel_until_ms);
         // Deadlines are recomputed from the policy, so the policy itself must state the inherited one.
