@@ -138,3 +138,13 @@ fn void_after_a_declined_card_refunds_only_the_earlier_payment() {
     assert_eq!(theater.take_back(new, Tender::Card), Ok(-3_000));
     assert_eq!((theater.confirm_cards(), theater.takings(&[old, new])), (vec![-1_000], [0, 0]));
 }
+
+#[test]
+fn exchange_by_the_seller_does_not_open_a_till_sale_to_online_cancellation() {
+    let mut theater = Theater::with_till(0);
+    let old = theater.sell(&[0], CASH);
+    let order = theater.exchange(ExchangeRequest { by: SUPPORT, ..request(old, PERFORMANCE, &[1]) });
+    let (tickets, ground, reason) = (Vec::new(), CancellingParty::Buyer, String::new());
+    let result = theater.apply(Command::CancelTickets { order, tickets, ground, reason, by: None });
+    assert_eq!(result, Err(Refusal::TooLateToCancel { until_ms: 0 }));
+}

@@ -103,16 +103,16 @@ impl World {
             let purchase = &self.purchases[index];
             let Some(order) = &purchase.order else { continue };
             let balance = |accounts: &[JournalAccount]| sum(Some(order.id), accounts);
-            let money = [balance(&[Gateway]), balance(&[Cash, CashRounding, Terminal, Resellers])];
-            let collected = if purchase.method == Method::Web {
-                [purchase.collected, 0]
-            } else {
-                [0, purchase.collected]
-            };
+            let pool = self.money_pool(index);
+            let at_offices =
+                pool.iter().map(|one| sum(Some(one.id), &[Cash, CashRounding, Terminal, Resellers])).sum();
+            let money = [balance(&[Gateway]), at_offices];
+            let held: i64 = pool.iter().map(|one| one.collected).sum();
+            let collected = if purchase.method == Method::Web { [held, 0] } else { [0, held] };
             let valid = Vec::from_iter(purchase.valid_tickets());
             let net: i64 = purchase.lines_of(&valid).map(|line| line.net).sum();
             // The branch and the venue may both have paid for a voided sale.
-            let is_right = (money == collected || purchase.is_voided_at_branch)
+            let is_right = (money == collected || pool.iter().any(|one| one.is_voided_at_branch))
                 && balance(&[Tickets, BookingFees, AddOns, Donations]) == -net;
             self.check(is_right, Invariant::JournalMatchesOrders, index);
         }

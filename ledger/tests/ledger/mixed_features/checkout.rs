@@ -5,12 +5,13 @@ use std::sync::Arc;
 use marquee_ledger::accounting::AccountingPeriod;
 use marquee_ledger::checkout::{Checkout, HoldOptions, Repricing};
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret};
+use marquee_ledger::comps::CompRequest;
 use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::pricing::{
-    AddOn, Donation, Fee, FeeScope, GroupDiscount, LineKind, LineRefund, Percent, PricingRefusal, Reduction,
-    SalesRules, Tax, TaxRounding, Tier, TierEnd, tax_totals,
+    AddOn, Donation, Fee, FeeScope, GroupDiscount, LineKind, LineRefund, PayLater, Percent, PricingRefusal,
+    Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd, tax_totals,
 };
 use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand, PromoRefusal};
 use marquee_ledger::terms::Terms;
@@ -90,6 +91,7 @@ pub(super) fn sales_rules(rng: &mut fastrand::Rng) -> Arc<SalesRules> {
         add_ons: vec![add_on],
         donation: Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() }),
         allows_exchange: true,
+        pay_later: Some(PayLater { days: 7, max_tickets: 4, instructions: "IBAN DE00".to_owned() }),
         ..SalesRules::default()
     })
 }
@@ -163,6 +165,19 @@ impl World {
         self.order_hold(index)
     }
 
+    pub(super) fn issue_comps(&mut self) -> Option<()> {
+        let seats = self.pick_seats(false)?;
+        let HoldRequest { performance, selection, secret, .. } = self.next_hold(&seats);
+        let (recipient, reason) = (guest_buyer("critic"), "Press".to_owned());
+        let request = CompRequest { performance, selection, secret, recipient, reason, by: ORGANIZER };
+        let Outcome::Ordered { order, .. } = self.apply(Command::IssueComps(Box::new(request)))? else {
+            panic!("the comps have no order")
+        };
+        let index = self.add_purchase(order, Method::Comp, seats);
+        self.check(self.purchases[index].total() == 0, Invariant::LinesAddUp, index);
+        Some(())
+    }
+
     pub(super) fn change_tax(&mut self) -> Option<()> {
         let rules = SalesRules { tax: pick_tax(&mut self.rng), ..self.terms.rules().clone() };
         let terms = Terms { rules: Some(Arc::new(rules)), ..self.terms.clone() };
@@ -183,6 +198,21 @@ impl World {
         };
         let own = chain(&self.purchases[index]);
         (0..self.purchases.len()).filter(|other| chain(&self.purchases[*other]) == own).collect()
+    }
+
+    /// Returns the purchases of a chain of exchanges that tills took money for. A receipt does not say which of them a
+    /// payout comes from.
+    pub(super) fn till_payers(&self, index: usize) -> Vec<usize> {
+        let mut linked = self.linked(index);
+        linked.retain(|other| self.purchases[*other].method.is_at_till());
+        linked
+    }
+
+    /// Returns the purchases whose money the model counts together with this one's.
+    pub(super) fn money_pool(&self, index: usize) -> Vec<&Purchase> {
+        let pool =
+            if self.purchases[index].method.is_at_till() { self.till_payers(index) } else { vec![index] };
+        pool.into_iter().map(|other| &self.purchases[other]).collect()
     }
 
     /// Checks the exchange of a purchase whose order has just changed.

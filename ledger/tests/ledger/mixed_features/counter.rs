@@ -106,7 +106,8 @@ impl World {
         self.rng.shuffle(&mut tickets);
         tickets.truncate([0, 1, 2, 2][self.rng.usize(..4)]);
         let method = match self.purchases[index].method {
-            Method::Web | Method::Comp => self.pick_method(),
+            _ if self.purchases[index].replaces.is_some() => self.pick_method(),
+            Method::Web | Method::Transfer | Method::Comp => self.pick_method(),
             Method::Reseller => Method::Invoice,
             method @ (Method::Cash | Method::Card | Method::Split | Method::Invoice) => method,
         };
@@ -130,6 +131,28 @@ impl World {
             self.purchases[index].incidents.insert(Incident::UsedTicketReturned);
             self.check(is_supervisor, Invariant::UsedReturnNeedsPermission, index);
         }
+        Some(())
+    }
+
+    /// Replaces tickets of any channel in an exchange, which settles only the difference.
+    pub(super) fn exchange_at_till(&mut self) -> Option<()> {
+        let (index, mut seats) = (self.pick_purchase(Purchase::has_valid_ticket)?, self.pick_seats(false)?);
+        let order = self.purchases[index].id;
+        let valid = self.purchases[index].valid_tickets().take(seats.len());
+        let tickets: Vec<_> = valid.map(|ticket| order.ticket(ticket as u8)).collect();
+        seats.truncate(tickets.len());
+        let back = Return { order, tickets: Some(tickets), reason: String::new(), frees_used_seats: false };
+        let (till, method) =
+            (self.rng.usize(..BRANCH_TILL), [Method::Cash, Method::Card, Method::Split][self.rng.usize(..3)]);
+        self.ring_up(
+            Operation::Exchange,
+            till,
+            method,
+            Some((sale(&seats), seats)),
+            Some((index, back)),
+            ClerkPermissions::ALL,
+        )?;
+        self.reached.insert("ExchangedAtTill");
         Some(())
     }
 
@@ -288,12 +311,26 @@ impl World {
         ][self.rng.usize(..7)]
     }
 
-    /// Rings up a sale, a return or both. The clerk then takes or pays out the amount on the receipt.
+    /// Rings up a sale, a return or both.
     fn trade(
         &mut self,
         till: usize,
         method: Method,
         seats: Option<Vec<SeatIndex>>,
+        back: Option<(usize, Return)>,
+        permissions: ClerkPermissions,
+    ) -> Option<()> {
+        let sale = seats.map(|seats| (Sale { options: self.pick_options(), ..sale(&seats) }, seats));
+        self.ring_up(Operation::Trade, till, method, sale, back, permissions)
+    }
+
+    /// Applies a trade or an exchange. The clerk then takes or pays out the amount on the receipt.
+    fn ring_up(
+        &mut self,
+        operation: fn(Box<TillTransaction>) -> Operation,
+        till: usize,
+        method: Method,
+        sale: Option<(Sale, Vec<SeatIndex>)>,
         back: Option<(usize, Return)>,
         permissions: ClerkPermissions,
     ) -> Option<()> {
@@ -303,14 +340,14 @@ impl World {
             Method::Split => Tender::Split { card: 333, given: None },
             Method::Invoice => Tender::Invoice { to: "School".to_owned() },
             Method::Comp => Tender::Free { reason: "press".to_owned() },
-            Method::Web | Method::Reseller => panic!("a till has no tender {method:?}"),
+            Method::Web | Method::Transfer | Method::Reseller => panic!("a till has no tender {method:?}"),
         };
         let (id, (returned, back)) = (self.counters.tills[till].id, back.unzip());
-        let sale = seats.as_deref().map(|seats| Sale { options: self.pick_options(), ..sale(seats) });
+        let (sale, seats) = sale.unzip();
         let has_code =
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
         let trade = TillTransaction { sale, back, tender, expected: None };
-        let outcome = self.apply_at(id.office(), ring(id, Operation::Trade(Box::new(trade)), permissions))?;
+        let outcome = self.apply_at(id.office(), ring(id, operation(Box::new(trade)), permissions))?;
         let OfficeOutcome::Receipt(number) = outcome else { panic!("unexpected outcome {outcome:?}") };
         self.check_unique(Identifier::Receipt(id, number));
         let (receipt, _annotations) =
@@ -322,7 +359,9 @@ impl World {
             Method::Cash => (paid.cash, paid.card) == (receipt.amount, 0),
             Method::Card => (cash, paid.card) == (0, receipt.amount),
             Method::Split => paid.cash + paid.card == receipt.amount,
-            Method::Invoice | Method::Comp | Method::Web | Method::Reseller => (cash, paid.card) == (0, 0),
+            Method::Invoice | Method::Comp | Method::Web | Method::Transfer | Method::Reseller => {
+                (cash, paid.card) == (0, 0)
+            }
         };
         if !is_right || cash % increment != 0 {
             self.report(Invariant::BooksMatchMoney, format!("{receipt:?} moves {paid:?}"));
@@ -334,10 +373,11 @@ impl World {
         let ReceiptEvent::Traded { sold, .. } = receipt.event else { panic!("the receipt is not a trade") };
         let bought = sold.zip(seats).map(|(lines, seats)| self.add_purchase(lines.order, method, seats));
         if let Some(returned) = returned {
-            let paid_out = bought.map_or(0, |index| self.purchases[index].total()) - receipt.amount;
+            let paid_out = bought.map_or(0, |index| self.purchases[index].due()) - receipt.amount;
+            let payer = self.till_payers(returned).first().copied().unwrap_or(returned);
             // A credit note for an invoice moves no money.
-            if self.purchases[returned].method != Method::Invoice {
-                self.purchases[returned].collected -= paid_out;
+            if self.purchases[payer].method != Method::Invoice {
+                self.purchases[payer].collected -= paid_out;
             }
             self.reached.extend(bought.map(|_index| "Exchange"));
         } else if let Some(index) = bought {

@@ -10,12 +10,14 @@
 //! | [`waiting_room`] | the scheduled waiting room in front of web sales |
 //! | [`sellers`] | connected accounts, the operator's fee and marketing consent |
 //! | [`checkout`] | sales rules, promo codes, holds and exchanges |
+//! | [`bank_transfers`] | web orders that are paid later |
 //! | [`waitlist`] | waiting parties and their offers |
 //! | [`bookkeeping`] | documents, the accounting journal and its periods |
 //! | [`oracle`] | the invariants |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 
+mod bank_transfers;
 mod bookkeeping;
 mod checkout;
 mod counter;
@@ -86,6 +88,10 @@ const ORDER_LINE_ACTIONS: &[(u32, Action)] = &[
     (8, World::check_out),
     (16, World::start_exchange),
     (2, World::change_tax),
+    (6, World::exchange_at_till),
+    (3, World::order_by_transfer),
+    (5, World::settle_transfer),
+    (1, World::issue_comps),
     (4, World::join_waitlist),
     (2, World::leave_waitlist),
     (6, World::issue_document),
@@ -131,6 +137,10 @@ fn random_sequences_with_order_lines_keep_money_and_tickets_right() {
         "ExchangeLost",
         "RefundedThrough",
         "SplitPayment",
+        "ExchangedAtTill",
+        "TransferPaid",
+        "TransferPaidLate",
+        "Comped",
         "SplitRefund",
         "CashRounded",
         "SeatsOffered",

@@ -59,7 +59,7 @@ impl World {
         let is_rescheduled = moved.is_some_and(|moved| {
             purchase.placed_at_ms < moved.bought_before_ms && now_ms < moved.whole_until_ms
         });
-        if purchase.method != Method::Web {
+        if !matches!(purchase.method, Method::Web | Method::Transfer) {
             // Nobody showed this buyer a refund policy.
             purchase.incidents.insert(Incident::CounterBuyerCancelled);
         } else if !is_rescheduled {
@@ -140,7 +140,8 @@ impl World {
                 before.postings.extend(after.postings.last().cloned());
                 before.changed_at_index = after.changed_at_index;
             }
-            let is_needed = before.is_on_invoice()
+            let is_needed = (before.is_on_invoice() && before.is_paid_at_counter())
+                || before.awaits_transfer()
                 || !before.debts().is_empty()
                 || before.has_pending_gateway_work()
                 || self.has_named_document(before.id);
@@ -233,7 +234,7 @@ impl World {
         Some((index, before))
     }
 
-    fn settle(&mut self, index: usize, action: DebtAction) -> Option<()> {
+    pub(super) fn settle(&mut self, index: usize, action: DebtAction) -> Option<()> {
         let order = self.has_after_sales().then_some(self.purchases[index].id)?;
         self.apply(Command::SettleDebt(DebtSettlement {
             order,

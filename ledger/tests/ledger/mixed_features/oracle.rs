@@ -300,15 +300,20 @@ impl World {
             self.check(is_settled, Invariant::BuyerLosesNothing, index);
             return Proceeds { max: lost_fees, ..Proceeds::default() };
         };
-        if purchase.is_voided_at_branch && listings.clashes.contains(&order.id) {
+        let is_clash = |other: &Purchase| other.is_voided_at_branch && listings.clashes.contains(&other.id);
+        if self.linked(index).into_iter().any(|other| is_clash(&self.purchases[other])) {
             // The branch and the venue may both have paid. The organizer resolves that from the list.
             return Proceeds { net: order.net_revenue(), min: i32::MIN.into(), max: i32::MAX.into() };
         }
         let listed = listings.open_balances.iter().find(|listed| listed.id == order.id);
         let debts: i64 = listed.iter().flat_map(|order| order.debts()).map(|debt| debt.amount).sum();
         let (bank, unpaid) = (purchase.transferred_in - purchase.transferred_out, purchase.unpaid_invoice());
-        let books = [PostingAccount::Gateway, PostingAccount::Bank, PostingAccount::Receivable]
-            .map(|account| balance(order, account));
+        let pool = self.money_pool(index);
+        let pooled =
+            pool.iter().flat_map(|one| &one.order).map(|order| balance(order, PostingAccount::Gateway)).sum();
+        let books =
+            [pooled, balance(order, PostingAccount::Bank), balance(order, PostingAccount::Receivable)];
+        let collected = pool.iter().map(|one| one.collected).sum();
         let net = purchase.collected + bank + unpaid - debts;
         let earned = purchase.valid_value()
             + purchase.fees
@@ -339,7 +344,7 @@ impl World {
             && order.remarks().all(|(_at_ms, remark)| remark.actor.is_some());
         for (holds, invariant) in [
             (
-                books == [purchase.collected, bank, unpaid] && (unpaid == 0 || listed.is_some()),
+                books == [collected, bank, unpaid] && (unpaid == 0 || listed.is_some()),
                 Invariant::BooksMatchMoney,
             ),
             (!(self.is_cancelled && purchase.has_valid_ticket()), Invariant::BuyerLosesNothing),
@@ -353,8 +358,14 @@ impl World {
     fn check_sales_totals(&mut self, net: i64) {
         let totals = self.ledger.read(|reader| reader.sales_totals(PERFORMANCE)).unwrap().unwrap();
         let sums = totals.sales.get(&self.terms.currency).map(|sales| sales.sums).unwrap_or_default();
-        let sold: i64 =
-            self.purchases.iter().filter(|purchase| purchase.order.is_some()).map(Purchase::due).sum();
+        let sold: i64 = self
+            .purchases
+            .iter()
+            .filter(|purchase| {
+                purchase.order.is_some() && (purchase.method != Method::Transfer || purchase.was_booked())
+            })
+            .map(Purchase::due)
+            .sum();
         if (sums.net, sums.refunded) != (net, sold - net) {
             self.report(
                 Invariant::SalesTotalsMatch,

@@ -95,6 +95,8 @@ pub(super) struct Purchase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Method {
     Web,
+    /// A web order that is paid by bank transfer.
+    Transfer,
     Cash,
     Card,
     Split,
@@ -137,6 +139,12 @@ const fn seat_price(seat: SeatIndex) -> i64 {
     if seat < 7 { 1_000 } else { 2_000 }
 }
 
+impl Method {
+    pub(super) const fn is_at_till(self) -> bool {
+        matches!(self, Self::Cash | Self::Card | Self::Split)
+    }
+}
+
 impl Purchase {
     fn new(id: OrderId, method: Method, seats: Vec<SeatIndex>, placed_at_ms: u64) -> Self {
         Self {
@@ -174,7 +182,7 @@ impl Purchase {
         };
         if self.method == Method::Invoice {
             purchase.incidents.insert(Incident::SoldOnInvoice);
-        } else {
+        } else if self.method != Method::Transfer {
             purchase.collected = purchase.due();
         }
         purchase
