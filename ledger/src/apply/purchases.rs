@@ -48,7 +48,10 @@ impl LedgerEntry<'_> {
         if excess <= 0 {
             return Ok(amount);
         }
-        let mut rest = excess;
+        // A chargeback has paid this part. It is owed again if the bank reverses the chargeback.
+        let charged_back = excess.min(order.balance(Chargebacks)).max(0);
+        self.add_posting(order, &[(Owed, charged_back), (Chargebacks, -charged_back)]);
+        let mut rest = excess - charged_back;
         for mut payer in self.other_orders(order)? {
             let part = rest.min(payer.own_funds());
             if part <= 0 || !self.claim_for_refund(payer.id)? {

@@ -151,3 +151,29 @@ fn erasing_the_buyer_covers_the_orders_that_were_exchanged() {
     theater.apply(Command::Anonymise { orders: vec![orders[2]], account: None, erasure }).unwrap();
     assert!(orders.map(|id| theater.order(id)).iter().all(|order: &Order| order.buyer.email.is_empty()));
 }
+
+#[test]
+fn refund_that_fails_during_a_chargeback_is_owed_again_when_the_bank_reverses_it() {
+    let mut theater = Theater::new();
+    let old = theater.buy(&[0, 1]);
+    theater.exchange(ExchangeRequest { tickets: vec![old.ticket(0)], ..request(old, PERFORMANCE, &[2]) });
+    theater.cancel(old, &[1], CancellingParty::Seller);
+    let dispute = |name: &str, act| Command::NoteAtGateway {
+        order: old,
+        intent: format!("pi-{old}"),
+        name: name.to_owned(),
+        amount: 2_000,
+        act,
+    };
+    let (refund, result) = (marquee_ledger::order::RefundId(0), Err("declined".to_owned()));
+    for command in [
+        dispute("first", DisputeLost),
+        dispute("second", Disputed),
+        Command::SettleRefund { order: old, refund, result },
+        dispute("first", DisputeWon),
+        dispute("second", DisputeWon),
+    ] {
+        theater.apply(command).unwrap();
+    }
+    assert_eq!(theater.sent([old]), [1_000]);
+}
