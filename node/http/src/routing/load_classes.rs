@@ -77,8 +77,8 @@ impl Route {
 
 /// Returns the [cost](Route::cost) of a request. A request that matches no route costs 1.
 pub(crate) fn request_cost(method: &Method, path: &str) -> u32 {
-    // Only reads and patches have a higher cost, which spares purchases the lookup.
-    if method.is_safe() || method == Method::PATCH {
+    // Only reads and changes to holds have a higher cost, which spares purchases the lookup.
+    if method.is_safe() || method == Method::PATCH || path.ends_with("/changes") {
         find_route(method, path).map_or(1, |found| found.route.cost())
     } else {
         1
@@ -110,6 +110,12 @@ mod tests {
         for route in [&routes::PAGE_EVENTS, &routes::PAGE_EVENT, &routes::SEARCH, &routes::EVENTS] {
             assert_eq!(route.work_class(), Some(WorkClass::Browsing), "{route:?}");
         }
+    }
+
+    #[test]
+    fn repricing_costs_more_than_ordering() {
+        assert_eq!(request_cost(&Method::POST, "/checkout/hld_1/changes"), EXPENSIVE_COST);
+        assert_eq!(request_cost(&Method::POST, "/checkout/hld_1"), 1);
     }
 
     #[test]
