@@ -287,6 +287,9 @@ fn payment_method(order: &Order) -> DocumentPaymentMethod {
     if order.total == 0 {
         return DocumentPaymentMethod::Free;
     }
+    if order.amount_due() == 0 {
+        return DocumentPaymentMethod::ExchangeCredit;
+    }
     if order.is_invoice() || order.choice.gateway == BANK_TRANSFER_GATEWAY {
         return DocumentPaymentMethod::BankTransfer;
     }

@@ -217,6 +217,9 @@ pub enum DocumentPaymentMethod {
     /// Split between several methods at a till, or collected by a reseller.
     #[stored(since = 12)]
     BoxOffice,
+    /// Entirely with the credit of exchanged tickets.
+    #[stored(since = 12)]
+    ExchangeCredit,
 }
 
 /// The state of an order that has documents.
@@ -293,6 +296,7 @@ impl DocumentPaymentMethod {
             Self::Cash => "cash",
             Self::Card => "card",
             Self::BoxOffice => "box_office",
+            Self::ExchangeCredit => "exchange_credit",
         }
     }
 }

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::checkout::Checkout;
 use marquee_ledger::accounting::JournalAccount;
-use marquee_ledger::command::{BuyerChange, CancellingParty, PaymentChoice, Secret};
+use marquee_ledger::checkout::Checkout;
+use marquee_ledger::command::{BuyerChange, CancellingParty, OrderRequest, PaymentChoice, Secret};
 use marquee_ledger::documents::DocumentKind::{CreditNote, Invoice, Receipt};
 use marquee_ledger::documents::{
     Document, DocumentCommand, DocumentHeading, DocumentKind, DocumentRequest, MAX_CORRECTIONS, TicketLabel,
 };
 use marquee_ledger::erasure::{Erasure, ErasureScope};
+use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, PayLater, Percent, SalesRules, Tax, TaxRounding};
 use marquee_ledger::rollback::RollbackCause;
@@ -239,4 +240,20 @@ fn corrections_are_limited_and_erasure_waits_for_the_legal_period() {
     assert_eq!(documents(&ledger, order), issued);
     assert_eq!(ledger.apply_command(erase(START_MS + 1)), Ok(Outcome::Treated { count: 1 }));
     assert!(documents(&ledger, order).iter().all(|known| known.is_redacted && known.recipient.is_empty()));
+}
+
+#[test]
+fn the_receipt_of_an_even_exchange_names_the_credit() {
+    let mut ledger = open_ledger();
+    let (order, hold, by) = (buy(&mut ledger, 0), fixture::hold_seats("swap", &[2, 3]), Some(AccountId(5)));
+    let request =
+        ExchangeRequest { order, tickets: Vec::new(), hold, pass: None, by, waives_difference: false };
+    let held = ledger.apply_command(Command::Exchange(Box::new(request)));
+    let Ok(Outcome::Held(held)) = held else { panic!("{held:?}") };
+    let (secret, buyer) = (fixture::secret_for("swap"), fixture::guest_buyer("ann"));
+    let request = OrderRequest { hold: held.hold, secret, buyer, payment: fixture::sandbox_payment() };
+    let ordered = ledger.apply_command(Command::PlaceOrder(request));
+    let Ok(Outcome::Ordered { order, .. }) = ordered else { panic!("{ordered:?}") };
+    issue(&mut ledger, 1, order, "").unwrap();
+    assert_eq!(documents(&ledger, order)[0].payment.method.as_str(), "exchange_credit");
 }

@@ -67,7 +67,7 @@ struct BillingDocumentBody {
     total: MoneyBody,
     /// The amounts by tax rate; null if the order's tax was not recorded.
     taxes: Option<Vec<BillingDocumentTaxBody>>,
-    /// `free`, `online`, `bank_transfer`, `cash`, `card` or `box_office`.
+    /// `free`, `online`, `bank_transfer`, `cash`, `card`, `box_office` or `exchange_credit`.
     #[schema(example = "online")]
     payment_method: &'static str,
     /// The order's unpaid amount at the time of issue.

@@ -309,6 +309,7 @@ fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
         // The method of an online order is the gateway's token, which means nothing to an accountant.
         ("online", if order.total == 0 { "free" } else { order.choice.gateway.as_str() })
     };
+    let method = if order.total > 0 && order.amount_due() == 0 { "exchange_credit" } else { method };
     let number = BookingNumber::from(order.id).to_string();
     [number.as_str(), showing.event.facts.title.as_str(), channel, method].map(Cell::text)
 }

@@ -35,6 +35,7 @@ invoicing-method-online = Online-Zahlung
 invoicing-method-bank-transfer = Überweisung
 invoicing-method-cash = Bar
 invoicing-method-card = Karte
+invoicing-method-exchange-credit = Guthaben aus Umtausch
 invoicing-method-box-office = An der Kasse
 invoicing-nothing-due = Es ist keine Zahlung offen.
 invoicing-due = Offener Betrag

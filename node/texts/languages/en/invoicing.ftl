@@ -35,6 +35,7 @@ invoicing-method-online = Online payment
 invoicing-method-bank-transfer = Bank transfer
 invoicing-method-cash = Cash
 invoicing-method-card = Card
+invoicing-method-exchange-credit = Exchange credit
 invoicing-method-box-office = At the box office
 invoicing-nothing-due = No payment is due.
 invoicing-due = Amount due

@@ -35,6 +35,7 @@ invoicing-method-online = Pago en línea
 invoicing-method-bank-transfer = Transferencia bancaria
 invoicing-method-cash = Efectivo
 invoicing-method-card = Tarjeta
+invoicing-method-exchange-credit = Saldo de un cambio
 invoicing-method-box-office = En taquilla
 invoicing-nothing-due = No hay ningún pago pendiente.
 invoicing-due = Importe pendiente
