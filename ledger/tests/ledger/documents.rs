@@ -257,3 +257,24 @@ fn the_receipt_of_an_even_exchange_names_the_credit() {
     issue(&mut ledger, 1, order, "").unwrap();
     assert_eq!(documents(&ledger, order)[0].payment.method.as_str(), "exchange_credit");
 }
+
+#[test]
+fn the_invoice_of_an_unpaid_transfer_is_credited_once_when_the_order_ends() {
+    let mut ledger = open_ledger();
+    let payment = PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..fixture::sandbox_payment() };
+    let orders = [0, 2].map(|first| place_order(&mut ledger, first, payment.clone()));
+    for order in orders {
+        issue(&mut ledger, 1, order, "").unwrap();
+    }
+    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Buyer);
+    ledger
+        .apply_command(Command::CancelTickets { order: orders[0], tickets, ground, reason, by: None })
+        .unwrap();
+    ledger
+        .apply_command(Command::CancelPerformance { performance: PERFORMANCE, reason: "Ill".to_owned() })
+        .unwrap();
+    for order in orders {
+        let totals: Vec<i64> = documents(&ledger, order).iter().map(Document::total).collect();
+        assert_eq!(totals, [2_000, -2_000]);
+    }
+}

@@ -3,16 +3,19 @@
 use std::sync::Arc;
 
 use marquee_ledger::checkout::{HoldOptions, Repricing};
-use marquee_ledger::command::{BestAvailable, CancellingParty, HoldRequest, PlacedHold, Selection};
+use marquee_ledger::command::{
+    BestAvailable, CancellingParty, HoldRequest, PaymentChoice, PlacedHold, Selection,
+};
+use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::migration::OrderImport;
-use marquee_ledger::order::OrderStatus;
-use marquee_ledger::pricing::{Percent, Reduction, SalesRules};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, OrderStatus};
+use marquee_ledger::pricing::{PayLater, Percent, Reduction, SalesRules};
 use marquee_ledger::promo_codes::{
     CodeChange, CodeUsage, PromoAction, PromoCode, PromoCommand, PromoRefusal, UnlimitedCodes,
 };
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waiting_room::{RoomCommand, RoomSettings};
-use marquee_ledger::{Command, HoldId, OrderId, Outcome, Refusal, VenueId, levels};
+use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, Refusal, VenueId, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
 
@@ -201,4 +204,30 @@ fn only_a_newer_copy_replaces_the_unlimited_codes() {
     manage(&mut ledger, PromoAction::Copy(UnlimitedCodes { revision: active.revision + 2, ..active }))
         .unwrap();
     hold(&mut ledger, "HALF", adults(&[0])).unwrap();
+}
+
+#[test]
+fn only_a_recorded_bank_transfer_keeps_its_uses() {
+    let pay_later = Some(PayLater { days: 7, max_tickets: 5, instructions: "IBAN DE00".to_owned() });
+    let rules = Some(Arc::new(SalesRules { pay_later, ..SalesRules::default() }));
+    let mut ledger =
+        open(Terms { rules, ..fixture::default_terms() }, PromoCode { max_uses: Some(3), ..half_off() });
+    let [paid, withdrawn, _unpaid] = [0, 1, 2].map(|seat| {
+        let (hold, buyer) = (request("half", adults(&[seat])), fixture::guest_buyer("ann"));
+        let payment =
+            PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..fixture::sandbox_payment() };
+        let bought = apply(&mut ledger, Command::Buy { hold, buyer, payment });
+        let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+        order
+    });
+    let action = DebtAction::InvoicePaid(None);
+    let settlement = DebtSettlement { order: paid, action, reason: String::new(), by: AccountId(9) };
+    apply(&mut ledger, Command::SettleDebt(settlement)).unwrap();
+    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Buyer);
+    apply(&mut ledger, Command::CancelTickets { order: withdrawn, tickets, ground, reason, by: None })
+        .unwrap();
+    assert_eq!(hold(&mut ledger, "HALF", adults(&[3, 4])), Err(PromoRefusal::UsedUp(1).into()));
+    // The audit compares the counters with the remaining holds and the booked orders.
+    apply(&mut ledger, Command::CancelPerformance { performance: PERFORMANCE, reason: "Ill".to_owned() })
+        .unwrap();
 }
