@@ -191,7 +191,7 @@ impl Order {
     /// the buyer has changed.
     #[must_use]
     pub fn original_secret(&self) -> Secret {
-        self.former_secrets().next().unwrap_or(self.secret)
+        self.retired_secret().or_else(|| self.former_secrets().next()).unwrap_or(self.secret)
     }
 
     /// Returns the secret that each change of the buyer replaced, oldest first.

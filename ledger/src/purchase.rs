@@ -6,6 +6,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::command::Secret;
 use crate::error::FatalError;
 use crate::exchange::{Replacement, Successor};
 use crate::ids::OrderId;
@@ -18,7 +19,7 @@ pub const MAX_ORDERS: usize = 20;
 
 /// An order's part of a purchase.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 12, fields = 6)]
+#[stored(since = 12, fields = 7)]
 pub struct PurchasePart {
     /// The purchase's first order, which identifies the purchase.
     pub first_order: OrderId,
@@ -34,6 +35,8 @@ pub struct PurchasePart {
     pub has_open_dispute: bool,
     /// Whether the payment of another order of the purchase was charged back.
     pub has_lost_dispute: bool,
+    /// The secret of the hold, if staff placed it for an exchange that is now complete. It no longer grants access.
+    pub retired_secret: Option<Secret>,
 }
 
 /// A whole purchase, assembled from its orders.
@@ -92,6 +95,7 @@ impl PurchasePart {
             successors: Vec::new(),
             has_open_dispute: false,
             has_lost_dispute: false,
+            retired_secret: None,
         }
     }
 }
@@ -102,6 +106,12 @@ impl Order {
     pub fn purchase_id(&self) -> OrderId {
         let part = self.purchase.as_ref().filter(|_part| self.completed_replacement().is_some());
         part.map_or(self.id, |part| part.first_order)
+    }
+
+    /// Returns [`PurchasePart::retired_secret`].
+    #[must_use]
+    pub fn retired_secret(&self) -> Option<Secret> {
+        self.purchase.as_ref()?.retired_secret
     }
 
     /// Returns what the order's own payment can still refund, in minor units. Unlike [`refundable`](Self::refundable),

@@ -10,7 +10,7 @@ use super::refunds::resolve_ticket_indices;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
-use crate::command::{HoldRequest, OrderRequest, PaymentChoice, PricedSeat};
+use crate::command::{HoldRequest, OrderRequest, PaymentChoice, PricedSeat, Secret};
 use crate::error::FatalError;
 use crate::exchange::pricing::{ExchangeSource, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement, Successor};
@@ -197,6 +197,12 @@ impl LedgerEntry<'_> {
     ///
     /// The caller must have posted the new order's sale with its credit, and must save the new order.
     pub(in crate::apply) fn swap_tickets(&mut self, order: &mut Order) -> Result<OrderNotice, FatalError> {
+        if let Some(replacement) = order.replacement().filter(|replacement| replacement.by != Actor::Buyer) {
+            // Staff know the hold's secret, and must not keep access to the tickets once they lose their role.
+            let secret = derive_secret(self.load_linked_order(replacement.order)?.secret, order.secret);
+            let retired = std::mem::replace(&mut order.secret, secret);
+            order.purchase_part().retired_secret = Some(retired);
+        }
         self.swap_tickets_freeing(order, false)
     }
 
@@ -351,6 +357,14 @@ impl From<ExchangeRefusal> for ApplyError {
     fn from(refusal: ExchangeRefusal) -> Self {
         Self::Refused(refusal.into())
     }
+}
+
+/// Derives a new order's secret, which nobody can compute without that of the order that it replaces.
+fn derive_secret(replaced: Secret, hold: Secret) -> Secret {
+    let mut hasher = blake3::Hasher::new_derive_key("marquee 2026 secret of an exchanged order");
+    let mut bytes = [0; 16];
+    hasher.update(&replaced.0.to_be_bytes()).update(&hold.0.to_be_bytes()).finalize_xof().fill(&mut bytes);
+    Secret(u128::from_be_bytes(bytes))
 }
 
 const fn party_of(actor: &Actor) -> Party {

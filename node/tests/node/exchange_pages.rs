@@ -46,14 +46,14 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     assert!(body_text(&checkout).contains("You pay $25.00"), "{}", body_text(&checkout));
     assert!(!body_text(&checkout).contains("name=\"email\""));
     let paid = guest.submit(&checkout, checkout_path, &[("method", "card_ok")]).await;
-    let new = guest.follow(&paid).await;
-    assert_page(&new, 200, "Your tickets");
-    assert!(body_text(&new).contains("Paid with credit from booking"));
+    assert_page(&guest.follow(&paid).await, 200, "Your tickets have been exchanged");
 
     let opened = guest.get(&format!("/bookings/{id}?key={token}")).await;
     let replaced = guest.follow(&opened).await;
     assert_page(&replaced, 200, "Exchanged booking");
-    assert!(body_text(&replaced).contains(&format!("{}?key=", paid.header("location"))));
+    let (html, prefix) = (body_text(&replaced), format!("{}?key=", paid.header("location")));
+    let opened = guest.get(html[html.find(&prefix).unwrap()..].split('"').next().unwrap()).await;
+    assert!(body_text(&guest.follow(&opened).await).contains("Paid with credit from booking"));
     let order = staff.get(&format!("/organizer/orders/{id}")).await;
     assert!(body_text(&order).contains("data-status=\"exchanged\""));
     assert!(!body_text(&order).contains("data-status=\"cancelled\""));

@@ -41,6 +41,8 @@ async fn the_buyer_pays_only_the_difference_of_an_exchange_that_support_starts()
     checkout["payment"] = json!({"method": "card_ok"});
     let new = show.post("/v1/bookings", &[("prefer", "wait=30")], &checkout).await.json();
     assert_eq!((&new["status"], &new["total"]["amount"]), (&json!("booked"), &json!(4_500)), "{new}");
+    assert_eq!((&new["token"], &new["tickets"][0]["code"]), (&Value::Null, &Value::Null));
+    assert_eq!(show.get(&booking_path(&new), &order_token(&hold)).await.status, 404);
     let payments = new["purchase"]["payments"].as_array().unwrap();
     let paid: Vec<_> = payments.iter().map(|payment| payment["amount"]["amount"].as_i64().unwrap()).collect();
     assert_eq!(paid, [2_000, 2_500]);

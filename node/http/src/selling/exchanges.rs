@@ -134,7 +134,7 @@ async fn start_exchange(
 ) -> Result<Response, Problem> {
     let asker = guest_tokens::caller_credentials(&caller, &headers);
     let (found, role) = load_authorized_order(&app, id, &asker)?;
-    // The hold's token gives access to the new tickets, and a lower price causes a refund.
+    // An exchange replaces the buyer's tickets, and a lower price causes a refund.
     for permission in [Permission::EditOrders, Permission::Refund] {
         app.authorize_seller(&caller, permission, &found.order, role)?;
     }

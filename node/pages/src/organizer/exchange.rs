@@ -95,7 +95,7 @@ pub(super) async fn submit_exchange(
     Ok(redirect_to(&desk.order_path(order)))
 }
 
-/// Returns whether the caller's role allows exchanges. They can cause refunds, and reveal the new booking's token.
+/// Returns whether the caller's role allows exchanges. They replace tickets and can cause refunds.
 pub(super) fn may_exchange(desk: &OrganizerContext) -> bool {
     desk.grant.has(Permission::EditOrders) && desk.grant.has(Permission::Refund)
 }

@@ -39,7 +39,7 @@ use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
 use crate::selling::exchange::exchangeable_tickets;
-use crate::selling::exchange_review::{ExchangeLink, is_exchanged};
+use crate::selling::exchange_review::{ExchangeLink, is_exchanged, show_completion};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
@@ -209,7 +209,10 @@ pub(crate) async fn show_booking(
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         return Ok(response);
     }
-    let (proved, standing) = load_visible_order(&visit, id)?;
+    let (proved, standing) = match load_visible_order(&visit, id) {
+        Ok(found) => found,
+        Err(problem) => return show_completion(&visit, id)?.ok_or(problem),
+    };
     if is_back {
         visit.app.outbox.request_payment_poll(id);
     }

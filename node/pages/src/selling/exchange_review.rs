@@ -1,5 +1,6 @@
 //! The review of an exchange's hold, and the links between the bookings of a completed exchange.
 
+use askama::Template;
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::Problem;
@@ -13,7 +14,15 @@ use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId}
 use marquee_texts::FormattedTime;
 
 use super::order_summary::SummaryRow;
-use crate::web::visit::{PageContext, redirect_to};
+use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+
+#[derive(Template)]
+#[template(path = "exchange_complete.html")]
+struct CompletionPage {
+    frame: PageLayout,
+    /// The URL at which the buyer signs in. `None` for a guest's booking.
+    sign_in: Option<String>,
+}
 
 /// The old and new tickets and the difference. A page includes `exchange_review.html` and provides this as `review`.
 pub(crate) struct ExchangeReview {
@@ -154,6 +163,18 @@ impl ExchangeLink {
 /// Returns whether an order has no tickets left, and exchanges replaced at least one of them.
 pub(crate) fn is_exchanged(order: &Order) -> bool {
     order.status == OrderStatus::Cancelled && !order.successors().is_empty()
+}
+
+/// Confirms an exchange to the visitor who paid through its payment link, which does not open the new booking. Returns
+/// `None` for anyone else.
+pub(super) fn show_completion(visit: &PageContext, id: OrderId) -> Result<Option<Response>, Problem> {
+    let Some(token) = visit.credentials().token else { return Ok(None) };
+    let found = visit.app.selling.order_with_receipt(id)?;
+    let Some(found) = found.filter(|found| found.order.retired_secret() == Some(token)) else {
+        return Ok(None);
+    };
+    let sign_in = found.order.buyer.account.map(|_account| format!("/sign-in?then=/bookings/{id}"));
+    visit.render(&CompletionPage { frame: visit.layout(NavItem::Bookings), sign_in }).map(Some)
 }
 
 /// Returns whether the visitor may use a hold at the checkout.

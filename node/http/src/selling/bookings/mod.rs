@@ -523,10 +523,11 @@ async fn await_payment_and_respond(
     let signed_in = signed_in.filter(|asker| {
         proved.order.replacement().is_none() || app.selling.order_role(&proved.order, asker).is_some()
     });
-    let is_guest = signed_in.is_none();
+    // Staff can book the hold of their exchange without signing in, so that reveals neither token nor ticket codes.
+    let is_guest = signed_in.is_none() && proved.order.retired_secret().is_none();
     let asker = signed_in.unwrap_or(CallerCredentials {
         account: None,
-        token: Some(proved.order.secret),
+        token: is_guest.then_some(proved.order.secret),
         ticket_token: None,
     });
     let body = OrderRenderer::for_performance(app, proved.order.performance)?
