@@ -203,10 +203,13 @@ impl LedgerEntry<'_> {
         else {
             return Ok(());
         };
-        let now_ms = self.at.now_ms;
+        let (now_ms, awaits_transfer) = (self.at.now_ms, self.is_held_for_transfer(&hold)?);
         let terms = &self.inventory_mut(performance)?.offer.terms;
         let mut deadline_ms = offer_deadline_ms(&hold, terms.starts_at_ms, now_ms);
-        if hold.order.is_some() {
+        if awaits_transfer {
+            // The buyer has already been given a due date.
+            deadline_ms = hold.expires_at_ms;
+        } else if hold.order.is_some() {
             deadline_ms = deadline_ms.max(now_ms.saturating_add(terms.payment_ms)).min(hold.expires_at_ms);
         }
         self.set_expiry(id, &mut hold, deadline_ms);

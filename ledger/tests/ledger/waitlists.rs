@@ -1,9 +1,15 @@
 //! Waitlist offers: their order, their deadlines, and what stops them.
 
+use std::sync::Arc;
+
 use marquee_ledger::change::{Change, SeatStatus};
-use marquee_ledger::command::{AreaRequest, BestAvailable, OrderRequest, SeatOrArea, Selection};
+use marquee_ledger::command::{
+    AreaRequest, BestAvailable, OrderRequest, PaymentChoice, SeatOrArea, Selection,
+};
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::layout::{Layout, SeatKind};
+use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
+use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waitlist::{OFFER_STEPS_MAX, Party, PartyEntry, WaitlistCommand, WaitlistRefusal};
@@ -90,6 +96,23 @@ fn declined_seats_go_to_the_next_party_that_fits_and_the_rest_go_public() {
     stage.audit();
     stage.apply_command(Command::WithdrawPerformance { performance: PERFORMANCE }).unwrap();
     assert_eq!(stage.read(|ledger| ledger.waitlists().unwrap()), []);
+    stage.audit();
+}
+
+#[test]
+fn a_late_offer_email_does_not_shorten_the_time_for_a_bank_transfer() {
+    let pay_later = Some(PayLater { days: 7, max_tickets: 5, instructions: "IBAN DE00".to_owned() });
+    let rules = Some(Arc::new(SalesRules { pay_later, ..SalesRules::default() }));
+    let mut stage = sold_out("..", Terms { rules, ..fixture::default_terms() });
+    join(&mut stage, "ann", together(2)).unwrap();
+    revive(&mut stage, 0..2);
+    let (id, hold) = offer(&stage, "ann").unwrap();
+    let payment = PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..fixture::sandbox_payment() };
+    let request = OrderRequest { hold: id, secret: hold.secret, buyer: guest_buyer("ann"), payment };
+    stage.apply_command(Command::PlaceOrder(request)).unwrap();
+    let due_at_ms = offer(&stage, "ann").unwrap().1.expires_at_ms;
+    submit(&mut stage, WaitlistCommand::StartDeadline(id)).unwrap();
+    assert_eq!(offer(&stage, "ann").unwrap().1.expires_at_ms, due_at_ms);
     stage.audit();
 }
 
