@@ -5,6 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
+use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::extract::{ClientIp, Query};
 use marquee_http::search::body::{
     HighlightedText, ParsedQueryBody, SearchHitBody, SearchResultsBody, search_path,
@@ -104,6 +105,8 @@ struct ResultCard {
     distance: Option<String>,
     snippet: Vec<HighlightSpan>,
     from: Option<String>,
+    /// The fees per order, which `from` does not include.
+    order_fees: Option<String>,
     note: String,
     is_sold_out: bool,
     stars: Option<u64>,
@@ -480,6 +483,9 @@ impl ResultCard {
         let from = item.prices.as_ref().and_then(|prices| {
             Some(texts.money(i64::try_from(prices.min).ok()?, prices.currency.parse().ok()?))
         });
+        let performance =
+            item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
+        let order_fees = performance.and_then(|performance| order_fee_notice(texts, performance));
         let country = item.venue.as_ref().map_or("", |venue| venue.country());
         let rating = item.rating.as_ref().and_then(|rating| rating.mean);
         Self {
@@ -497,6 +503,7 @@ impl ResultCard {
             href: item.path,
             when,
             from,
+            order_fees,
             note,
         }
     }

@@ -102,6 +102,9 @@ async fn public_reads_show_all_in_prices_and_omit_hidden_ticket_types() {
         assert!(!html.to_lowercase().contains("insider"), "{page}");
     }
 
+    let cards = guest.get(&format!("/venues/{}", made.venue)).await;
+    assert!(String::from_utf8_lossy(&cards.body).contains("$37.50</b> plus $2.00 service fee per order"));
+
     // The end of the tier changes the prices and the version of the cached geometry.
     let performance =
         house.app.selling.performance(made.performance.parse::<PerformanceId>().unwrap()).unwrap();

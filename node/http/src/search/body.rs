@@ -94,7 +94,7 @@ pub struct HighlightedText {
 #[schema(as = FoundPerformance)]
 pub struct MatchingPerformance {
     /// Unique id of the performance.
-    pub(crate) id: String,
+    pub id: String,
     /// Start time.
     pub(crate) starts_at: String,
     /// Start time in the venue's time zone.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use marquee_http::api::price_text::order_fee_notice;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
 use marquee_state::catalog::query::ListedEvent;
@@ -22,6 +23,8 @@ pub(crate) struct EventCard {
     pub(crate) when: Option<FormattedTime>,
     pub(crate) place: String,
     pub(crate) from: Option<String>,
+    /// The fees per order, which `from` does not include.
+    pub(crate) order_fees: Option<String>,
     /// The number of performances, or the reason the event is listed.
     pub(crate) note: String,
     /// Mean rating in tenths of a star: 10 to 50.
@@ -56,6 +59,7 @@ impl EventCard {
             }),
             place: venue.map_or_else(String::new, |venue| format_venue_and_city(&venue.facts)),
             from: next.and_then(|next| format_lowest_price(texts, next, now_ms)),
+            order_fees: next.and_then(|next| order_fee_notice(texts, next)),
             note,
             poster: ImageView::poster(&listed.event),
             stars: catalog.rating(listed.event.id).mean().map(|mean| (mean * 10.0).round() as u64),
