@@ -229,7 +229,8 @@ async function hold(hall, neighbours, choice, basket, find) {
     basket.busy(false);
     if (!(error instanceof Refused)) throw error;
     if (error.code === "waiting-room") {
-      return visit(`/performances/${root.dataset.performance}/queue${error.problem.token ? `?token=${error.problem.token}` : ""}`);
+      const query = [error.problem.token && `token=${error.problem.token}`, root.dataset.code && `code=${root.dataset.code}`].filter(Boolean).join("&");
+      return visit(`/performances/${root.dataset.performance}/queue${query && `?${query}`}`);
     }
     const lost = choice.dropTaken(chosen);
     const seats = error.code === "seats-taken" ? taken(error, hall, chosen) : [];

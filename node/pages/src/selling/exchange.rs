@@ -208,7 +208,7 @@ impl<'v> ExchangeFlow<'v> {
             Ok(hold) if self.by.is_some() => Ok(redirect_to(&format!("{}/exchange?hold={hold}", self.back))),
             Ok(hold) => Ok(open_checkout(self.visit, hold, posted.derive_token())),
             Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
-                Ok(redirect_to_queue(target.id, &problem))
+                Ok(redirect_to_queue(target.id, &problem, ""))
             }
             Err(problem) if problem.status().is_server_error() => Err(problem),
             Err(problem) => self.show(&choices, Some(&problem)),

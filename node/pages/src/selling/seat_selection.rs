@@ -404,7 +404,9 @@ pub(crate) async fn hold_best_available(
 ) -> Result<Response, Problem> {
     match place_hold(&visit, id, address, &headers, &posted).await {
         Ok(hold) => Ok(redirect_to(&format!("/checkout/{hold}"))),
-        Err(problem) if problem.code() == kinds::WAITING_ROOM.code => Ok(redirect_to_queue(id, &problem)),
+        Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
+            Ok(redirect_to_queue(id, &problem, &posted.form.code))
+        }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let code = LinkedCode::look_up(&visit, address, id, &posted.form.code);

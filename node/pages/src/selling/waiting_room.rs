@@ -18,11 +18,12 @@ use marquee_http::{App, Problem, kinds};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
+use marquee_ledger::promo_codes::normalize_code;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
 const TOKEN_COOKIE_PREFIX: &str = "marquee_queue_";
 /// Maximum number of rooms for which a browser keeps a token. A token cookie lasts until its sale, which can be months
@@ -35,6 +36,8 @@ const PASS_COOKIE_SECONDS: u64 = 60 * 60;
 /// The cookie with the performance to whose queue a visitor returns after confirming the e-mail address.
 const RETURN_COOKIE: &str = "marquee_return";
 const RETURN_COOKIE_SECONDS: u64 = 60 * 60;
+/// The cookie with the promo code that the visitor brought from the seat page. Its path is that of the queue.
+const CODE_COOKIE: &str = "marquee_code";
 /// Minimum interval between reloads without JavaScript. It leaves time to reach the link that stops them.
 const RELOAD_SECONDS_MIN: u64 = 20;
 
@@ -54,6 +57,8 @@ pub(crate) const STATE_MESSAGES: [(&str, &str); 7] = [
 struct WaitingPage {
     frame: PageLayout,
     id: String,
+    /// The seat page, with the visitor's promo code.
+    seats_href: String,
     title: String,
     when: FormattedTime,
     venue: String,
@@ -98,6 +103,15 @@ pub(crate) struct QueueQuery {
     token: Option<String>,
     /// Present if the page must not reload itself.
     manual: Option<String>,
+    /// A promo code, to be stored in the cookie.
+    code: Option<String>,
+}
+
+/// The form that joins the queue.
+#[derive(Debug, Deserialize)]
+pub(crate) struct JoinQueueForm {
+    /// The seat page's promo code. An empty value removes the stored code, and an omitted one keeps it.
+    code: Option<String>,
 }
 
 /// Shows the visitor's place, or continues to the seat map once the visitor is admitted.
@@ -109,14 +123,17 @@ pub(crate) async fn show_queue(
 ) -> Result<Response, Problem> {
     let (app, caller) = (&visit.app, visit.caller.caller());
     let status = room_status(app, id, None).await?;
+    let code = carried_code(&headers, query.code.as_deref());
+    let seats_href = seat_page_path(id, code.as_deref());
     if status.mode == RoomMode::Open {
-        return Ok(redirect_to(&format!("/performances/{id}")));
+        return Ok(redirect_to(&seats_href));
     }
     if let Some(token) = query.token {
         // A link with another person's token must not replace the visitor's place.
         let owner = CustomerKey::from_holder(visit.hold_owner(Secret(0)));
         let is_own = Token::parse_unverified(&token).is_some_and(|token| token.owner == owner);
         let mut response = redirect_to(&queue_path(id));
+        store_code(app, &headers, &mut response, (id, &status), code.as_deref());
         if is_own && let Ok((answer, status)) = enter_queue(app, caller, id, Some(&token)).await {
             store_place(app, &headers, &mut response, &status, &answer);
         }
@@ -133,9 +150,9 @@ pub(crate) async fn show_queue(
         },
     };
     let mut response = if answer.as_ref().is_some_and(|answer| answer.pass.is_some()) {
-        redirect_to(&format!("/performances/{id}"))
+        redirect_to(&seats_href)
     } else {
-        let mut page = build_page(&visit, id, &status, answer.as_ref(), problem.as_ref())?;
+        let mut page = build_page(&visit, id, &status, answer.as_ref(), problem.as_ref(), seats_href)?;
         if query.manual.is_some() {
             page.reload_seconds = 0;
         }
@@ -145,6 +162,7 @@ pub(crate) async fn show_queue(
     if let Some(answer) = &answer {
         store_place(app, &headers, &mut response, &status, answer);
     }
+    store_code(app, &headers, &mut response, (id, &status), code.as_deref());
     Ok(response)
 }
 
@@ -153,11 +171,12 @@ pub(crate) async fn join_queue(
     visit: PageContext,
     Id(id): Id<PerformanceId>,
     headers: HeaderMap,
-    _posted: PostedForm<EmptyForm>,
+    posted: PostedForm<JoinQueueForm>,
 ) -> Result<Response, Problem> {
     let (app, caller) = (&visit.app, visit.caller.caller());
     let status = room_status(app, id, None).await?;
     let mut response = redirect_to(&queue_path(id));
+    let code = carried_code(&headers, posted.form.code.as_deref());
     let token = cookies::get(&headers, &token_cookie_name(&status));
     let mut entered = enter_queue(app, caller, id, token).await;
     if entered.as_ref().is_err_and(is_token_unusable) {
@@ -167,22 +186,27 @@ pub(crate) async fn join_queue(
         Ok((answer, status)) => store_place(app, &headers, &mut response, &status, &answer),
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) if problem.code() == kinds::EMAIL_UNCONFIRMED.code => {
-            let page = build_page(&visit, id, &status, None, Some(&problem))?;
+            let seats_href = seat_page_path(id, code.as_deref());
+            let page = build_page(&visit, id, &status, None, Some(&problem), seats_href)?;
             response = visit.render_with_status(problem.status(), &page)?;
             set_cookie(app, &mut response, RETURN_COOKIE, &id.to_string(), RETURN_COOKIE_SECONDS);
         }
         // The page asks the visitor to sign in, or shows that the sale has ended.
         Err(_rejected) => {}
     }
+    store_code(app, &headers, &mut response, (id, &status), code.as_deref());
     Ok(response)
 }
 
-/// Redirects a hold that got a `waiting-room` problem to the waiting page, with the place that it was given.
-pub(crate) fn redirect_to_queue(id: PerformanceId, problem: &Problem) -> Response {
-    match problem.extension("token").and_then(serde_json::Value::as_str) {
-        Some(token) => redirect_to(&format!("{}?token={token}", queue_path(id))),
-        None => redirect_to(&queue_path(id)),
-    }
+/// Redirects a hold that got a `waiting-room` problem to the waiting page, with the place that it was given and
+/// its promo code, which may be empty.
+pub(crate) fn redirect_to_queue(id: PerformanceId, problem: &Problem, code: &str) -> Response {
+    let token = problem.extension("token").and_then(serde_json::Value::as_str);
+    let token = token.map(|token| format!("token={token}"));
+    let code = normalize_code(code).map(|code| format!("code={code}"));
+    let query = token.into_iter().chain(code).collect::<Vec<_>>().join("&");
+    let separator = if query.is_empty() { "" } else { "?" };
+    redirect_to(&format!("{}{separator}{query}", queue_path(id)))
 }
 
 /// Redirects to the queue that asked this browser to confirm its e-mail address, if there is one.
@@ -195,6 +219,37 @@ pub(crate) fn return_to_queue(app: &App, headers: &HeaderMap) -> Option<Response
 
 fn queue_path(id: PerformanceId) -> String {
     format!("/performances/{id}/queue")
+}
+
+fn seat_page_path(id: PerformanceId, code: Option<&str>) -> String {
+    code.map_or_else(|| format!("/performances/{id}"), |code| format!("/performances/{id}?code={code}"))
+}
+
+/// Returns the request's promo code, or else the stored one. It is normalized, so URLs and cookies need no escaping.
+fn carried_code(headers: &HeaderMap, given: Option<&str>) -> Option<String> {
+    normalize_code(given.or_else(|| cookies::get(headers, CODE_COOKIE))?)
+}
+
+/// Stores the promo code for as long as a token, or removes a stored one.
+fn store_code(
+    app: &App,
+    headers: &HeaderMap,
+    response: &mut Response,
+    (id, status): (PerformanceId, &RoomStatus),
+    code: Option<&str>,
+) {
+    let (value, seconds) = match code {
+        Some(code) => (code, token_cookie_seconds(app, status)),
+        None if cookies::get(headers, CODE_COOKIE).is_some() => ("", 0),
+        None => return,
+    };
+    if let Some(cookie) = cookies::set_path_cookie_header(app, CODE_COOKIE, value, &queue_path(id), seconds) {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+}
+
+fn token_cookie_seconds(app: &App, status: &RoomStatus) -> u64 {
+    status.sale.opens_at_ms.saturating_sub(app.now_ms()) / 1_000 + TOKEN_COOKIE_SECONDS
 }
 
 fn token_cookie_name(status: &RoomStatus) -> String {
@@ -224,7 +279,7 @@ fn store_place(
     if status.mode == RoomMode::Open {
         return;
     }
-    let seconds = status.sale.opens_at_ms.saturating_sub(app.now_ms()) / 1_000 + TOKEN_COOKIE_SECONDS;
+    let seconds = token_cookie_seconds(app, status);
     let name = token_cookie_name(status);
     for surplus in surplus_token_cookies(headers, &name) {
         set_cookie(app, response, surplus, "", 0);
@@ -247,6 +302,7 @@ fn build_page(
     status: &RoomStatus,
     answer: Option<&QueueAnswer>,
     problem: Option<&Problem>,
+    seats_href: String,
 ) -> Result<WaitingPage, Problem> {
     let (app, texts, now_ms) = (&visit.app, visit.texts(), visit.app.now_ms());
     let showing = app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
@@ -263,6 +319,7 @@ fn build_page(
     Ok(WaitingPage {
         frame: visit.layout(NavItem::Events),
         id: id.to_string(),
+        seats_href,
         title: title_with_formats(texts, &showing),
         when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: format_venue(&showing),
