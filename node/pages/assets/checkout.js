@@ -1,13 +1,51 @@
 /** The checkout: how long the seats are kept, and that a payment takes a moment. */
 
-import { announcer } from "./elements.js";
+import { announcer, make } from "./elements.js";
+import { amend } from "./hold/own.js";
 import { t } from "./texts.js";
 import { clock } from "./words.js";
 
+const TIMEOUT_MS = 15_000;
+
+let ticking = 0;
 const timer = document.querySelector("[data-testid=countdown]");
 if (timer) count(timer);
 
+const extend = document.querySelector("[data-testid=extend]");
+if (extend instanceof HTMLButtonElement) {
+  extend.type = "button";
+  extend.addEventListener("click", () => extendHold(extend));
+}
+
+/**
+ * Extends the hold without reloading, so that the buyer's details and the payment form stay as they are.
+ * @param {HTMLButtonElement} button
+ */
+async function extendHold(button) {
+  const form = /** @type {HTMLFormElement} */ (button.form);
+  const notices = document.querySelector("#checkout-notices");
+  try {
+    const body = new URLSearchParams({ csrf: String(new FormData(form).get("csrf")) });
+    const response = await fetch(button.formAction, { method: "POST", body, headers: { accept: "text/html" }, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    // The hold has expired or was ordered in another tab.
+    if (response.redirected || response.status === 410) return location.assign(form.action);
+    const box = new DOMParser().parseFromString(await response.text(), "text/html").querySelector(".timer");
+    const line = box.querySelector("p");
+    document.querySelector(".timer p").replaceWith(line);
+    count(line.querySelector("[data-testid=countdown]"));
+    amend(box.dataset.hold, { until: Date.now() + Number(box.dataset.holdLeft) });
+    notices.querySelector("[data-extension-failed]")?.remove();
+    // The button disappears, so the new deadline takes the focus and is read out.
+    line.tabIndex = -1;
+    line.focus();
+    button.remove();
+  } catch {
+    notices.replaceChildren(make("p", { class: "notice bad", role: "alert", "data-extension-failed": "yes" }, t("no-connection-words")));
+  }
+}
+
 function count(timer) {
+  clearInterval(ticking);
   const say = announcer(document.querySelector("[data-testid=announcements]"));
   // The server's clock decides: the page carries how much was left when it was written.
   const until = performance.now() + Number(timer.dataset.left);
@@ -28,7 +66,7 @@ function count(timer) {
     // The page says what became of the hold.
     if (!document.body.dataset.sending) location.reload();
   };
-  const ticking = setInterval(show, 250);
+  ticking = setInterval(show, 250);
   show();
 }
 

@@ -27,8 +27,8 @@ use marquee_state::accounts::{EmailAddress, PersonName};
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Language, Texts};
 
-use super::booking::GuestTokenQuery;
 use super::bank_transfer::BankTransferChoice;
+use super::booking::GuestTokenQuery;
 use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
 use super::exchange_review::{ExchangeReview, exchange_order_request, may_check_out, open_checkout};
@@ -385,10 +385,18 @@ pub(crate) async fn change_hold(
         HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    let form = &posted.form;
-    match apply_choices(&visit, id, &hold, form).await {
-        Ok(_is_changed) => show_again(&visit, id, form, StatusCode::OK, Feedback::default()).await,
-        Err(problem) => show_rejection(&visit, (id, &hold), form, problem, Feedback::preferring_field).await,
+    save_choices(&visit, id, &hold, &posted.form).await
+}
+
+async fn save_choices(
+    visit: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+    form: &CheckoutForm,
+) -> Result<Response, Problem> {
+    match apply_choices(visit, id, hold, form).await {
+        Ok(_is_changed) => show_again(visit, id, form, StatusCode::OK, Feedback::default()).await,
+        Err(problem) => show_rejection(visit, (id, hold), form, problem, Feedback::preferring_field).await,
     }
 }
 
@@ -518,29 +526,21 @@ pub(crate) fn parse_guest_buyer(email: &str, name: &str) -> Result<Buyer, Proble
     })
 }
 
-/// Extends the hold.
+/// Extends the hold and saves the form's choices.
 pub(crate) async fn extend_hold(
     visit: PageContext,
     Id(id): Id<HoldId>,
-    posted: PostedForm<EmptyForm>,
+    posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
         HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    match visit
-        .app
-        .selling
-        .extend_hold(posted.idempotency_key(), id, hold.secret)
-        .await
-        .map_err(Problem::from)
-    {
-        Ok(_until_ms) => Ok(redirect_to(&format!("/checkout/{id}"))),
-        Err(problem) if problem.code() == "not-extendable" => {
-            show_rejection(&visit, (id, &hold), &CheckoutForm::default(), problem, identity).await
-        }
-        Err(problem) => Err(problem),
+    // The form's idempotency key belongs to the order. A hold can be extended only once, so this needs none.
+    match visit.app.selling.extend_hold(None, id, hold.secret).await.map_err(Problem::from) {
+        Ok(_until_ms) => Box::pin(save_choices(&visit, id, &hold, &posted.form)).await,
+        Err(problem) => show_rejection(&visit, (id, &hold), &posted.form, problem, identity).await,
     }
 }
 
