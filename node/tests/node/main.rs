@@ -17,6 +17,7 @@ mod bookings;
 mod box_office;
 mod browsing;
 mod catalog;
+mod checkout_page;
 mod clocks;
 mod cluster;
 mod confined_box_office;

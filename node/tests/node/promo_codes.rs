@@ -8,12 +8,13 @@ use marquee_node::selling::SalesError;
 use marquee_node::selling::unpaid_limit::ClientNetwork;
 use serde_json::{Value, json};
 
+use crate::checkout_page::add_performance;
 use crate::organizer::{expect_redirect, organizer_browser};
 use crate::pages::{assert_page, body_text};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::TestResponse;
 
-async fn manage(show: &SalesFixture, method: &str, suffix: &str, body: Value) -> TestResponse {
+pub(crate) async fn manage(show: &SalesFixture, method: &str, suffix: &str, body: Value) -> TestResponse {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let path = format!("/v1/events/{}/promo-codes{suffix}", show.event);
     Box::pin(show.send(method, &path, &[("authorization", &bearer)], &body)).await
@@ -91,6 +92,35 @@ async fn unlimited_code_reaches_a_later_venue_and_guessing_is_limited() {
 
     assert_eq!(manage(&show, "PATCH", "/all", json!({"active": false})).await.status, 204);
     assert_eq!(show.get(&lookup, &[]).await.json()["code"], "promo-code-invalid");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn free_tickets_need_a_choice_about_fixed_fees_and_amounts_need_their_currency() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let fields = json!({"currency": "EUR", "fees": [{"name": "ticket fee", "per": "ticket", "amount": 150}]});
+    let holds = format!("/v1{}/holds", add_performance(&show, &fields).await);
+    for body in [
+        json!({"code": "FREE", "percent_off": 100}),
+        json!({"code": "FREE", "set_price": 0, "currency": "EUR"}),
+    ] {
+        let problem = manage(&show, "POST", "", body).await.assert_problem(422, "invalid");
+        assert_eq!(problem["errors"][0]["pointer"], "/fees");
+    }
+    assert_eq!(manage(&show, "GET", "", Value::Null).await.json()["items"], json!([]));
+
+    let one_seat = |code: &str| json!({"best_available": {"quantity": 1}, "promo_code": code});
+    for (fees, total) in [("charged", 150), ("waived", 0)] {
+        let code = json!({"code": fees, "percent_off": 100, "fees": fees});
+        assert_eq!(manage(&show, "POST", "", code).await.status, 201);
+        assert_eq!(show.post(&holds, &[], &one_seat(fees)).await.json()["total"]["amount"], total);
+    }
+
+    let dollars = json!({"code": "FIVE", "amount_off": 500, "currency": "USD"});
+    assert_eq!(manage(&show, "POST", "", dollars).await.status, 201);
+    show.post(&holds, &[], &one_seat("FIVE")).await.assert_problem(422, "promo-code-currency");
+    let held = show.post(&show.performance_path("holds"), &[], &one_seat("FIVE")).await;
+    assert_eq!(held.json()["total"]["amount"], 4_000);
     show.close().await;
 }
 
