@@ -4,8 +4,8 @@
  * A seat is a number everywhere in these modules: the number after the dash of its id.
  */
 
-import { digitsOf } from "../currency.js";
 import { t, texts } from "../texts.js";
+import { digitsOf } from "../words.js";
 import { WORDS } from "./documents.js";
 
 export const FREE = 0;

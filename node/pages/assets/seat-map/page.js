@@ -3,7 +3,7 @@
 import { call, Refused, visit } from "../api.js";
 import { announcer, make } from "../elements.js";
 import { holds, watch as watchHolds } from "../hold/own.js";
-import { learn, t } from "../texts.js";
+import { language, learn, t } from "../texts.js";
 import { money, tickets } from "../words.js";
 import { Basket, bindSheet } from "./basket.js";
 import { Chart } from "./chart.js";
@@ -11,9 +11,13 @@ import { Choice } from "./choice.js";
 import { loadSeats } from "./documents.js";
 import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
-import { Line } from "./line.js";
 import { Neighbours } from "./neighbours.js";
 import { SeatList } from "./seat-list.js";
+import { follow } from "./stream.js";
+
+/** Shorter interruptions of the stream are not reported. */
+const MISSED_MS = 4_000;
+const STATE_TEXTS = { live: "live", waiting: "reconnecting", reset: "map-changed" };
 
 const root = document.querySelector("[data-testid=seat-page]");
 const api = `/v1/performances/${root.dataset.performance}`;
@@ -203,9 +207,49 @@ function watch(hall, neighbours, choice, basket, find) {
     }
     for (const area of choice.dropFull(areas)) notice("warn", t("area-shrank", { area: area.name, count: area.free }));
   });
-  const line = new Line(part("live"), part("line"), `${api}/seats/stream`, hall, say);
-  addEventListener("pagehide", () => line.stop());
+  const status = new LiveStatus(part("live"), part("line"), `${api}/seats/stream`, hall, say);
+  addEventListener("pagehide", () => status.stop());
   addEventListener("pageshow", (event) => event.persisted && location.reload());
+}
+
+/** Shows whether the map is live: a badge, and a banner when the stream has been interrupted for a while. */
+class LiveStatus {
+  /** @param badge the word on the map, @param bar where the sentence goes */
+  constructor(badge, bar, path, hall, say) {
+    Object.assign(this, { badge, bar, say, since: undefined, pending: 0 });
+    this.stop = follow(path, hall, (state) => this.#show(state));
+    addEventListener("offline", () => this.#broken());
+    addEventListener("online", () => this.badge.dataset.state === "waiting" && this.#broken());
+  }
+
+  #show(state) {
+    this.badge.dataset.state = state;
+    this.badge.textContent = t(STATE_TEXTS[state]);
+    if (state === "live") {
+      clearTimeout(this.pending);
+      this.pending = 0;
+      this.since = new Date();
+      if (!this.bar.hidden) this.say(t("map-live-again"));
+      this.bar.hidden = true;
+    } else if (state === "reset") {
+      this.#tell(`${t("map-changed-words")} `, make("a", { href: location.href }, t("load-again")));
+    } else {
+      this.pending ||= setTimeout(() => this.#broken(), MISSED_MS);
+    }
+  }
+
+  #broken() {
+    const at = this.since?.toLocaleTimeString(language, { hour: "numeric", minute: "2-digit" });
+    const why = navigator.onLine ? t("line-is-broken") : t("you-are-offline");
+    this.#tell(`${why} ${at ? t("map-shows-state-of", { time: at }) : t("map-may-be-old")}`);
+  }
+
+  #tell(...words) {
+    const old = this.bar.textContent;
+    this.bar.replaceChildren(...words);
+    this.bar.hidden = false;
+    if (this.bar.textContent !== old) this.say(this.bar.textContent);
+  }
 }
 
 function nearest(find, lost) {

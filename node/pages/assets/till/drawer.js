@@ -1,10 +1,9 @@
 /** The cash session: opened with a float, cash put in and taken out, counted and closed. */
 
-import { digitsOf } from "../currency.js";
 import { make } from "../elements.js";
 import { aside, button, dialog, field, form, labelled, mistake, readFirst, select } from "../office/forms.js";
 import { t, texts } from "../texts.js";
-import { money } from "../words.js";
+import { digitsOf, money } from "../words.js";
 import { readAmount } from "./amounts.js";
 import { taxLines } from "./prices.js";
 

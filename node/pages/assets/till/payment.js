@@ -1,11 +1,10 @@
 /** Money changes hands: for the basket, for a sale that is voided, and at the card terminal. */
 
 import { Refused } from "../api.js";
-import { digitsOf } from "../currency.js";
 import { make } from "../elements.js";
 import { aside, attempt, button, dialog, field, mistake, notice, readFirst, row } from "../office/forms.js";
 import { t, texts } from "../texts.js";
-import { money } from "../words.js";
+import { digitsOf, money } from "../words.js";
 import { readAmount, roundSums } from "./amounts.js";
 import { amountField, amountOf, reasonField } from "./drawer.js";
 import { readQuote } from "./prices.js";

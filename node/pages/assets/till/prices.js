@@ -1,11 +1,10 @@
 /** The node's prices on the screen: order lines, tax, and the dialog for a promo code, add-ons and a donation. */
 
 import { Refused } from "../api.js";
-import { digitsOf } from "../currency.js";
 import { make } from "../elements.js";
 import { aside, count, dialog, entry, field } from "../office/forms.js";
 import { language, t } from "../texts.js";
-import { money } from "../words.js";
+import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
 
 /** @import { Item, Quote, Receipt } from "../office/shapes.js" */
