@@ -13,7 +13,7 @@ import { taxLines } from "./prices.js";
 /** The form of a till that is closed. @param {Counter} counter */
 export function opening(counter) {
   const currencies = [...new Set(counter.dates.map((date) => date.currency))];
-  const open = ({ float = "", increment, currency = currencies[0] }) => counter.ring("opening", {
+  const open = ({ float = "", increment = "", currency = currencies[0] }) => counter.ring("opening", {
     currency: currency.toUpperCase(), float: amountOf(float, currency), cash_increment: (increment && amountOf(increment, currency)) || undefined,
   });
   // Without a date there is nothing to sell, but refunds may still be owed.
