@@ -41,6 +41,7 @@ export const CUSTOMER_PAGES = [
   { name: "not-found", path: () => "/no/such/page", status: 404 },
   { name: "checkout", path: (world) => world.checkout(), as: "customer", unlisted: true },
   { name: "booking", path: (world) => world.booking(), as: "customer", unlisted: true },
+  { name: "exchange", path: async (world) => `${await world.booking()}/exchange`, as: "customer", unlisted: true },
   { name: "cancel", path: async (world) => `${await world.booking()}/cancel`, as: "customer", unlisted: true },
   { name: "cancel-review", path: async (world) => `${await world.booking()}/cancel?${await world.tickets()}&review=yes`, as: "customer", unlisted: true },
   { name: "booking-given", path: (world) => world.giving(), as: "customer", unlisted: true },
@@ -74,6 +75,10 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-performance-new", path: ({ event }) => `/organizer/events/${event}/performances/new` },
   { name: "organizer-live", path: ({ performance }) => `/organizer/performances/${performance}` },
   { name: "organizer-terms", path: ({ performance }) => `/organizer/performances/${performance}/edit` },
+  { name: "organizer-rules", path: ({ performance }) => `/organizer/performances/${performance}/rules` },
+  { name: "organizer-promo-codes", path: ({ event }) => `/organizer/events/${event}/promo-codes` },
+  { name: "organizer-comps", path: ({ performance }) => `/organizer/performances/${performance}/comps` },
+  { name: "organizer-documents", path: ({ venue }) => `/organizer/venues/${venue}/documents` },
   { name: "organizer-kills", path: ({ performance }) => `/organizer/performances/${performance}/kills` },
   { name: "organizer-analytics", path: () => "/organizer/analytics" },
   { name: "organizer-event-analytics", path: ({ event }) => `/organizer/analytics?event=${event}` },
@@ -82,6 +87,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-announcements", path: ({ performance }) => `/organizer/performances/${performance}/announcements` },
   { name: "organizer-reschedule", path: ({ performance }) => `/organizer/performances/${performance}/reschedule?review=yes&starts_at=2099-01-01T20:00` },
   { name: "organizer-order", path: async (world) => `/organizer/orders/${await world.order()}` },
+  { name: "organizer-exchange", path: async (world) => `/organizer/orders/${await world.order()}/exchange` },
   { name: "organizer-refund", path: async (world) => `/organizer/orders/${await world.order()}/refund` },
 ].map((kind) => ({ ...kind, as: "organizer", unlisted: true }));
 
