@@ -28,7 +28,7 @@ test("a phone shows a picture before any form, and nothing is wider than it", as
   await page.locator("#filter-place").fill("Dresden");
   await page.keyboard.press("Enter");
   await page.waitForURL(/Dresden/);
-  const cards = await page.getByTestId("event-card").allInnerTexts();
+  const cards = await page.getByTestId("events").getByTestId("event-card").allInnerTexts();
   assert.ok(cards.length > 0 && cards.every((card) => card.includes("Dresden")));
   assert.deepEqual(wrong, []);
   await context.close();
