@@ -29,7 +29,7 @@ export function bindSuggestions(input, list, hasTyped) {
       event.preventDefault();
     } else if (event.key === "Enter" && chosen >= 0 && !list.hidden) {
       event.preventDefault();
-      location.assign(options[chosen].dataset.path);
+      location.assign(options[chosen].getAttribute("data-path"));
     }
   });
   // A click on a suggestion takes the focus away first.

@@ -9,10 +9,11 @@ use crate::email_verification::{sign_in_browser, verify_email};
 use crate::organizer::signed_in_browser;
 use crate::pages::body_text;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::transactional_email::start_with_mail;
 
 #[tokio::test]
 async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let (show, _catcher) = start_with_mail().await;
     let host = CatalogClient::organizer(&show.house, 1);
     let made = Box::pin(host.create_fixture()).await;
     let mut body = performance_body(&made.event, &made.hall);
@@ -37,7 +38,7 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
     );
     let mut browser = Box::pin(sign_in_browser(&show, "ann@example.com")).await;
     let proof = format!("/account/address/proof?token={}", link.token(&app.request_secret));
-    Box::pin(verify_email(&mut browser, &proof)).await;
+    assert_eq!(Box::pin(verify_email(&mut browser, &proof)).await.status, 303);
 
     let first = show.post(&buy, &ann, &purchase).await.json();
     let second = show.post(&buy, &ann, &purchase).await.json();

@@ -128,8 +128,8 @@ async fn lines_and_answers_reach_the_booking_the_order_page_and_the_export() {
     let export = format!("/organizer/events/{}/orders.csv", show.event);
     let details = "diet: <b>Vegan,\"Ada Ltd\n1 Main St\"";
     for (query, end) in [
-        ("", format!(",45.00,4.50,0.00,0.00,,{details},5.20\r\n")),
-        ("?per=order", format!(",50.00,4.70,0.00,2.20,,{details},0.00,3.00\r\n")),
+        ("", format!(",45.00,4.50,0.00,0.00,,{details},5.20,\r\n")),
+        ("?per=order", format!(",50.00,4.70,0.00,2.20,,{details},0.00,3.00,\r\n")),
     ] {
         let table = browser.get(&format!("{export}{query}")).await;
         assert!(body_text(&table).ends_with(&end), "{}", body_text(&table));

@@ -61,14 +61,15 @@ pub(super) struct TillReceiptBody {
     currency: Currency,
     /// Amount received before cash rounding; negative if paid out. For a closing, the cash counted.
     amount: i64,
+    /// `cash`, `card`, `split`, `invoice` or `free`.
+    pub(super) tender: Option<&'static str>,
     /// For a sale, return or exchange: the part of `amount` that was settled in cash. Otherwise 0.
     cash: i64,
     /// For a sale, return or exchange: the part of `amount` that was settled by card. Otherwise 0.
     card: i64,
     /// The cash that entered the drawer beyond `cash`, because of cash rounding. May be negative.
     rounding: i64,
-    /// `cash`, `card`, `split`, `invoice` or `free`.
-    pub(super) tender: Option<&'static str>,
+
     /// Change due to the customer.
     pub(super) change: Option<i64>,
     /// Free text, such as the reason for a return or comp, or the invoice recipient.

@@ -52,8 +52,8 @@ async fn reports_and_exports_account_for_counter_sales() {
         (orders.clone(), "data-status=\"unpaid_invoice\""),
         (format!("{orders}.csv"), number),
         (format!("{orders}.csv"), ",admitted,20"),
-        (format!("{orders}.csv"), ",box_office,invoice,0.00,45.00\r\n"),
-        (format!("{orders}.csv?per=order"), ",box_office,cash,90.00,0.00,180.00,90.00,USD,4,2,1\r\n"),
+        (format!("{orders}.csv"), ",box_office,invoice,0.00,45.00,"),
+        (format!("{orders}.csv?per=order"), ",box_office,cash,90.00,0.00,180.00,90.00,USD,4,2,1,"),
     ] {
         let response = browser.get(&path).await;
         assert!(body_text(&response).contains(expected), "{path}: {}", body_text(&response));

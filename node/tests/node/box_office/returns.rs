@@ -96,7 +96,7 @@ async fn used_ticket_needs_a_permission_and_frees_its_seat_only_on_request() {
     }
     let table = clerk.send("GET", &till_path(office, "/receipts/3/session.csv"), Value::Null).await;
     let lines = str::from_utf8(&table.body).unwrap().lines();
-    let used: Vec<_> = lines.map(|line| line.rsplit(',').next().unwrap()).collect();
+    let used: Vec<_> = lines.map(|line| line.rsplit(',').nth(4).unwrap()).collect();
     assert_eq!(used, ["used_tickets_returned", "", "", "1"]);
     show.close().await;
 }

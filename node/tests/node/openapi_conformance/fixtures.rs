@@ -116,6 +116,8 @@ impl ApiFixture {
             "PriceForm/concession" => json!("k0"),
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
             "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
+            "CompForm" => json!({"seats": [seats[5]["id"]], "email": "ada@example.com", "reason": "Press"}),
+            "PromoCodeForm" => json!({"code": "SPRING", "percent_off": "20"}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
             "Purchase" => json!({
                 "performance_id": self.show.performance.to_string(), "seats": [seats[3]["id"]],
@@ -172,7 +174,7 @@ impl ApiFixture {
     /// Returns `usual` without the fields that are mutually exclusive with `field`.
     pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
         let alternatives: &[&str] = match of {
-            "Selection" | "HoldForm" | "Purchase" => &["seats", "best_available", "areas"],
+            "Selection" | "HoldForm" | "Purchase" | "CompForm" => &["seats", "best_available", "areas"],
             "SaleForm" => &["selection", "reservation_id"],
             "AllotmentForm" => &["seats", "share"],
             "BlockForm" => &["seats", "seats_by_row", "wedge"],

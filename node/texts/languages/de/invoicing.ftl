@@ -42,11 +42,11 @@ invoicing-due = Offener Betrag
 invoicing-due-date = Zahlbar bis
 invoicing-reference = Verwendungszweck
 
-art-receipt = Wie bekomme ich eine Quittung?
+art-receipt = Quittungen
 art-receipt-how = Öffnen Sie Ihre Buchung unter [Meine Buchungen] und wählen Sie „Quittung erstellen“. Die Quittung ist ein PDF mit Preisen, Steuer und Verkäufer.
 art-receipt-name = Eine Quittung nennt Ihren Namen nicht. Wenn Sie ihn brauchen, [erstellen Sie eine Rechnung].
 art-receipt-also = Beleg Kaufbeleg Nachweis Spesen Mehrwertsteuer
-art-invoice = Wie bekomme ich eine Rechnung?
+art-invoice = Rechnungen und Rechnungskorrekturen
 art-invoice-how = Öffnen Sie Ihre Buchung unter [Meine Buchungen], wählen Sie „Rechnung mit Rechnungsadresse“ und geben Sie den Empfänger ein. Dort können Sie die Rechnungsadresse später korrigieren.
 art-invoice-credit = Verringert sich der Betrag später, erscheint auf derselben Seite eine Rechnungskorrektur. Der Verkäufer muss Rechnungen für die gesetzliche Frist aufbewahren, auch wenn Sie Ihre Daten löschen lassen.
 art-invoice-also = Firma Umsatzsteuer Mehrwertsteuer Gutschrift

@@ -42,11 +42,11 @@ invoicing-due = Amount due
 invoicing-due-date = Due date
 invoicing-reference = Payment reference
 
-art-receipt = How do I get a receipt?
+art-receipt = Receipts
 art-receipt-how = Open your booking in [My bookings] and choose “Get a receipt”. The receipt is a PDF with the prices, the tax and the seller.
 art-receipt-name = A receipt does not show your name. If you need it, [get an invoice].
 art-receipt-also = proof purchase expenses VAT
-art-invoice = How do I get an invoice?
+art-invoice = Invoices and credit notes
 art-invoice-how = Open your booking in [My bookings], choose “Invoice with a billing address” and enter the recipient. You can correct the billing address there later.
 art-invoice-credit = If the amount is reduced later, a credit note appears on the same page. The seller must keep invoices for a legal period, even if you ask for your data to be erased.
 art-invoice-also = bill company business VAT tax

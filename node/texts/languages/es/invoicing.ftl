@@ -42,11 +42,11 @@ invoicing-due = Importe pendiente
 invoicing-due-date = Fecha de vencimiento
 invoicing-reference = Concepto del pago
 
-art-receipt = ¿Cómo obtengo un recibo?
+art-receipt = Recibos
 art-receipt-how = Abra su reserva en [Mis reservas] y elija «Obtener un recibo». El recibo es un PDF con los precios, los impuestos y el vendedor.
 art-receipt-name = Un recibo no lleva su nombre. Si lo necesita, [obtenga una factura].
 art-receipt-also = justificante comprobante IVA
-art-invoice = ¿Cómo obtengo una factura?
+art-invoice = Facturas y facturas rectificativas
 art-invoice-how = Abra su reserva en [Mis reservas], elija «Factura con dirección de facturación» e indique el destinatario. Allí podrá corregir la dirección más tarde.
 art-invoice-credit = Si el importe se reduce después, aparece una factura rectificativa en la misma página. El vendedor debe conservar las facturas durante el plazo legal, aunque usted pida borrar sus datos.
 art-invoice-also = empresa IVA NIF abono

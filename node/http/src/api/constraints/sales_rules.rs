@@ -20,6 +20,7 @@ pub(super) fn sales_rule_constraints() -> Vec<(&'static str, Value)> {
             json!({"fees": list(), "tiers": list(), "group_discounts": list(), "add_ons": list(), "questions": list()}),
         ),
         ("PercentValue", json!({"": matching_pattern(PERCENT_PATTERN, "19")})),
+        ("PromoPercent", json!({"": matching_pattern(PERCENT_PATTERN, "20")})),
         ("ConcessionForm", json!({"": non_blank_line(TEXT_CHARS_MAX)})),
         ("ConcessionVisibilityForm", json!({"key": non_blank_line(TEXT_CHARS_MAX)})),
         ("FeeForm", json!({"name": name(), "amount": amount()})),
