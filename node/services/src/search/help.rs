@@ -67,12 +67,12 @@ pub const ARTICLES: &[Article] = &[
         address: "/conversations/new",
     },
     Article {
-        title: "How do I get a receipt?",
+        title: "Receipts",
         about: "Receipt, proof of purchase, expenses, tax, VAT.",
         address: "/help/receipt",
     },
     Article {
-        title: "How do I get an invoice?",
+        title: "Invoices and credit notes",
         about: "Invoice for a company, billing address, credit note.",
         address: "/help/invoice",
     },
