@@ -379,14 +379,16 @@ async fn encode_response(response: Response) -> RpcResponse {
 pub(crate) fn decode_response(reply: HttpReply, rest: Option<Box<dyn FrameReceiver>>) -> Response {
     let body = match rest {
         Some(rest) if reply.is_open => {
-            Body::from_stream(futures_util::stream::unfold(Some(rest), |rest| async move {
+            let frames = futures_util::stream::unfold(Some(rest), |rest| async move {
                 let mut rest = rest?;
                 match rest.receive().await {
                     Ok(Some(frame)) => Some((Ok(frame), Some(rest))),
                     Ok(None) => None,
                     Err(error) => Some((Err(error), None)),
                 }
-            }))
+            });
+            // The compression layer polls a body again after its end, which makes an unfused `unfold` panic.
+            Body::from_stream(futures_util::StreamExt::fuse(frames))
         }
         Some(_) | None => Body::from(reply.body),
     };
@@ -424,5 +426,20 @@ impl FrameReceiver for BodyFrameStream {
             }
         }
         .boxed()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn forwarded_stream_can_be_polled_after_its_end() {
+        let reply = HttpReply { status: 200, headers: Vec::new(), body: Bytes::new(), is_open: true };
+        let rest: Box<dyn FrameReceiver> = Box::new(BodyFrameStream(Body::from("row")));
+        let mut body = decode_response(reply, Some(rest)).into_body();
+        assert_eq!(body.frame().await.unwrap().unwrap().into_data().unwrap(), "row");
+        assert!(body.frame().await.is_none());
+        assert!(body.frame().await.is_none());
     }
 }
