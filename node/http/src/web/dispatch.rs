@@ -180,9 +180,11 @@ async fn route_to_leader(
     if found.is(&routes::PAGE_PERFORMANCE) && front.app.is_box_office_only(owner.venue()) {
         return serve_stale(front, Request::from_parts(parts, Body::from(body))).await;
     }
-    // A confined box office cannot refresh a session, so it leaves the page to the leader.
+    // A confined box office cannot refresh a session, so it leaves the page to the leader. A page with a promo code
+    // also goes there, because the leader has the venue's codes and counts wrong guesses.
     if found.is(&routes::PAGE_PERFORMANCE)
         && !front.app.is_confined_box_office()
+        && !parts.uri.query().is_some_and(super::page_cache::has_promo_code)
         && let Some(Ok(performance)) = found.id.map(str::parse)
         && super::page_cache::can_render_seat_map(&front.app, performance)
     {

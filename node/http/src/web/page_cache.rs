@@ -157,7 +157,7 @@ pub async fn warm(front: &GroupServer, path: &str) {
 }
 
 /// A page with a promo code shows what the code unlocks, and its lookup counts toward the client's limit on guesses.
-fn has_promo_code(query: &str) -> bool {
+pub(crate) fn has_promo_code(query: &str) -> bool {
     form_urlencoded::parse(query.as_bytes()).any(|(name, _value)| name == "code")
 }
 
