@@ -257,10 +257,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             }),
         ),
         ("InvoiceWriteOff", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
-        (
-            "BillingDocumentRequest",
-            json!({"billing_address": optional_text(MAX_ANSWER_CHARS)}),
-        ),
+        ("BillingDocumentRequest", json!({"billing_address": optional_text(MAX_ANSWER_CHARS)})),
         ("Transfer", json!({"email": email_constraint(), "name": holder()})),
         ("Acceptance", json!({"token": token_constraint(), "email": email_constraint(), "name": holder()})),
         // Reviews.
