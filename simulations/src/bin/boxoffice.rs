@@ -29,6 +29,9 @@ struct Options {
     /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
     #[arg(long, global = true, value_name = "DIR")]
     data: Option<PathBuf>,
+    /// The `marquee` executable that the nodes run. Defaults to the copy of the node inside this program.
+    #[arg(long, global = true, value_name = "FILE")]
+    marquee: Option<PathBuf>,
     /// Print each report as one line of JSON.
     #[arg(long, global = true)]
     json: bool,
@@ -87,7 +90,11 @@ async fn run(options: Options) -> anyhow::Result<bool> {
     let folder = tempfile::Builder::new().prefix("marquee-boxoffice-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
     std::fs::create_dir_all(data)?;
-    let mut fleet = office::start(Executable::current()?, data).await?;
+    let program = match options.marquee {
+        Some(file) => Executable { file, before: Vec::new() },
+        None => Executable::current()?,
+    };
+    let mut fleet = office::start(program, data).await?;
     ensure!(
         fleet.network().can_cut_links(),
         "simulating a network partition requires root, iproute2 and nftables"
