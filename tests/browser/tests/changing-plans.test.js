@@ -150,7 +150,7 @@ test("a party of four is offered the seats of a canceled booking and buys them",
   await page.getByLabel("E-mail", { exact: true }).fill("bob@example.com");
   await page.getByLabel("Name", { exact: true }).fill("Bob Baker");
   await chooseCard(page);
-  assert.match(await page.getByTestId("countdown").innerText(), /^\d+:\d\d:\d\d$/);
+  assert.match(await page.getByTestId("countdown").innerText(), /^1[12]:\d\d:\d\d$/);
   await inspect(page, "waitlist-checkout");
   await page.getByTestId("pay").click();
   await page.getByTestId("qr").nth(3).waitFor();

@@ -18,6 +18,7 @@ use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, PaymentStatus};
+use marquee_ledger::waitlist::offer_deadline_ms;
 use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::PerformanceDetails;
@@ -276,7 +277,13 @@ async fn build_page(
         name: account.name.as_str().to_owned(),
         email: account.email.to_string(),
     });
-    let left_ms = hold.expires_at_ms.saturating_sub(now_ms);
+    // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
+    let deadline_ms = if hold.expires_at_ms > now_ms + sale.pace.hold_ms + sale.pace.extension_ms {
+        offer_deadline_ms(hold, showing.performance.schedule.starts_at_ms, now_ms)
+    } else {
+        hold.expires_at_ms
+    };
+    let left_ms = deadline_ms.saturating_sub(now_ms);
     let hall_name = distinct_hall_name(&showing);
     let venue = format_venue(&showing);
     let total = texts.money(hold.amount_due(), sale.currency);
@@ -308,7 +315,7 @@ async fn build_page(
         is_free: hold.amount_due() == 0,
         left_ms,
         left_words: format_countdown(left_ms),
-        until: format_hold_deadline(texts, hold.expires_at_ms, &showing, now_ms),
+        until: format_hold_deadline(texts, deadline_ms, &showing, now_ms),
         can_extend: !hold.extended && sale.pace.extension_ms > 0,
         extension_words: texts.duration(sale.pace.extension_ms),
         account,
