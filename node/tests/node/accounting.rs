@@ -2,9 +2,13 @@
 
 use std::time::Duration;
 
+use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::{Command, Outcome};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::accounts::apply_ledger_command;
 use crate::organizer::organizer_browser;
 use crate::pages::body_text;
 use crate::payments::{change_at_gateway, run_reconciliation};
@@ -78,6 +82,37 @@ async fn settlement_agrees_with_the_gateway_to_the_cent() {
     for expected in ["$127.99", "$0.99", kept["number"].as_str().unwrap()] {
         assert!(body_text(&page).contains(expected), "{expected}: {}", body_text(&page));
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn comparison_leaves_out_payments_through_another_gateway() {
+    let show = Box::pin(SalesFixture::open()).await;
+    buy(&show, 1, "card_ok").await;
+    let hold = HoldRequest {
+        performance: show.performance,
+        holder: Holder::Guest(9),
+        selection: Selection::Seats(vec![(0, 0)]),
+        secret: Secret(7),
+        options: None,
+    };
+    let buyer = Buyer { email: "ann@example.com".to_owned(), ..Buyer::default() };
+    let payment = PaymentChoice {
+        gateway: "previous".to_owned(),
+        method: "card".to_owned(),
+        return_url: String::new(),
+        seller: String::new(),
+        connected: None,
+        marketing: None,
+        checkout: None,
+    };
+    let bought = apply_ledger_command(&show.house, Command::Buy { hold, buyer, payment }).await;
+    let Outcome::Ordered { order, .. } = bought else { panic!("{bought:?}") };
+    let result = PaymentResult::Captured { intent: "previous_1".to_owned(), amount: 4_500 };
+    apply_ledger_command(&show.house, Command::SettlePayment { order, result }).await;
+    let report = settlement(&show).await;
+    assert_eq!(report["sales"][0]["gross"], 9_000);
+    assert_eq!(report["gateway"]["totals"][0]["journal"], 4_500);
     show.close().await;
 }
 

@@ -583,7 +583,7 @@ async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
     order
 }
 
-async fn apply_ledger_command(house: &TestNode, command: Command) -> Outcome {
+pub(crate) async fn apply_ledger_command(house: &TestNode, command: Command) -> Outcome {
     let request = marquee_ledger::Request { key: None, command };
     house.app.replica.submit_ledger(request).await.unwrap().result.unwrap()
 }

@@ -160,6 +160,7 @@ impl Outbox {
             let Some(time) = times.get(&venue.id.partition()) else { continue };
             sum_journal(books, venue, time, &mut journaled).await?;
             remove_other_sellers(books, venue, &journaled, &mut listed).await?;
+            remove_other_gateways(gateway, books, venue, &mut journaled, &listed).await?;
         }
         let keys: BTreeSet<(OrderId, Currency)> = journaled.keys().chain(listed.keys()).copied().collect();
         for key @ (order, currency) in keys {
@@ -288,6 +289,28 @@ async fn remove_other_sellers(
             if !event.map_or(venue.is_own, |event| event.stamp.owner == books.seller.owner()) {
                 listed.remove(key);
             }
+        }
+    }
+    Ok(())
+}
+
+/// Removes the orders that were paid through another gateway, such as one that the operator used before.
+async fn remove_other_gateways(
+    gateway: &str,
+    books: &Books,
+    venue: &VenueBooks,
+    journaled: &mut OrderSums,
+    listed: &OrderSums,
+) -> Result<(), Failure> {
+    let unlisted: Vec<OrderId> = journaled
+        .keys()
+        .filter(|key| key.0.partition() == venue.id.partition() && !listed.contains_key(*key))
+        .map(|key| key.0)
+        .collect();
+    for ids in unlisted.chunks(ORDER_BATCH_SIZE) {
+        let found = books.query(venue.id, OrdersByIdQuery(ids.to_vec())).await?;
+        for (order, _receipt) in found.iter().filter(|(order, _receipt)| order.choice.gateway != gateway) {
+            journaled.remove(&(order.id, order.currency));
         }
     }
     Ok(())
