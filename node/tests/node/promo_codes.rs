@@ -13,6 +13,7 @@ use crate::organizer::{expect_redirect, organizer_browser};
 use crate::pages::{assert_page, body_text};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::TestResponse;
+use crate::three_nodes::ThreeNodeCluster;
 
 pub(crate) async fn manage(show: &SalesFixture, method: &str, suffix: &str, body: Value) -> TestResponse {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
@@ -147,4 +148,20 @@ async fn organizer_creates_exports_and_deactivates_codes() {
     expect_redirect(&organizer.submit(&list, &here, &[("action", "deactivate"), ("code", code)]).await);
     assert_eq!(show.get(&lookup, &[]).await.status, 422);
     show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn link_with_a_code_works_at_every_node() {
+    let cluster = ThreeNodeCluster::open().await;
+    let performance = cluster.put_on_sale_in(2, 1).await.performance;
+    let event = cluster.town.app(1).selling.performance(performance).unwrap().event;
+    let code = json!({"code": "SPRING", "percent_off": 20, "max_uses": 5});
+    let created = cluster.send(3, "POST", &format!("/v1/events/{event}/promo-codes"), &code).await;
+    assert_eq!(created.status, 201, "{created:?}");
+    for node in 1..=3 {
+        let link = format!("/performances/{performance}?code=spring");
+        let page = cluster.send(node, "GET", &link, &Value::Null).await;
+        assert!(body_text(&page).contains("data-testid=\"code-notice\""), "node {node}: {page:?}");
+    }
+    cluster.close().await;
 }
