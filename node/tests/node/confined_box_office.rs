@@ -416,3 +416,18 @@ async fn stolen_office_is_revoked_and_its_sold_tickets_stay_valid() {
     assert_eq!(barring_reason(&fair.trio.town.wait_for_stop(BOX_OFFICE_NODE).await), BanReason::Removed);
     fair.trio.close().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn booking_page_of_the_office_keeps_the_bookings_of_other_venues_in_the_browser() {
+    let fair = BoxOfficeCluster::open_confined().await;
+    let order = fair.buy(1, 0).await;
+    let other = format!("{}:{}", OrderId::from_parts(1, fair.on_sale.venue.partition() + 1, 1), order.token);
+    let cookies = format!("marquee_order={}; marquee_bookings={other}", order.token);
+    let request = build_request("GET", &format!("/bookings/{}", order.id)).header("cookie", cookies);
+    let page =
+        with_timeout("a page", send(fair.trio.town.address(1), request.body(Full::default()).unwrap())).await;
+    let expected = format!("marquee_bookings={}:{}.{other};", order.id, order.token);
+    let mut set_cookies = page.headers.get_all("set-cookie").iter();
+    assert!(set_cookies.any(|cookie| cookie.to_str().unwrap().starts_with(&expected)), "{page:?}");
+    fair.trio.close().await;
+}

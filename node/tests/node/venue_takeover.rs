@@ -36,7 +36,7 @@ pub(crate) struct BoxOfficeCluster {
 /// A guest's order.
 pub(crate) struct GuestOrder {
     pub(crate) id: String,
-    token: String,
+    pub(crate) token: String,
     /// URL at which the buyer approves the payment, if approval is required.
     pay_at: String,
 }

@@ -34,6 +34,7 @@ use tower::ServiceExt;
 use crate::kinds;
 use crate::problem::{CommandDisposition, Problem};
 use crate::routing::{self, Route, RouteMatch};
+use crate::web::bookings_cookie::WithheldBookings;
 use crate::web::group_servers::{GroupServer, GroupServers, decode_response, handle_as_leader};
 use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
@@ -319,11 +320,13 @@ impl ForwardedRequest<'_> {
                 Err(_on_the_way) => {}
             }
         }
+        let mut withheld = WithheldBookings::default();
         let request = RpcRequest::Http(if self.front.app.is_remote_box_office(group) {
             // Do not forward the refresh token: a thief who stole the box office machine could use it for
             // weeks.
             let mut parts = self.parts.clone();
             cookies::remove(&mut parts.headers, cookies::REFRESH_TOKEN_COOKIE);
+            withheld = WithheldBookings::take(&mut parts.headers, self.owner.venue());
             to_rpc_request(&parts, &self.body)
         } else {
             to_rpc_request(&self.parts, &self.body)
@@ -331,7 +334,11 @@ impl ForwardedRequest<'_> {
         let until = self.deadline.min(Instant::now() + GROUP_LOOKUP_INTERVAL);
         match here.context().home_client.send(group, &request, until, self.again).await {
             Ok(RpcResponse { reply: Reply::Moved, .. }) => self.wait_for_move(group),
-            Ok(response) => AttemptOutcome::Answered(reply_to_response(group, response)),
+            Ok(response) => {
+                let mut response = reply_to_response(group, response);
+                withheld.restore(response.headers_mut());
+                AttemptOutcome::Answered(response)
+            }
             Err(RpcError::Unknown | RpcError::Undecided(_)) if !self.again => {
                 AttemptOutcome::Answered(outcome_unknown_response())
             }

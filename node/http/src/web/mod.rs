@@ -1,6 +1,7 @@
 //! The HTTP listener, and the processing that every request and response goes through.
 
 pub mod api_keys;
+pub mod bookings_cookie;
 pub(crate) mod concurrency_limits;
 pub mod content_encoding;
 pub mod cookies;

@@ -6,16 +6,14 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
+use marquee_http::web::bookings_cookie::{BOOKINGS_COOKIE, BOOKINGS_MAX};
 use marquee_http::web::cookies;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
 
 use crate::web::visit::{EmptyForm, ORDER_COOKIE_SECONDS, PageContext, PostedForm, redirect_to};
 
-const COOKIE: &str = "marquee_bookings";
 const COOKIE_PATH: &str = "/bookings";
-/// Keeps the cookie at about 1 kB, and the headers that forget all bookings at about 2 kB.
-const BOOKINGS_MAX: usize = 20;
 
 /// Order ids with their unverified tokens, the most recently added first.
 pub(crate) struct RememberedBookings(Vec<(OrderId, Secret)>);
@@ -27,7 +25,7 @@ impl RememberedBookings {
             let (order, token) = entry.split_once(':')?;
             Some((order.parse::<OrderId>().ok()?, guest_tokens::decode(token)?))
         };
-        let entries = cookies::get(headers, COOKIE).unwrap_or_default().split('.');
+        let entries = cookies::get(headers, BOOKINGS_COOKIE).unwrap_or_default().split('.');
         Self(entries.take(BOOKINGS_MAX).filter_map(parse).collect())
     }
 
@@ -64,7 +62,7 @@ pub(crate) fn remember(visit: &PageContext, order: &Order) -> Option<HeaderValue
         return None;
     }
     let value = visit.remembered.encode_with(order.id, order.secret);
-    cookies::set_path_cookie_header(&visit.app, COOKIE, &value, COOKIE_PATH, ORDER_COOKIE_SECONDS)
+    cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, &value, COOKIE_PATH, ORDER_COOKIE_SECONDS)
 }
 
 /// Removes the listed bookings and their tokens from this browser.
@@ -72,7 +70,7 @@ pub(crate) async fn forget_bookings(
     visit: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let list = cookies::set_path_cookie_header(&visit.app, COOKIE, "", COOKIE_PATH, 0);
+    let list = cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, "", COOKIE_PATH, 0);
     let tokens = visit.remembered.order_ids().into_iter().filter_map(|id| visit.expired_order_cookie(id));
     let mut response = redirect_to("/bookings");
     for cookie in tokens.chain(list) {
@@ -87,7 +85,7 @@ mod tests {
 
     fn parse(value: &str) -> RememberedBookings {
         let mut headers = HeaderMap::new();
-        headers.insert(header::COOKIE, format!("{COOKIE}={value}").parse().unwrap());
+        headers.insert(header::COOKIE, format!("{BOOKINGS_COOKIE}={value}").parse().unwrap());
         RememberedBookings::from_headers(&headers)
     }
 

@@ -1,0 +1,76 @@
+//! The cookie that lists a guest's bookings: entries of the form `order:token`, separated by dots, newest first.
+//!
+//! It has tokens from all venues. A box office machine can be stolen, so a request that is forwarded to one carries
+//! only the entries of the request's venue.
+
+use axum::http::{HeaderMap, HeaderValue, header};
+use marquee_ledger::OrderId;
+
+use super::cookies;
+
+/// Name of the cookie.
+pub const BOOKINGS_COOKIE: &str = "marquee_bookings";
+/// Keeps the cookie at about 1 kB, and the headers that forget all bookings at about 2 kB.
+pub const BOOKINGS_MAX: usize = 20;
+
+/// The entries that were removed from a request.
+#[derive(Default)]
+pub(super) struct WithheldBookings(Vec<String>);
+
+impl WithheldBookings {
+    /// Removes the bookings of all venues except `venue` from a request.
+    pub(super) fn take(request: &mut HeaderMap, venue: u32) -> Self {
+        let Some(list) = cookies::get(request, BOOKINGS_COOKIE) else { return Self::default() };
+        let (own, others): (Vec<_>, Vec<_>) =
+            list.split('.').take(BOOKINGS_MAX).map(str::to_owned).partition(|entry| {
+                let order = entry.split(':').next().and_then(|order| order.parse::<OrderId>().ok());
+                order.is_some_and(|order| order.partition() == venue)
+            });
+        cookies::remove(request, BOOKINGS_COOKIE);
+        if let Ok(cookie) = HeaderValue::try_from(format!("{BOOKINGS_COOKIE}={}", own.join("."))) {
+            request.append(header::COOKIE, cookie);
+        }
+        Self(others)
+    }
+
+    /// Adds the entries to a response that rewrites the cookie, so that the browser does not lose them.
+    pub(super) fn restore(&self, response: &mut HeaderMap) {
+        let header::Entry::Occupied(mut set_cookies) = response.entry(header::SET_COOKIE) else { return };
+        for cookie in set_cookies.iter_mut() {
+            if let Some(merged) = self.merge_into(cookie) {
+                *cookie = merged;
+            }
+        }
+    }
+
+    fn merge_into(&self, set_cookie: &HeaderValue) -> Option<HeaderValue> {
+        let rest = set_cookie.to_str().ok()?.strip_prefix(BOOKINGS_COOKIE)?.strip_prefix('=')?;
+        let (list, attributes) = rest.split_once(';')?;
+        let entries: Vec<_> =
+            list.split('.').chain(self.0.iter().map(String::as_str)).take(BOOKINGS_MAX).collect();
+        HeaderValue::try_from(format!("{BOOKINGS_COOKIE}={};{attributes}", entries.join("."))).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_venues_are_withheld_from_the_request_and_restored_in_the_response() {
+        let [own, other, new] = [(7, 1), (8, 2), (7, 3)]
+            .map(|(venue, counter)| format!("{}:token", OrderId::from_parts(1, venue, counter)));
+        let mut request = HeaderMap::new();
+        request.insert(header::COOKIE, format!("a=1; {BOOKINGS_COOKIE}={other}.{own}").parse().unwrap());
+        let withheld = WithheldBookings::take(&mut request, 7);
+        assert!(request.get_all(header::COOKIE).iter().eq(["a=1", &format!("{BOOKINGS_COOKIE}={own}")]));
+
+        let set_cookie = |list: &str| format!("{BOOKINGS_COOKIE}={list}; Path=/bookings");
+        let mut response = HeaderMap::new();
+        response.append(header::SET_COOKIE, HeaderValue::from_static("b=2; Path=/"));
+        response.append(header::SET_COOKIE, set_cookie(&format!("{new}.{own}")).parse().unwrap());
+        withheld.restore(&mut response);
+        let expected = ["b=2; Path=/", &set_cookie(&format!("{new}.{own}.{other}"))];
+        assert!(response.get_all(header::SET_COOKIE).iter().eq(expected));
+    }
+}
