@@ -40,7 +40,8 @@ impl LinkedCode {
     /// Looks up a code. A wrong one counts toward the client's limit on guesses.
     pub(super) fn look_up(visit: &PageContext, address: IpAddr, id: PerformanceId, entered: &str) -> Self {
         let app = &visit.app;
-        if entered.trim().is_empty() {
+        // The codes of an offline box office cannot be checked, and it sells nothing online.
+        if entered.trim().is_empty() || app.is_box_office_only(id.partition()) {
             return Self::default();
         }
         let found = match app.selling.has_order_lines() {
