@@ -24,7 +24,7 @@ macro_rules! permission {
 macro_rules! routes {
     ($($method:ident $path:literal $decider:ident $who:ident $(($permission:ident))? $rate:ident $body:ident => $name:ident;)*) => {
         /// Numbers the routes in table order.
-        #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
+        #[allow(non_camel_case_types, clippy::upper_case_acronyms, reason = "the variants are named after the route constants")]
         enum RouteIndex { $($name),* }
 
         $(
