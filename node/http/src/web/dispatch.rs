@@ -34,7 +34,7 @@ use tower::ServiceExt;
 use crate::kinds;
 use crate::problem::{CommandDisposition, Problem};
 use crate::routing::{self, Route, RouteMatch};
-use crate::web::bookings_cookie::WithheldBookings;
+use crate::web::bookings_cookie::{self, WithheldBookings};
 use crate::web::group_servers::{GroupServer, GroupServers, decode_response, handle_as_leader};
 use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
@@ -336,7 +336,9 @@ impl ForwardedRequest<'_> {
             Ok(RpcResponse { reply: Reply::Moved, .. }) => self.wait_for_move(group),
             Ok(response) => {
                 let mut response = reply_to_response(group, response);
-                withheld.restore(response.headers_mut());
+                withheld.restore(response.headers_mut(), |list| {
+                    bookings_cookie::set_cookie_header(&self.front.app, list)
+                });
                 AttemptOutcome::Answered(response)
             }
             Err(RpcError::Unknown | RpcError::Undecided(_)) if !self.again => {

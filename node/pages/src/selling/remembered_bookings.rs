@@ -6,14 +6,12 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
-use marquee_http::web::bookings_cookie::{BOOKINGS_COOKIE, BOOKINGS_MAX};
+use marquee_http::web::bookings_cookie::{self, BOOKINGS_COOKIE, BOOKINGS_MAX, BOOKINGS_PATH};
 use marquee_http::web::cookies;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
 
-use crate::web::visit::{EmptyForm, ORDER_COOKIE_SECONDS, PageContext, PostedForm, redirect_to};
-
-const COOKIE_PATH: &str = "/bookings";
+use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// Order ids with their unverified tokens, the most recently added first.
 pub(crate) struct RememberedBookings(Vec<(OrderId, Secret)>);
@@ -62,7 +60,7 @@ pub(crate) fn remember(visit: &PageContext, order: &Order) -> Option<HeaderValue
         return None;
     }
     let value = visit.remembered.encode_with(order.id, order.secret);
-    cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, &value, COOKIE_PATH, ORDER_COOKIE_SECONDS)
+    bookings_cookie::set_cookie_header(&visit.app, &value)
 }
 
 /// Removes the listed bookings and their tokens from this browser.
@@ -70,7 +68,7 @@ pub(crate) async fn forget_bookings(
     visit: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let list = cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, "", COOKIE_PATH, 0);
+    let list = cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, "", BOOKINGS_PATH, 0);
     let tokens = visit.remembered.order_ids().into_iter().filter_map(|id| visit.expired_order_cookie(id));
     let mut response = redirect_to("/bookings");
     for cookie in tokens.chain(list) {

@@ -16,6 +16,7 @@ use marquee_http::extract::{
     Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl, selected_organization,
 };
 use marquee_http::routing::find_route;
+use marquee_http::web::bookings_cookie::ORDER_COOKIE_SECONDS;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
 use marquee_http::web::streaming::{self, HeaderFooter};
@@ -484,7 +485,6 @@ const BUYER_COOKIE: &str = "marquee_buyer";
 const PAID_CHECKOUT_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
 const OFFER_COOKIE: &str = "marquee_offer";
-pub(crate) const ORDER_COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
 const HELD_PERFORMANCE_COOKIE: &str = "marquee_held";
 const HELD_COOKIE_SECONDS: u64 = 24 * 60 * 60;
 
