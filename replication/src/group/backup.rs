@@ -255,9 +255,10 @@ impl Restoration {
     /// Fails if the group was not restored, or if the log cannot be written.
     pub fn append_entry(&self, group: GroupId, entry: &OfflineEntry) -> Result<(), RestoreError> {
         let last = self.files.log_metadata(group.0)?.last.ok_or(RestoreError::Damaged { group })?;
-        Ok(self
-            .files
-            .write_log_changes(&[(group.0, LogChange::Append(vec![entry.to_record_after(last)]))])?)
+        Ok(self.files.write_log_changes(&[(
+            group.0,
+            LogChange::Append { records: vec![entry.to_record_after(last)], committed: 0 },
+        )])?)
     }
 
     /// Runs `work` in its own write transaction on the state.

@@ -4,8 +4,11 @@
 //! recovery appends the membership entry that a leader would have written to make this node the only voter.
 //! When the node starts, it needs no other vote, and everything in its log is committed.
 //!
+//! The recovery first discards the entries that this replica does not know to be committed. A later leader may
+//! have replaced them, and applying them would then issue the same identifiers for different commands.
+//!
 //! **Possible data loss**: a command is acknowledged once a majority of the voters has it, so the lost
-//! replicas may have had commands that this one lacks.
+//! replicas may have had commands that this one lacks or discards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +32,7 @@ use crate::store::{OfflineFiles, StoreError, StoreOptions};
 pub struct StrandedGroup {
     /// The group's id.
     pub group: GroupId,
-    /// The index of this replica's last entry.
+    /// The index of the last entry that this replica knows to be committed. A recovery discards later ones.
     pub index: u64,
     /// The other voters.
     pub others: BTreeSet<NodeId>,
@@ -92,10 +95,10 @@ impl SurvivingNode {
             }
             let mut others = self.members(group, &progress)?.voters;
             if others.remove(&self.node) && !others.is_empty() {
-                let last = log.last.max(progress.applied);
+                let committed = log.committed.min(log.last.map_or(0, |last| last.index));
                 widowed.push(StrandedGroup {
                     group: GroupId(group),
-                    index: last.map_or(0, |last| last.index),
+                    index: committed.max(progress.applied.map_or(0, |applied| applied.index)),
                     others,
                 });
             }
@@ -163,7 +166,11 @@ impl SurvivingNode {
         let vote = encode_vote(&ConsensusVote { leader_id, committed: false });
         let mut records = vec![entry_to_record(&entry)];
         records.extend(next.map(|next| next.to_record_after(at)));
-        self.files.write_log_changes(&[(group, LogChange::Vote(vote)), (group, LogChange::Append(records))])
+        self.files.write_log_changes(&[
+            (group, LogChange::Vote(vote)),
+            (group, LogChange::Truncate { from: at.index }),
+            (group, LogChange::Append { records, committed: of.index }),
+        ])
     }
 
     fn corruption_error(&self, what: &str, why: &str) -> StoreError {

@@ -45,6 +45,8 @@ struct LogCache {
     vote: Option<ConsensusVote>,
     purged: Option<LogPoint>,
     last: Option<LogPoint>,
+    /// The commit index. It is stored with the next append, so it costs no write of its own.
+    committed: u64,
     /// The most recent entries, contiguous up to `last`. Earlier entries are in the file.
     recent: VecDeque<ConsensusEntry>,
     /// The count and total size in bytes of the applied entries at the front of `recent`.
@@ -76,7 +78,8 @@ impl GroupLog {
     pub(super) fn new(store: Store, group: GroupId, found: &LogMetadata) -> Result<Self, RecordCorruption> {
         let vote = found.vote.as_deref().map(decode_vote).transpose()?;
         let recent = VecDeque::new();
-        let ends = LogCache { vote, purged: found.purged, last: found.last, recent, applied: (0, 0) };
+        let ends =
+            LogCache { vote, purged: found.purged, last: found.last, committed: 0, recent, applied: (0, 0) };
         let (flushed_sender, flushed) = watch::channel(found.last.map_or(0, |last| last.index + 1));
         Ok(Self {
             store,
@@ -253,24 +256,30 @@ impl RaftLogStorage<Consensus> for GroupLog {
         Ok(())
     }
 
+    async fn save_committed(&mut self, committed: Option<ConsensusLogId>) -> Result<(), io::Error> {
+        self.ends.lock().committed = committed.map_or(0, |at| at.index);
+        Ok(())
+    }
+
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Consensus>) -> Result<(), io::Error>
     where
         I: IntoIterator<Item = <Consensus as RaftTypeConfig>::Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
         let mut records = Vec::new();
-        {
+        let committed = {
             let mut ends = self.ends.lock();
             for entry in entries {
                 records.push(entry_to_record(&entry));
                 ends.last = Some(to_log_point(&entry.log_id));
                 ends.recent.push_back(entry);
             }
-        }
+            ends.committed
+        };
         let flushed = Arc::clone(&self.flushed_sender);
         let end = records.last().map_or(0, |last| last.at.index + 1);
         self.enqueue_change(
-            LogChange::Append(records),
+            LogChange::Append { records, committed },
             Box::new(move |result| {
                 Self::mark_flushed(&flushed, result.is_ok().then_some(end));
                 callback.io_completed(result);

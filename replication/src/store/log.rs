@@ -11,7 +11,8 @@
 //! ```
 //!
 //! Rows are looked up by key, so a flipped bit in a key could silently hide a vote or the last entries. To
-//! detect that, each group has a head record, which is written together with every change to them.
+//! detect that, each group has a head record, which is written together with every change to them. The
+//! record also has the commit index at the time of the last append, which only disaster recovery uses.
 //!
 //! The thread writes all queued jobs, of any group, in one transaction with one fsync (group commit), then
 //! notifies the senders in job order. Votes and appends therefore stay ordered.
@@ -61,7 +62,11 @@ pub(crate) struct LogJob {
 }
 
 pub(crate) enum LogChange {
-    Append(Vec<LogRecord<Bytes>>),
+    /// Appends entries, and raises [`LogMetadata::committed`].
+    Append {
+        records: Vec<LogRecord<Bytes>>,
+        committed: u64,
+    },
     Vote(Vec<u8>),
     /// Removes the entries at and after this index.
     Truncate {
@@ -87,6 +92,8 @@ pub(crate) struct LogMetadata {
     pub(crate) last: Option<LogPoint>,
     /// The last entry of a log that this node has deleted, or has begun to delete.
     pub(crate) deleted: Option<LogPoint>,
+    /// A lower bound of the commit index.
+    pub(crate) committed: u64,
 }
 
 /// The advice appended to errors about a corrupt file.
@@ -131,18 +138,22 @@ struct LogSummary {
     end: u64,
     /// Whether a vote is stored.
     has_vote: bool,
+    /// See [`LogMetadata::committed`]. Older versions ignore these bytes and do not write them.
+    committed: u64,
 }
 
 impl LogSummary {
-    fn encode(self) -> [u8; 9] {
-        let mut bytes = [0; 9];
+    fn encode(self) -> [u8; 17] {
+        let mut bytes = [0; 17];
         bytes[..8].copy_from_slice(&self.end.to_le_bytes());
         bytes[8] = self.has_vote.into();
+        bytes[9..].copy_from_slice(&self.committed.to_le_bytes());
         bytes
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, RecordCorruption> {
-        Ok(Self { end: read_u64(bytes)?, has_vote: *bytes.get(8).ok_or(RecordCorruption::Length)? != 0 })
+        let has_vote = *bytes.get(8).ok_or(RecordCorruption::Length)? != 0;
+        Ok(Self { end: read_u64(bytes)?, has_vote, committed: read_u64(&bytes[9..]).unwrap_or(0) })
     }
 }
 
@@ -251,7 +262,8 @@ pub(super) fn write_changes(
             Entry::Vacant(unknown) => unknown.insert(read_summary(&table, *group)?),
         };
         match change {
-            LogChange::Append(records) => {
+            LogChange::Append { records, committed } => {
+                head.committed = head.committed.max(*committed);
                 append_records(&mut entries, *group, records)?;
                 head.end = records.last().map_or(head.end, |last| last.at.index + 1);
             }
@@ -278,7 +290,7 @@ pub(super) fn write_changes(
             LogChange::Delete => {
                 entries.retain_in((*group, 0)..=(*group, u64::MAX), |_, _| false)?;
                 transaction.open_table(PURGE_POINTS_TABLE)?.remove(group)?;
-                head.end = 0;
+                (head.end, head.committed) = (0, 0);
             }
         }
     }
@@ -405,19 +417,22 @@ pub(super) fn read_metadata(database: &Database, group: u64) -> Result<LogMetada
     };
     let heads = match transaction.open_table(SUMMARIES_TABLE) {
         // The file is from an older version and is only being inspected.
-        Err(TableError::TableDoesNotExist(_)) => return Ok(LogMetadata { vote, purged, last, deleted }),
+        Err(TableError::TableDoesNotExist(_)) => {
+            return Ok(LogMetadata { vote, purged, last, deleted, committed: 0 });
+        }
         heads => heads.map_err(redb::Error::from)?,
     };
     let head = heads.get(group).map_err(redb::Error::from)?;
     let head =
         head.map(|row| verify_checksum(group, 0, row.value()).and_then(LogSummary::decode)).transpose();
     let head = head.map_err(|damage| LogReadError::RowDamaged { group, what: "head", damage })?;
+    let committed = head.map_or(0, |head| head.committed);
     let lost = |what| Err(LogReadError::Lost { group, what });
     match head {
         None if vote.is_some() || last.is_some() => lost("head"),
         Some(head) if head.has_vote && vote.is_none() => lost("vote"),
         Some(head) if last.map_or(0, |last| last.index + 1) < head.end => lost("last entries"),
-        Some(_) | None => Ok(LogMetadata { vote, purged, last, deleted }),
+        Some(_) | None => Ok(LogMetadata { vote, purged, last, deleted, committed }),
     }
 }
 

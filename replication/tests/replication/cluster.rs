@@ -120,7 +120,7 @@ impl Cluster {
         self.set_voters(1, 1..=count).await;
     }
 
-    fn store_options(&self, id: u64) -> StoreOptions {
+    pub(crate) fn store_options(&self, id: u64) -> StoreOptions {
         StoreOptions {
             cache_bytes: 8 << 20,
             sync_interval: Duration::from_millis(20),

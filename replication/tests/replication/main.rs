@@ -6,6 +6,7 @@ mod cluster;
 mod compaction;
 mod corruption;
 mod crash;
+mod disaster_recovery;
 mod divergence;
 mod encryption_at_rest;
 mod feature_levels;

@@ -1,0 +1,37 @@
+//! Tests of a replica that continues alone after the others are lost.
+
+use marquee_replication::{NodeId, ProposeError, SurvivingNode};
+
+use crate::cluster::Cluster;
+
+#[tokio::test]
+async fn recovery_keeps_committed_entries_and_discards_the_rest() {
+    let mut cluster = Cluster::new();
+    cluster.start_first_node(1).await;
+    cluster.stop(1).await;
+    let options = cluster.store_options(1);
+    let state_file = options.data_dir.join("state.redb");
+    let early_state = std::fs::read(&state_file).unwrap();
+
+    cluster.start_voters(3).await;
+    cluster.node(1).propose("committed").await.unwrap();
+    for peer in [2, 3] {
+        cluster.links.cut_link(NodeId(1), NodeId(peer));
+        cluster.links.cut_link(NodeId(peer), NodeId(1));
+    }
+    assert_eq!(cluster.node(1).propose("uncommitted").await, Err(ProposeError::OutcomeUnknown));
+    for node in 1..=3 {
+        cluster.kill(node).await;
+    }
+    // As after a power cut, only the log shows which entries were committed.
+    std::fs::write(&state_file, early_state).unwrap();
+
+    let survivor = SurvivingNode::open(&options, NodeId(1)).unwrap();
+    survivor.force_sole_voter(&survivor.stranded_groups().unwrap()[0]).unwrap();
+    drop(survivor);
+    cluster.start_node(1).await;
+    cluster.write("recovered").await;
+    let commands: Vec<_> = cluster.node(1).journal_lines().into_iter().map(|line| line.command).collect();
+    assert_eq!(commands, ["committed", "recovered"]);
+    cluster.stop_all().await;
+}
