@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use stateright::{Model, Property};
 
-use super::check_model;
+use super::{check_model, violates};
 
 const RECEIVERS: u8 = 2;
 const SEATS: u8 = 2;
@@ -267,14 +267,14 @@ fn at_most_one_group_sells_an_allotted_block() {
 
 #[test]
 fn every_injected_flaw_is_detected() {
-    for flaw in [
-        InjectedBug::ReclaimsUnasked,
-        InjectedBug::AcceptsAgain,
-        InjectedBug::AnyEpoch,
-        InjectedBug::SalesForgotten,
-        InjectedBug::SellsAllotted,
+    for (flaw, invariant) in [
+        (InjectedBug::ReclaimsUnasked, "at most one group sells"),
+        (InjectedBug::AcceptsAgain, "no seat is sold twice"),
+        (InjectedBug::AnyEpoch, "at most one group sells"),
+        (InjectedBug::SalesForgotten, "the selling group knows every sale"),
+        (InjectedBug::SellsAllotted, "no seat is sold twice"),
     ] {
-        let (_states, wrong) = check_model(AllotmentModel { flaw, epochs_max: 3 });
-        assert!(!wrong.is_empty(), "{flaw:?} was not detected");
+        let is_detected = violates(AllotmentModel { flaw, epochs_max: 3 }, invariant);
+        assert!(is_detected, "{flaw:?} does not violate {invariant:?}");
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use stateright::{Model, Property};
 
-use super::check_model;
+use super::{check_model, violates};
 
 const GROUPS: u8 = 3;
 const SEATS: u8 = 2;
@@ -506,24 +506,15 @@ fn at_most_one_group_sells_a_migrating_venue() {
 
 #[test]
 fn every_injected_flaw_is_detected() {
-    for flaw in [
-        InjectedBug::NotFrozen,
-        InjectedBug::NotCompared,
-        InjectedBug::StaysUnasked,
-        InjectedBug::ShutsOutForNow,
-        InjectedBug::EpochReused,
-        InjectedBug::ForgetsEarly,
+    for (flaw, invariant) in [
+        (InjectedBug::NotFrozen, "at most one group sells"),
+        (InjectedBug::NotCompared, "the selling group knows every sale"),
+        (InjectedBug::StaysUnasked, "at most one group sells"),
+        (InjectedBug::ShutsOutForNow, "at most one group sells"),
+        (InjectedBug::EpochReused, "at most one group sells"),
+        (InjectedBug::ForgetsEarly, "somebody knows every sale"),
     ] {
-        let is_safe = |name: &&str| {
-            ["at most one", "no seat", "the selling group", "somebody"]
-                .iter()
-                .any(|begins| name.starts_with(begins))
-        };
-        let wrong: Vec<_> = model_configurations(flaw)
-            .into_iter()
-            .flat_map(|model| check_model(model).1)
-            .filter(is_safe)
-            .collect();
-        assert!(!wrong.is_empty(), "{flaw:?} was not detected");
+        let is_detected = model_configurations(flaw).into_iter().any(|model| violates(model, invariant));
+        assert!(is_detected, "{flaw:?} does not violate {invariant:?}");
     }
 }

@@ -5,8 +5,8 @@
 //! forever, and any action that the protocol allows after some of those responses may happen at any later
 //! time, any number of times. A lost message is an action that is never taken.
 //!
-//! Each model is also checked with deliberate flaws, one at a time, and must then fail. This shows that its
-//! properties can detect real bugs.
+//! Each model is also checked with deliberate flaws, one at a time, and must then violate a named property. This
+//! shows that its properties can detect real bugs.
 
 mod allotment;
 mod branch_reports;
@@ -15,7 +15,7 @@ mod takeover;
 
 use std::hash::Hash;
 
-use stateright::{Checker, Model};
+use stateright::{Checker, HasDiscoveries, Model};
 
 /// Explores every state of a model. Returns the number of states and the sorted names of the violated
 /// properties.
@@ -38,4 +38,15 @@ where
     let mut wrong: Vec<_> = wrong.collect();
     wrong.sort_unstable();
     (checker.unique_state_count(), wrong)
+}
+
+/// Returns whether a model violates an invariant. The search stops at the first counterexample.
+fn violates<M>(model: M, invariant: &'static str) -> bool
+where
+    M: Model + Send + Sync + 'static,
+    M::State: Hash + Send + Sync + std::fmt::Debug + Clone + PartialEq,
+    M::Action: std::fmt::Debug + PartialEq + Clone + Send + Sync,
+{
+    let checker = model.checker().finish_when(HasDiscoveries::AnyOf([invariant].into()));
+    checker.spawn_bfs().join().discovery(invariant).is_some()
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use stateright::{Model, Property};
 
-use super::check_model;
+use super::{check_model, violates};
 
 const SEATS: u8 = 2;
 /// Number of epochs that the directory issues.
@@ -444,7 +444,6 @@ fn every_injected_flaw_is_detected() {
         (InjectedBug::RefusalForgotten, BOTH),
         (InjectedBug::JudgedTwice, BOTH),
     ] {
-        let (_states, wrong) = check_model(TakeoverModel(flaw));
-        assert!(wrong.contains(&what), "{flaw:?} did not violate the expected property; violated: {wrong:?}");
+        assert!(violates(TakeoverModel(flaw), what), "{flaw:?} does not violate {what:?}");
     }
 }
