@@ -11,12 +11,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use clap::builder::PossibleValuesParser;
 use clap::{Parser, ValueEnum};
 use mad_turmoil::time::SimClocksGuard;
 use marquee_replication::InjectedBugs;
 use marquee_simulations::cluster::office::Scenario;
 use marquee_simulations::cluster::plan::PlanConstraints;
 use marquee_simulations::cluster::recovery::{self, RecoveryBug};
+use marquee_simulations::cluster::script::Script;
 use marquee_simulations::cluster::situation::{self, Situation};
 use marquee_simulations::cluster::trace::now_ms;
 use marquee_simulations::cluster::world::{self, Outcome};
@@ -32,15 +34,13 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Number of seeds within which `--prove` must catch each injected bug.
-const SEEDS_PER_BUG_MAX: u64 = 200;
 /// Wall-clock seconds after which a run is considered stuck.
 const STUCK_AFTER_S: u32 = 300;
 
 /// Simulate whole clusters on virtual time, with crashes, network partitions, lost writes, disk corruption
 /// and operator actions while customers buy. If a seed finds a violation, print the command that replays it
 /// and exit with status 1.
-#[derive(Debug, Parser)]
+#[derive(Clone, Debug, Parser)]
 #[command(name = "cluster")]
 struct Options {
     /// Number of seeds to run.
@@ -74,6 +74,13 @@ struct Options {
     /// of one backup, and `recover`. With --box-office, a promotion replaces `recover`.
     #[arg(long, conflicts_with_all = ["nodes", "after_sales", "prove", "reach"])]
     recovery: bool,
+    /// Run a fixed sequence of faults and sales. The seed decides only delays and ids.
+    #[arg(
+        long,
+        value_parser = PossibleValuesParser::new(Script::ALL.iter().map(Script::name)),
+        conflicts_with_all = ["nodes", "calm", "box_office", "after_sales", "commerce", "recovery", "prove", "reach"],
+    )]
+    script: Option<String>,
     /// Number of seeds to run in parallel. Defaults to the number of cores.
     #[arg(long)]
     jobs: Option<usize>,
@@ -86,7 +93,8 @@ struct Options {
     /// Inject a bug into the nodes to confirm that the checks detect it.
     #[arg(long, value_enum)]
     sabotage: Option<InjectedBug>,
-    /// Inject each bug in turn and run up to 200 seeds until one detects it.
+    /// Inject each bug in turn, or only that of --sabotage, and require its script to report the violation that
+    /// the bug causes.
     #[arg(long)]
     prove: bool,
     /// Search for seeds that reach these situations, and stop when each has one. Runs only seeds whose plans
@@ -131,7 +139,8 @@ enum InjectedBug {
     StartsUncompared,
     /// Pages of the state are read without checking for corruption.
     PagesUnchecked,
-    /// A venue takes back an allotment that its branch has not returned in time. Implies --box-office.
+    /// A venue takes back an allotment that its branch has not returned in time. Implies --script
+    /// unanswered-recall.
     SeizedByTimeout,
     /// A backup copies replicas that stopped following their leaders. Implies --recovery.
     StaleBackup,
@@ -156,6 +165,25 @@ impl InjectedBug {
             Self::StartsUncompared => InjectedBugs { starts_uncompared: true, ..none },
             Self::PagesUnchecked => InjectedBugs { pages_unchecked: true, ..none },
             Self::SeizedByTimeout | Self::StaleBackup | Self::RefundKeyReused | Self::BackupsMixed => none,
+        }
+    }
+
+    /// Returns the script that exposes the bug, and part of the violation that it must report.
+    const fn proof(self) -> (&'static str, &'static str) {
+        match self {
+            Self::LogUnsynced => ("power-cut", "was acknowledged but is missing from the ledger"),
+            Self::ProgressUnwritten => ("log-replay", "on node n3 differ from another replica's"),
+            Self::AppliedTwice => ("log-replay", "on node n3 differ from another replica's"),
+            Self::TermIgnored => ("lagging-candidate", "was acknowledged but is missing from the ledger"),
+            Self::EpochUnchecked => ("deposed-leader", "is not linearizable"),
+            Self::Uncompared => ("diverged-follower", "differ between nodes"),
+            Self::ClockUncompared => ("wrong-clock", "ms ahead"),
+            Self::StartsUncompared => ("outdated-disks", "a node with outdated disks was not rejected"),
+            Self::PagesUnchecked => ("flipped-keys", "differ between nodes"),
+            Self::SeizedByTimeout => ("unanswered-recall", "a seat was sold twice"),
+            Self::StaleBackup => ("restore", "is lost after a rollback"),
+            Self::RefundKeyReused => ("restore", "-refund-0 was issued twice"),
+            Self::BackupsMixed => ("restore", "no restored group has venue"),
         }
     }
 
@@ -223,10 +251,15 @@ fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
         !commerce || office.is_none() || recovery.is_some(),
         "--commerce combines with a box office only in --recovery"
     );
+    let script = options.script.as_deref().and_then(Script::named);
     // Use a new thread, so that its `HashMap` hash keys are drawn from the seeded generator.
     let run =
         std::thread::Builder::new().name("cluster".to_owned()).stack_size(16 << 20).spawn(move || {
-            world::run(seed, world::Options { wishes, sabotage, office, recovery, commerce, is_told })
+            let options = world::Options { wishes, sabotage, office, recovery, commerce, is_told };
+            match script {
+                Some(script) => script.run(seed, options),
+                None => world::run(seed, options),
+            }
         })?;
     let outcome = run.join().map_err(|_panicked| anyhow::anyhow!("the simulation panicked"))??;
     print_outcome(seed, &outcome)?;
@@ -303,6 +336,9 @@ fn child_command(seed: u64, options: &Options, mistake: Option<InjectedBug>) -> 
 /// Returns the flags that affect the outcome of a seed.
 fn seed_flags(options: &Options, mistake: Option<InjectedBug>) -> Vec<String> {
     let mut flags = Vec::new();
+    if let Some(script) = &options.script {
+        flags.extend(["--script".to_owned(), script.clone()]);
+    }
     if let Some(nodes) = options.nodes {
         flags.extend(["--nodes".to_owned(), nodes.to_string()]);
     }
@@ -451,31 +487,28 @@ fn seed_catches_bug(seed: u64, options: &Options, mistake: InjectedBug) -> bool 
     })
 }
 
-/// Injects each bug until a seed catches it. Returns whether all were caught.
+/// Runs the script of each bug with that bug. Returns whether all of them reported the expected violation.
 fn prove_bugs_caught(options: &Options) -> anyhow::Result<bool> {
-    let mut is_proven = true;
-    for mistake in InjectedBug::value_variants() {
-        let caught: Mutex<Option<(u64, String)>> = Mutex::default();
-        let take = |seed: u64, output: &Output| {
-            let text = String::from_utf8_lossy(&output.stdout).into_owned();
-            if !output.status.success()
-                && let Ok(mut caught) = caught.lock()
-                && caught.as_ref().is_none_or(|(known, _)| *known > seed)
-            {
-                *caught = Some((seed, text.lines().next().unwrap_or_default().to_owned()));
-            }
-        };
-        let is_enough = || caught.lock().is_ok_and(|caught| caught.is_some());
-        let seeds = options.first_seed..options.first_seed + SEEDS_PER_BUG_MAX;
-        run_seeds(options, Some(*mistake), seeds, &is_enough, &take)?;
-        let name = mistake.name();
-        match caught.into_inner().ok().flatten() {
-            Some((seed, how)) => {
-                let tried = seed - options.first_seed + 1;
-                writeln!(std::io::stdout(), "{name}: caught by seed {tried} of {SEEDS_PER_BUG_MAX}: {how}")?;
-            }
+    let (seed, mut is_proven) = (options.first_seed, true);
+    for bug in
+        InjectedBug::value_variants().iter().filter(|bug| options.sabotage.is_none_or(|only| only == **bug))
+    {
+        let (name, (script, violation)) = (bug.name(), bug.proof());
+        let script = Some(script.to_owned());
+        let options = Options { script, sabotage: Some(*bug), nodes: None, calm: false, ..options.clone() };
+        let output = child_command(seed, &options, options.sabotage)?
+            .output()
+            .context("failed to run the process for a script")?;
+        std::io::stderr().write_all(&output.stderr)?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        match text.lines().find(|line| output.status.code() == Some(1) && line.contains(violation)) {
+            Some(line) => writeln!(std::io::stdout(), "{name}: caught by {line}")?,
             None => {
-                writeln!(std::io::stdout(), "{name}: NOT CAUGHT by {SEEDS_PER_BUG_MAX} seeds")?;
+                let replay = replay_command(seed, &options);
+                writeln!(
+                    std::io::stdout(),
+                    "{name}: NOT CAUGHT; expected {violation:?}\n{text}replay: {replay}"
+                )?;
                 is_proven = false;
             }
         }

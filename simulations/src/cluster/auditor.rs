@@ -60,9 +60,6 @@ pub struct PerformanceSpec {
 pub struct Auditor {
     books: Arc<Mutex<AuditRecords>>,
     trace: Trace,
-    /// The node that deliberately misapplies a log entry. Its replicas may diverge, as long as no request is
-    /// served from the diverged state.
-    mutant: Option<NodeId>,
 }
 
 /// The auditor's record of a sale.
@@ -89,6 +86,9 @@ enum AcknowledgedStatus {
 
 #[derive(Default)]
 struct AuditRecords {
+    /// The node that deliberately misapplies a log entry. Its replicas may diverge, as long as no request is
+    /// served from the diverged state.
+    mutant: Option<NodeId>,
     violations: Vec<String>,
     shows: BTreeMap<PerformanceId, PerformanceSpec>,
     /// The first response to each idempotency key.
@@ -138,7 +138,12 @@ impl Auditor {
     /// Creates an auditor with no records.
     #[must_use]
     pub fn new(trace: Trace, mutant: Option<NodeId>) -> Self {
-        Self { books: Arc::default(), trace, mutant }
+        Self { books: Arc::new(Mutex::new(AuditRecords { mutant, ..AuditRecords::default() })), trace }
+    }
+
+    /// Names the node that deliberately misapplies a log entry.
+    pub(super) fn expect_divergence(&self, node: NodeId) {
+        self.books.lock().mutant = Some(node);
     }
 
     /// Records a violation.
@@ -357,7 +362,7 @@ impl Auditor {
             ));
         }
         let Some((index, hashes)) = chain_heads(replica)? else { return Ok(()) };
-        if self.mutant == Some(node) {
+        if self.books.lock().mutant == Some(node) {
             let mut books = self.books.lock();
             let has_strayed = books.chains.get(&(group, index)).is_some_and(|first| *first != hashes);
             books.counts.strayed += u64::from(has_strayed);
@@ -654,7 +659,7 @@ pub struct AuditListener {
 
 impl CommitListener for AuditListener {
     fn ledger_changed(&self, changes: &[Change]) {
-        if self.auditor.mutant == Some(self.node) {
+        if self.auditor.books.lock().mutant == Some(self.node) {
             return;
         }
         let mut differs = Vec::new();

@@ -124,7 +124,7 @@ fn voters_by_group(world: &World) -> BTreeMap<GroupId, Vec<(NodeId, Replica)>> {
 
 /// Returns whether all replicas have applied every entry and confirmed that their states agree. Returns false
 /// if a group has no leader.
-fn have_same_index(world: &World) -> bool {
+pub(super) fn have_same_index(world: &World) -> bool {
     let members = voters_by_group(world);
     let have_homes = world
         .directory_view()
@@ -346,17 +346,15 @@ impl TableVisitor for RowCollector<'_> {
 
 #[cfg(test)]
 mod tests {
-    use marquee_replication::InjectedBugs;
-
     use super::*;
     use crate::cluster::plan::{Plan, PlanConstraints};
-    use crate::cluster::trace::Trace;
+    use crate::cluster::world::Options;
 
     #[test]
     fn the_final_checks_wait_while_a_group_has_no_leader() {
         let plan =
             Plan { begins_earlier: false, ..Plan::new(1, PlanConstraints { nodes: Some(3), calm: true }) };
-        let mut world = World::new(1, plan, InjectedBugs::default(), Trace::new(false)).unwrap();
+        let mut world = World::new(1, plan, Options::default()).unwrap();
         world.add_node(NodeId(1));
         let mut director = world.new_admin_client();
         world.outside.spawn(async move { _ = director.grow_cluster(3).await });

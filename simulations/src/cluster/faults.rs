@@ -13,7 +13,7 @@ use super::admin::OperatorAction;
 use super::plan::{CrashPoint, Fault};
 use super::situation::Situation;
 use super::trace::note;
-use super::world::{Host, REPLICAS_MIN, World};
+use super::world::{DiskContents, Host, REPLICAS_MIN, World};
 
 /// How long the cluster must have been settled before a node may be lost permanently, in milliseconds.
 const SETTLED_MS_MIN: u64 = 3_000;
@@ -27,6 +27,9 @@ const CLOCK_RESET_DOWNTIME_MS: u64 = 200;
 
 /// Delay before another attempt to roll back a node's disks, in milliseconds.
 const ROLLBACK_RETRY_MS: u64 = 100;
+
+/// The duration of a fault that lasts until [`World::heal`], in milliseconds.
+pub(super) const UNTIL_HEALED_MS: u64 = 3_600_000;
 
 /// A scheduled action, usually the end of a fault.
 pub(super) enum ScheduledAction {
@@ -138,7 +141,7 @@ impl World {
         self.cut_links(ways.filter(|(from, to)| side(from) != side(to)).collect(), for_ms);
     }
 
-    fn cut_power(&mut self, back_ms: u64) {
+    pub(super) fn cut_power(&mut self, back_ms: u64) {
         Situation::PowerCut.record_if(self.sites.values().filter(|site| site.life.is_some()).count() > 1);
         Situation::PowerCutWithoutFirstNode
             .record_if(self.sites.get(&NodeId(1)).is_some_and(|first| first.is_given_up));
@@ -175,6 +178,10 @@ impl World {
             return;
         }
         let (node, disks) = old.swap_remove(node as usize % old.len());
+        self.restart_with_disks(node, disks, back_ms);
+    }
+
+    pub(super) fn restart_with_disks(&mut self, node: NodeId, disks: DiskContents, back_ms: u64) {
         self.schedule_restart(node, back_ms);
         self.crash(node, "stopped to roll back its disks");
         if let Some(site) = self.sites.get_mut(&node) {
@@ -235,10 +242,18 @@ impl World {
     }
 
     /// Schedules the restart of a node that is about to crash.
-    fn schedule_restart(&mut self, node: NodeId, back_ms: u64) {
+    pub(super) fn schedule_restart(&mut self, node: NodeId, back_ms: u64) {
         let back_at_ms = self.now_ms + back_ms;
         if let Some(site) = self.sites.get_mut(&node).filter(|site| !site.is_given_up) {
             site.back_at_ms = Some(back_at_ms);
+        }
+    }
+
+    /// Blocks all traffic between two sets of nodes until the network is healed.
+    pub(super) fn partition(&mut self, nodes: &[NodeId], others: &[NodeId]) {
+        for node in nodes {
+            let links = others.iter().flat_map(|other| [(*node, *other), (*other, *node)]);
+            self.cut_links(links.collect(), UNTIL_HEALED_MS);
         }
     }
 

@@ -107,7 +107,11 @@ impl SimulatedGateway {
 
     /// Stops losing calls.
     pub fn heal(&self) {
-        self.0.lock().lost_per_mille = 0;
+        self.set_loss(0);
+    }
+
+    pub(super) fn set_loss(&self, lost_per_mille: u64) {
+        self.0.lock().lost_per_mille = lost_per_mille;
     }
 
     /// Returns the amounts moved for each order, keyed by order id.

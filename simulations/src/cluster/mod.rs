@@ -27,8 +27,8 @@
 //! catalog. The [auditor] checks invariants throughout, and each seat's [history] is checked at the end. A
 //! violation is reported with its seed, which reproduces it: two runs of a seed have byte-identical [trace]s.
 //!
-//! A run also reports which rare [situations](situation) it reached, so that a regression seed can assert
-//! that it still tests its bug.
+//! A run also reports which rare [situations](situation) it reached. Each of them has a [script], which
+//! replaces the random faults and customers.
 //!
 //! A cluster with a box [office] is a separate scenario, with clerks and gates instead of customers.
 //! So is the [recovery] from a disaster that loses part of the history, and [commerce] with taxes, promo codes,
@@ -53,9 +53,11 @@ pub mod office;
 pub mod pipeline_faults;
 pub mod plan;
 pub mod recovery;
+pub mod script;
 pub mod sim_node;
 pub mod situation;
 pub mod trace;
+mod waits;
 pub mod world;
 #[doc(hidden)]
 pub use crate::compat::cluster::*;

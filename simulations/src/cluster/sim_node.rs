@@ -185,6 +185,11 @@ impl ObservedState {
         known.unwrap_or_default()
     }
 
+    /// Returns a peer's state in this node's membership list.
+    pub(super) fn liveness_of(&self, peer: NodeId) -> Option<Liveness> {
+        Some(self.membership.get()?.members().borrow().get(&peer)?.state)
+    }
+
     /// Returns whether the node has opened its own group.
     #[must_use]
     pub fn is_open(&self) -> bool {

@@ -1,8 +1,8 @@
 //! Rare situations that a run can reach, most of them the precondition of a bug that the simulator found.
 //!
 //! Any code change that affects task scheduling changes what a seed does, so a seed that passes may no longer
-//! test its bug. Each regression seed therefore asserts its situations, and `cluster --reach` searches for a
-//! replacement.
+//! test its bug. Each situation therefore has a [script](super::script) that reaches it with any seed.
+//! `cluster --reach` searches for random runs that reach it.
 //!
 //! The simulator detects a situation itself where it can. Where only the node can detect it, the node has a
 //! probe: a `tracing` event whose field is the situation's name in snake case. Its condition is evaluated
@@ -42,7 +42,7 @@ thread_local! {
     static REACHED: RefCell<BTreeSet<Situation>> = RefCell::default();
 }
 
-/// A situation that a regression seed can assert.
+/// A situation that a script can assert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Situation {
     /// All nodes lose power at once and restart at different times.
@@ -104,6 +104,11 @@ impl Situation {
         if condition {
             REACHED.with_borrow_mut(|reached| reached.insert(self));
         }
+    }
+
+    /// Returns whether the current run has reached the situation.
+    pub(super) fn is_reached(self) -> bool {
+        REACHED.with_borrow(|reached| reached.contains(&self))
     }
 
     /// Whether a plan has the faults that usually lead to the situation. Only the search depends on this.

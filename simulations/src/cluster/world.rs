@@ -6,6 +6,7 @@ use std::error::Error as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::time::Duration;
 
 use marquee_ledger::VenueId;
 use marquee_node::directory::{DirectoryView, GroupKind};
@@ -23,13 +24,14 @@ use super::commerce::{self, CommerceAudit, CommerceStats};
 use super::convergence;
 use super::customers::{ClientContext, Customer, RunPhase, SimClient};
 use super::faults::ScheduledAction;
-use super::frontend::NodeEndpoints;
+use super::frontend::{ClientRequest, NodeEndpoints};
 use super::gateway::SimulatedGateway;
 use super::identity_file::{IdentityFile, StartRecords};
 use super::office::{self, OfficeStats, Scenario};
 use super::pipeline_faults::PipelineFaults;
 use super::plan::{Plan, PlanConstraints};
 use super::recovery;
+use super::script::Script;
 use super::sim_node::{
     ClientRuntime, Disks, NodeEnvironment, Settings, SimNode, default_round_trip, node_name,
 };
@@ -40,8 +42,6 @@ use super::trace::{Trace, note};
 const CHECK_INTERVAL_MS: u64 = 20;
 /// Interval between the commerce audit's checks, which read every order. A multiple of `CHECK_INTERVAL_MS`.
 const COMMERCE_INTERVAL_MS: u64 = 100;
-/// Timeout for setting up the cluster, in milliseconds.
-pub(super) const SETUP_TIMEOUT_MS: u64 = 60_000;
 /// Timeout for convergence after the last fault, in milliseconds.
 pub(super) const CONVERGENCE_TIMEOUT_MS: u64 = 90_000;
 /// Time until the operator resolves a divergence that has no majority, in milliseconds.
@@ -103,9 +103,10 @@ pub struct Outcome {
 /// # Errors
 /// Fails if a runtime cannot be created.
 pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
-    // Collect panics instead of printing them, because injected corruption makes the database panic.
-    std::panic::set_hook(Box::new(|panic| PANICS.lock().push(panic.to_string())));
-    let trace = Trace::new(options.is_told);
+    if options.recovery.is_none() && options.office.is_some_and(|scenario| scenario.seizes_by_timeout) {
+        // Random staff rarely sell a seized seat on both sides before the bug has another effect.
+        return Script::named("unanswered-recall").expect("the script is listed").run(seed, options);
+    }
     let plan = Plan::new(seed, options.wishes);
     let plan = match (options.recovery, options.office) {
         (Some(scenario), _) => recovery::plan::adapt_plan(plan, seed, scenario),
@@ -113,20 +114,30 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
         (None, None) if options.commerce => commerce::adapt_plan(plan, seed),
         (None, None) => plan,
     };
-    note!(trace, "{plan:?}");
-    let mut world = World::new(seed, plan, options.sabotage, trace)?;
-    world.commerce = options.commerce.then(|| CommerceAudit::new(world.auditor.clone()));
-    let mut office = None;
-    let mut recovery = None;
-    match (options.recovery, options.office) {
-        (Some(scenario), _) => {
-            recovery = Some(recovery::run_scenario(&mut world, seed, scenario, options.wishes.calm))
+    run_plan(seed, plan, options, |world| {
+        world.commerce = options.commerce.then(|| CommerceAudit::new(world.auditor.clone()));
+        match (options.recovery, options.office, world.commerce.clone()) {
+            (Some(scenario), ..) => recovery::run_scenario(world, seed, scenario),
+            (None, Some(scenario), _) => office::run_scenario(world, seed, scenario),
+            (None, None, Some(audit)) => commerce::run_scenario(world, &audit, commerce::OVERTIME_MS_MAX),
+            (None, None, None) => world.run_scenario(),
         }
-        (None, Some(scenario)) => office = office::run_scenario(&mut world, seed, scenario),
-        (None, None) => match world.commerce.clone() {
-            Some(audit) => commerce::run_scenario(&mut world, &audit),
-            None => world.run_scenario(),
-        },
+    })
+}
+
+/// Runs a scenario or script in a new world. `steps` returns `None` if it cannot continue, which is a violation.
+pub(super) fn run_plan(
+    seed: u64,
+    plan: Plan,
+    options: Options,
+    steps: impl FnOnce(&mut World) -> Option<()>,
+) -> std::io::Result<Outcome> {
+    // Collect panics instead of printing them, because injected corruption makes the database panic.
+    std::panic::set_hook(Box::new(|panic| PANICS.lock().push(panic.to_string())));
+    let mut world = World::new(seed, plan, options)?;
+    note!(world.trace, "{:?}", world.plan);
+    if steps(&mut world).is_none() && world.auditor.violations().is_empty() {
+        world.auditor.record_violation(format!("a step of the scenario failed; {}", world.describe_stall()));
     }
     let (hash, lines) = world.trace.hash();
     let (virtual_ms, counts) = (world.now_ms, world.auditor.counts());
@@ -139,8 +150,8 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
         nodes,
         crashes,
         counts,
-        office,
-        recovery,
+        office: world.office_stats.take(),
+        recovery: world.recovery_stats,
         commerce: world.commerce.as_ref().map(CommerceAudit::stats),
         situations: situation::take_reached(),
     })
@@ -193,7 +204,7 @@ impl Host {
 pub(super) struct DiskContents {
     pub(super) log: Vec<u8>,
     pub(super) state: Vec<u8>,
-    feed: Vec<u8>,
+    pub(super) feed: Vec<u8>,
     /// The pages written by the log's last commit, which are never corrupted.
     ///
     /// The database would mistake corruption there for a write torn by the power cut and roll the commit
@@ -213,7 +224,7 @@ pub(super) struct GroupLeader {
 /// The state of one simulation run.
 pub struct World {
     pub(super) plan: Plan,
-    sabotage: InjectedBugs,
+    pub(super) options: Options,
     pub(super) trace: Trace,
     pub(super) dice: SeededRng,
     pub(super) now_ms: u64,
@@ -237,6 +248,8 @@ pub struct World {
     pub(super) has_offices: bool,
     /// Set if the run uses the features of the commerce scenario.
     pub(super) commerce: Option<CommerceAudit>,
+    pub(super) office_stats: Option<OfficeStats>,
+    pub(super) recovery_stats: Option<recovery::RecoveryStats>,
     /// Whether the fault phase has ended.
     pub(super) is_healed: bool,
     /// Groups that have diverged without a majority, with the time of detection or of the operator's last
@@ -245,7 +258,8 @@ pub struct World {
 }
 
 impl World {
-    pub(super) fn new(seed: u64, plan: Plan, sabotage: InjectedBugs, trace: Trace) -> std::io::Result<Self> {
+    pub(super) fn new(seed: u64, plan: Plan, options: Options) -> std::io::Result<Self> {
+        let trace = Trace::new(options.is_told);
         let mut dice = SeededRng::new(seed ^ 0x5eed);
         let network = MemoryNetwork::with_conditions(NetworkConditions::new(seed, plan.link));
         let gateway = SimulatedGateway::new(dice.fork(1), plan.gateway_lost_per_mille);
@@ -256,7 +270,7 @@ impl World {
             ClientContext { doors: doors.clone(), auditor: auditor.clone(), trace: trace.clone(), stage };
         Ok(Self {
             plan,
-            sabotage,
+            options,
             trace,
             dice,
             now_ms: 0,
@@ -276,23 +290,28 @@ impl World {
             settled_at_ms: None,
             has_offices: false,
             commerce: None,
+            office_stats: None,
+            recovery_stats: None,
             is_healed: false,
             split: BTreeMap::new(),
         })
     }
 
-    fn run_scenario(&mut self) {
+    /// Builds the cluster and puts the performances of two venues on sale.
+    pub(super) fn set_up_cluster(&mut self) -> Option<()> {
         self.add_node(NodeId(1));
         let director = self.new_admin_client();
         self.outside.spawn(director.set_up_cluster(self.plan.nodes));
-        if !self.run_while(SETUP_TIMEOUT_MS, |world| !world.board.is_on_sale()) {
-            self.auditor.record_violation("timed out setting up the cluster".to_owned());
-            return;
-        }
+        self.wait_until("the performances are on sale", |world| world.board.is_on_sale())
+    }
+
+    fn run_scenario(&mut self) -> Option<()> {
+        self.set_up_cluster()?;
         note!(self.trace, "customers start buying");
         self.spawn_customers();
         self.run_fault_phase();
         convergence::converge_and_check(self);
+        Some(())
     }
 
     fn spawn_customers(&mut self) {
@@ -348,6 +367,12 @@ impl World {
     pub(super) fn spawn_operator_action(&mut self, duty: OperatorAction) {
         let director = self.new_admin_client();
         self.outside.spawn(director.perform(duty));
+    }
+
+    /// Sends a request to one node in the next step, and ignores the response.
+    pub(super) fn send_in_background(&self, node: NodeId, request: ClientRequest) {
+        let endpoints = self.doors.clone();
+        self.outside.spawn(async move { _ = endpoints.send(node, request, Duration::ZERO).await });
     }
 
     // Advancing time.
@@ -521,7 +546,7 @@ impl World {
             wan: self.plan.wan,
             sync_interval: self.plan.sync_interval,
             log_entries_kept: self.plan.log_entries_kept,
-            sabotage: InjectedBugs { leaves_out_at: mutant.map(|mutant| mutant.at), ..self.sabotage },
+            sabotage: InjectedBugs { leaves_out_at: mutant.map(|mutant| mutant.at), ..self.options.sabotage },
             level_max: self.plan.level_max(node, site.starts),
             ledger,
             has_offices: self.has_offices,
@@ -760,7 +785,7 @@ mod tests {
 
     fn single_node_world(is_rotten: bool) -> World {
         let plan = Plan::new(1, PlanConstraints { nodes: None, calm: true });
-        let mut world = World::new(1, plan, InjectedBugs::default(), Trace::new(false)).unwrap();
+        let mut world = World::new(1, plan, Options::default()).unwrap();
         world.add_node(NodeId(1));
         world.sites.get_mut(&NodeId(1)).unwrap().is_rotten = is_rotten;
         world

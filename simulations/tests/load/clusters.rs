@@ -1,64 +1,98 @@
 //! Tests of the cluster simulator. They run the `cluster` program, because each seed needs its own process.
+//!
+//! A test that needs a particular event uses a script. A random run only has to pass, whatever its schedule.
 
 use std::collections::BTreeSet;
 use std::process::{Command, Output};
 
-use clap::ValueEnum as _;
-use marquee_simulations::cluster::situation::{Situation, parse_report};
+use marquee_simulations::cluster::script::Script;
+use marquee_simulations::cluster::situation::parse_report;
 
-/// Defines `SEEDS`, and a test for each seed that asserts that the run passes and reaches the listed situations.
-macro_rules! seeds {
-    ($($test:ident: [$($situation:ident),+ $(,)?],)+) => {
-        const SEEDS: &[(&str, &[Situation])] = &[$((stringify!($test), &[$(Situation::$situation),+])),+];
+/// Defines a test for each script. A script fails unless it reaches its situations and passes the audit. The test
+/// also requires the listed texts in the run's statistics.
+macro_rules! scripts {
+    ($($test:ident: $script:literal $(=> $expected:expr)?,)+) => {
         $(
             #[test]
             fn $test() {
-                assert_reaches(seed_from_test_name(stringify!($test)), &[$(Situation::$situation),+]);
+                let _output = run_passing_seed("1", &["--script", $script]);
+                $(for text in $expected {
+                    assert!(_output.contains(text), "expected {text:?} in:\n{_output}");
+                })?
+            }
+        )+
+
+        #[test]
+        fn every_script_has_a_test() {
+            assert_eq!(Script::ALL.iter().map(Script::name).collect::<Vec<_>>(), [$($script),+]);
+        }
+    };
+}
+
+/// Defines a test for each injected bug. `--prove` fails unless the bug's script reports that bug's own violation.
+macro_rules! injected_bugs {
+    ($($test:ident: $bug:literal,)+) => {
+        $(
+            #[test]
+            fn $test() {
+                let (code, output) = run_seed("1", &["--prove", "--sabotage", $bug]);
+                assert!(code == Some(0) && output.contains(concat!($bug, ": caught")), "{output}");
             }
         )+
     };
 }
 
-// A code change that affects task scheduling can make a seed miss its situation. Its test then prints the
-// command that finds a replacement.
-seeds! {
-    seed_9677: [HeartbeatSlowerThanElection, DeposedLeaderWithoutSuccessor],
-    seed_14269: [PowerCut, OneWayPartition, UnlistedVoterReopens, BitFlipRepaired],
-    seed_25575: [ChargeMovedWithVenue],
-    seed_27593: [LeaderClockAhead],
-    seed_38145: [ReplicaDiverged],
-    seed_46396: [RecordChangedTwiceInEntry, UnchangedRecordRepublished],
-    seed_146742698: [DisjointMemberships],
-    seed_512230087: [NoMajorityState],
-    seed_512600022: [OutdatedDisksRejected],
+scripts! {
+    a_deposed_leader_serves_no_stale_seat: "deposed-leader",
+    a_node_that_missed_a_sale_is_not_elected: "lagging-candidate",
+    sales_resume_after_a_stalled_handover: "stalled-handover",
+    a_wrong_clock_does_not_reach_the_log: "wrong-clock",
+    a_suspicion_from_a_member_list_ends: "secondhand-suspicion",
+    halves_that_restart_apart_find_each_other: "split-restart",
+    a_replica_change_survives_an_unreachable_and_drained_node: "blocked-replica-change",
+    a_sale_survives_a_power_cut: "power-cut",
+    a_restart_applies_no_entry_twice: "log-replay",
+    flipped_keys_are_repaired: "flipped-keys",
+    a_node_with_outdated_disks_is_replaced: "outdated-disks",
+    the_cluster_restarts_without_its_first_node: "first-node-lost",
+    a_diverged_follower_is_repaired: "diverged-follower",
+    a_diverged_leader_does_not_duplicate_a_free_order: "diverged-leader",
+    no_snapshot_is_sent_while_no_state_has_a_majority: "no-majority",
+    a_late_retry_returns_the_expired_hold: "late-retry",
+    a_charge_follows_its_venue_through_an_interrupted_move: "interrupted-move",
+    the_last_edit_of_an_entry_reaches_every_node: "batched-edits",
+    no_seat_is_sold_twice_after_a_crash_at_any_step_of_an_allotment: "allotment-crashes" =>
+        [" 1 at branches", "crashes in {Allot, Accept, Report, Relinquish, Reclaim, Settle}"],
+    a_venue_does_not_sell_the_seats_of_a_disconnected_branch: "unanswered-recall" =>
+        [" 1 sales, 1 at branches"],
+    double_sales_after_a_promotion_are_listed_as_conflicts: "promotion" => [" 1 double sales, 1 conflicts"],
+    buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,
+    no_document_number_is_reused_after_a_restore: "restore" =>
+        [" 1 lost bookings", "documents after a rollback"],
+    no_document_number_is_reused_after_a_deposed_leader_is_recovered: "recover-leader" =>
+        ["documents after a rollback"],
 }
 
-/// Situations that no known seed reaches, so the simulator tests do not cover them. Search for one with `cluster --reach`.
-const UNCOVERED_SITUATIONS: &[Situation] = &[
-    Situation::PowerCutWithoutFirstNode,
-    Situation::SuspicionFromMemberList,
-    Situation::RequestDuringHandover,
-    Situation::ExpiredHoldReported,
-    Situation::SnapshotWithheld,
-    Situation::DivergedReplicaHadAnswered,
-    Situation::DivergedFreeOrder,
-    Situation::CorruptionStopsNode,
-    Situation::VoterChangeBlocked,
-    Situation::FrozenVenueReopened,
-    Situation::RemovedLeaderWithoutPreferredNode,
-];
+injected_bugs! {
+    lost_writes_are_caught_if_the_log_is_not_synced: "log-unsynced",
+    a_replayed_entry_is_caught_if_progress_is_not_written: "progress-unwritten",
+    entries_that_are_applied_twice_are_caught: "applied-twice",
+    a_lost_sale_is_caught_if_nodes_grant_every_vote: "term-ignored",
+    a_stale_read_is_caught_if_leadership_is_not_confirmed: "epoch-unchecked",
+    a_diverged_replica_is_caught_if_replicas_do_not_compare_states: "uncompared",
+    a_wrong_clock_is_caught_if_nodes_do_not_compare_clocks: "clock-uncompared",
+    outdated_disks_are_caught_if_nodes_do_not_compare_starts: "starts-uncompared",
+    a_corrupted_key_is_caught_if_nodes_do_not_verify_checksums: "pages-unchecked",
+    lost_bookings_are_caught_if_a_backup_copies_stale_replicas: "stale-backup",
+    a_reused_refund_key_is_caught: "refund-key-reused",
+    a_lost_venue_is_caught_if_a_restore_mixes_two_backups: "backups-mixed",
+}
 
 #[test]
-fn every_situation_has_a_seed_or_is_listed_without_one() {
-    let covered: BTreeSet<_> =
-        SEEDS.iter().flat_map(|(_test, situations)| *situations).chain(UNCOVERED_SITUATIONS).collect();
-    let missing: Vec<_> =
-        Situation::value_variants().iter().filter(|one| !covered.contains(one)).copied().collect();
-    assert!(
-        missing.is_empty(),
-        "no seed is listed for {missing:?}; find one with:\n{}",
-        search_command(&missing)
-    );
+fn a_double_sale_is_caught_if_a_venue_seizes_an_allotment_after_a_timeout() {
+    let (code, output) = run_seed("1", &["--sabotage", "seized-by-timeout"]);
+    assert!(code == Some(1) && output.contains("a seat was sold twice"), "{output}");
+    assert!(output.contains("--first-seed 1 --trace --sabotage seized-by-timeout"), "{output}");
 }
 
 #[test]
@@ -82,37 +116,6 @@ fn two_runs_of_a_seed_print_the_same_trace() {
     assert_eq!(first, second);
 }
 
-#[test]
-fn a_diverged_replica_is_caught_if_replicas_do_not_compare_states() {
-    assert_caught(Situation::ReplicaDiverged, "uncompared", "differ between nodes");
-}
-
-#[test]
-fn a_wrong_clock_is_caught_if_nodes_do_not_compare_clocks() {
-    assert_caught(Situation::LeaderClockAhead, "clock-uncompared", "ms ahead");
-}
-
-#[test]
-fn outdated_disks_are_caught_if_nodes_do_not_compare_starts() {
-    let violation = "timed out after 90000 ms waiting until nodes with outdated disks are rejected";
-    assert_caught(Situation::OutdatedDisksRejected, "starts-uncompared", violation);
-}
-
-#[test]
-fn a_corrupted_key_is_caught_if_nodes_do_not_verify_checksums() {
-    assert_caught(Situation::BitFlipRepaired, "pages-unchecked", ": FAILED trace");
-}
-
-#[test]
-fn lost_writes_are_caught_if_the_log_is_not_synced() {
-    assert_caught(Situation::PowerCut, "log-unsynced", ": FAILED trace");
-}
-
-#[test]
-fn entries_that_are_applied_twice_are_caught() {
-    assert_caught(Situation::PowerCut, "applied-twice", ": FAILED trace");
-}
-
 /// Runs one seed, asserts that it finds no violation, and returns its output.
 pub(crate) fn run_passing_seed(seed: &str, flags: &[&str]) -> String {
     let (code, output) = run_seed(seed, flags);
@@ -121,43 +124,9 @@ pub(crate) fn run_passing_seed(seed: &str, flags: &[&str]) -> String {
 }
 
 /// Runs one seed and returns its exit code, and its standard output followed by its standard error.
-pub(crate) fn run_seed(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
+fn run_seed(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cluster"));
     let Output { status, stdout, stderr } =
         command.args(["--seeds", "1", "--first-seed", seed]).args(flags).output().unwrap();
     (status.code(), String::from_utf8([stdout, stderr].concat()).unwrap())
-}
-
-fn assert_reaches(seed: &str, expected: &[Situation]) {
-    let reached = parse_report(&run_passing_seed(seed, &[])).unwrap();
-    let lost: Vec<_> = expected.iter().filter(|one| !reached.contains(one)).copied().collect();
-    assert!(
-        lost.is_empty(),
-        "seed {seed} does not reach {lost:?}; find a replacement with:\n{}",
-        search_command(&lost)
-    );
-}
-
-/// Runs the seed of a situation with an injected bug, and asserts that the simulator reports the violation
-/// and a replay command. The seed's own test shows that it passes without the bug.
-fn assert_caught(situation: Situation, mistake: &str, violation: &str) {
-    let (test, _situations) =
-        SEEDS.iter().find(|(_test, situations)| situations.contains(&situation)).unwrap();
-    let seed = seed_from_test_name(test);
-    let (code, output) = run_seed(seed, &["--sabotage", mistake]);
-    assert!(
-        code == Some(1) && output.contains(violation),
-        "{output}\nseed {seed} does not report {violation:?}; find a replacement for {situation:?} with:\n{} --sabotage {mistake}",
-        search_command(&[situation]),
-    );
-    assert!(output.contains(&format!("--first-seed {seed} --trace --sabotage {mistake}")), "{output}");
-}
-
-fn seed_from_test_name(test: &str) -> &str {
-    test.strip_prefix("seed_").unwrap()
-}
-
-fn search_command(situations: &[Situation]) -> String {
-    let names: Vec<_> = situations.iter().map(Situation::to_string).collect();
-    format!("cargo run -p marquee-simulations --bin cluster -- --seeds 50000 --reach {}", names.join(","))
 }

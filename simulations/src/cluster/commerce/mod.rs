@@ -25,15 +25,22 @@ use self::buyers::Shopper;
 pub(super) use self::buyers::request_document;
 use self::venue::Venue;
 use super::convergence;
-use super::office::wait_for;
 use super::plan::{Fault, Plan};
 use super::trace::note;
-use super::world::{CONVERGENCE_TIMEOUT_MS, SETUP_TIMEOUT_MS, World};
+use super::waits::STEP_TIMEOUT_MS;
+use super::world::{CONVERGENCE_TIMEOUT_MS, World};
 
+const BUYERS: u64 = 6;
 /// Number of parties that accept or decline their offers. One more ignores its offer.
 const RESPONSIVE_PARTIES: u64 = 5;
 /// The outcomes for which buyers continue after the faults, and the time limit for that in milliseconds.
-const RARE_OUTCOMES: [&str; 7] = [
+const AWAITED_OUTCOMES: [&str; 13] = [
+    "sales with add-ons",
+    "sales with codes",
+    "repriced holds",
+    "completed exchanges",
+    "receipts",
+    "invoices",
     "used-up codes",
     "exchanges lost to a cancellation",
     "accepted offers",
@@ -42,7 +49,7 @@ const RARE_OUTCOMES: [&str; 7] = [
     "credit notes",
     "closed periods",
 ];
-const OVERTIME_MS_MAX: u64 = 10_000;
+pub(super) const OVERTIME_MS_MAX: u64 = 10_000;
 /// The time to accept an offer for a performance that starts within two hours, in milliseconds.
 const OFFER_WINDOW_MS: u64 = 30 * 60_000;
 /// Length of the final outage, in milliseconds. The extra minute covers clock skew.
@@ -63,23 +70,26 @@ pub(super) fn adapt_plan(mut plan: Plan, seed: u64) -> Plan {
         plan.faults.push((dice.next_below(plan.storm_ms), fault));
     }
     plan.faults.sort_by_key(|(at_ms, _fault)| *at_ms);
-    Plan { customers: 6, begins_earlier: false, keys_rot: false, mutant: None, ..plan }
+    Plan { customers: BUYERS, begins_earlier: false, keys_rot: false, mutant: None, ..plan }
 }
 
-/// Runs the scenario. `audit` must be the world's.
-pub(super) fn run_scenario(world: &mut World, audit: &CommerceAudit) {
-    let Some(venue) = set_up_cluster(world) else {
-        let reason = world.why_unsettled();
-        world.auditor.record_violation(format!("failed to set up the commerce scenario: {reason:?}"));
-        return;
-    };
+/// A [script](super::script) in which buyers shop until every outcome has occurred.
+pub(super) fn reach_every_outcome(world: &mut World) -> Option<()> {
+    let audit = CommerceAudit::new(world.auditor.clone());
+    (world.plan.customers, world.commerce) = (BUYERS, Some(audit.clone()));
+    run_scenario(world, &audit, STEP_TIMEOUT_MS)
+}
+
+/// Runs the scenario. `audit` must be the world's. After the faults, buyers continue for up to `overtime_ms`.
+pub(super) fn run_scenario(world: &mut World, audit: &CommerceAudit, overtime_ms: u64) -> Option<()> {
+    let venue = set_up_cluster(world)?;
     audit.watch(venue.performances(), true);
     spawn_clients(world, venue, audit);
     world.run_fault_phase();
     world.heal();
     let is_fine = |world: &World| world.auditor.violations().is_empty();
-    world.run_while(OVERTIME_MS_MAX, |world| {
-        is_fine(world) && !RARE_OUTCOMES.iter().all(|outcome| audit.has_counted(outcome))
+    world.run_while(overtime_ms, |world| {
+        is_fine(world) && !AWAITED_OUTCOMES.iter().all(|outcome| audit.has_counted(outcome))
     });
     if is_fine(world) && audit.has_counted("ignored offers") {
         cut_power_until_offers_expire(world);
@@ -94,20 +104,20 @@ pub(super) fn run_scenario(world: &mut World, audit: &CommerceAudit) {
     if is_fine(world) {
         audit.check_final_state(world);
     }
+    Some(())
 }
 
 fn set_up_cluster(world: &mut World) -> Option<Venue> {
     world.add_node(NodeId(1));
     let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
-    wait_for(world, async move {
+    world.wait_for(async move {
         admin.grow_cluster(nodes).await?;
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);
         Some(())
     })?;
-    let is_ready = |world: &World| world.why_unsettled().is_none() && convergence::is_at_latest_level(world);
-    world.run_while(SETUP_TIMEOUT_MS, |world| !is_ready(world)).then_some(())?;
+    world.wait_until_ready()?;
     let admin = world.new_admin_client();
-    wait_for(world, Venue::open(admin))
+    world.wait_for(Venue::open(admin))
 }
 
 fn spawn_clients(world: &mut World, venue: Venue, audit: &CommerceAudit) {

@@ -22,8 +22,8 @@ use crate::cluster::trace::{Trace, note};
 use crate::cluster::world::World;
 
 /// Crash probability per thousand for a kind of protocol step that has not had a crash yet. After the first
-/// crash, `REPEAT_CRASH_PER_MILLE` applies.
-const FIRST_CRASH_PER_MILLE: u64 = 300;
+/// crash, `REPEAT_CRASH_PER_MILLE` applies. Scripts choose their own probability.
+pub(super) const FIRST_CRASH_PER_MILLE: u64 = 300;
 const REPEAT_CRASH_PER_MILLE: u64 = 10;
 
 /// A step of the [protocol](marquee_ledger::office::allotment).
@@ -49,6 +49,7 @@ pub(super) struct CrashInjector {
 
 struct StepWatcher {
     houses: [VenueWithBranch; 2],
+    first_crash_per_mille: u64,
     dice: SeededRng,
     trace: Trace,
     seen: BTreeSet<CommittedStep>,
@@ -60,9 +61,23 @@ struct StepWatcher {
 }
 
 impl CrashInjector {
-    pub(super) fn new(houses: [VenueWithBranch; 2], dice: SeededRng, trace: Trace) -> Self {
+    pub(super) fn new(
+        houses: [VenueWithBranch; 2],
+        first_crash_per_mille: u64,
+        dice: SeededRng,
+        trace: Trace,
+    ) -> Self {
         let (seen, read_upto, crashed_in) = Default::default();
-        let lookout = StepWatcher { houses, dice, trace, seen, read_upto, crashed_in, doomed: None };
+        let lookout = StepWatcher {
+            houses,
+            first_crash_per_mille,
+            dice,
+            trace,
+            seen,
+            read_upto,
+            crashed_in,
+            doomed: None,
+        };
         Self { lookout: Arc::new(Mutex::new(lookout)), armed: BTreeMap::new() }
     }
 
@@ -106,7 +121,7 @@ impl StepWatcher {
         if !self.dice.chance(if self.crashed_in.contains(&step) {
             REPEAT_CRASH_PER_MILLE
         } else {
-            FIRST_CRASH_PER_MILLE
+            self.first_crash_per_mille
         }) {
             return false;
         }

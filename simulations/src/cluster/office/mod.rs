@@ -12,6 +12,7 @@
 //! | `staff` | Clerks, gates and managers |
 //! | `after_sales` | An optional workload of refunds, disputes and debts, with its own audit |
 //! | `allotment_crashes` | Crashes targeted at each step of an allotment |
+//! | `scripts` | Fixed sequences instead of random staff and faults |
 //! | `records` | The record of responses to staff |
 //! | `cleanup` | The operator's cleanup: recalls and conflict verdicts |
 //! | `audit` | Checks of the recorded responses against the ledgers |
@@ -23,12 +24,13 @@ mod cleanup;
 pub(super) mod plan;
 mod records;
 pub mod routing;
+pub(super) mod scripts;
 pub(super) mod staff;
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, OnceLock};
 
-use marquee_ledger::office::allotment::{AllotmentCommand, Branch, BranchCommand};
+use marquee_ledger::office::allotment::{AllotmentCommand, AllotmentSeats, Branch, BranchCommand, SeatShare};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{HallId, OfficeId, PerformanceId, TillId};
 use marquee_node::directory::GroupKind;
@@ -36,7 +38,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_services::office::read_ledger;
 use parking_lot::Mutex;
 
-use self::allotment_crashes::CrashInjector;
+use self::allotment_crashes::{CrashInjector, FIRST_CRASH_PER_MILLE};
 use self::plan::{Incident, ScenarioVariant};
 use self::records::OfficeRecords;
 pub use self::records::OfficeStats;
@@ -45,7 +47,7 @@ use super::admin::{AdminClient, OperatorAction, START_MS};
 use super::auditor::PerformanceSpec;
 use super::convergence;
 use super::trace::note;
-use super::world::{CONVERGENCE_TIMEOUT_MS, SETUP_TIMEOUT_MS, World};
+use super::world::{CONVERGENCE_TIMEOUT_MS, World};
 #[doc(hidden)]
 pub use crate::compat::cluster::office::*;
 
@@ -64,7 +66,7 @@ const CLEANUP_INTERVAL_MS: u64 = 250;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Scenario {
     /// Injects a bug to test the audit: a venue takes back an allotment that its branch has not returned in
-    /// time.
+    /// time. The script `unanswered-recall` then replaces the random run.
     pub seizes_by_timeout: bool,
     /// Adds the after-sales workload: refunds, disputes, debts and transfers.
     pub has_after_sales: bool,
@@ -93,6 +95,12 @@ impl VenueWithBranch {
         GroupId(self.branch.group().unwrap_or_default().into())
     }
 
+    const fn allot_command(self, percent: u8) -> AllotmentCommand {
+        let Self { performance, branch } = self;
+        let block = AllotmentSeats::Share(SeatShare { percent, section: None, rows: Vec::new() });
+        AllotmentCommand::Allot { branch, performance, block, back_ms_before: None }
+    }
+
     /// Returns the tills: the venue has one on each side, and the branch has one on its own side.
     fn tills(self) -> [(TillId, PartitionSide); 3] {
         let own = self.performance.office();
@@ -110,60 +118,41 @@ impl VenueWithBranch {
 }
 
 /// Runs the scenario for a seed. Returns `None` if the cluster does not become ready.
-pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> Option<OfficeStats> {
-    world.has_offices = true;
-    let Some(houses) = set_up_cluster(world) else {
-        world
-            .auditor
-            .record_violation(format!("timed out setting up the box office: {:?}", world.why_unsettled()));
-        return None;
-    };
-    let books = Arc::new(Mutex::new(OfficeRecords::new(world.auditor.clone())));
-    let ambush = CrashInjector::new(houses, world.dice.fork(7), world.trace.clone());
-    let mut evening = ScenarioRun { world, houses, books, ambush };
-    evening.spawn_staff(match (scenario.seizes_by_timeout, ScenarioVariant::from_seed(seed)) {
-        (true, _) => RecallPolicy::TimesOut,
-        (false, ScenarioVariant::Seizures) => RecallPolicy::AcceptsLoss,
-        (false, ScenarioVariant::Moves | ScenarioVariant::Promotion) => RecallPolicy::Waits,
+pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, FIRST_CRASH_PER_MILLE)?;
+    run.spawn_staff(match ScenarioVariant::from_seed(seed) {
+        ScenarioVariant::Seizures => RecallPolicy::AcceptsLoss,
+        ScenarioVariant::Moves | ScenarioVariant::Promotion => RecallPolicy::Waits,
     });
-    let finished = after_sales::FinishedRecords::default();
     if scenario.has_after_sales {
         for number in 0..after_sales::WORKLOADS {
-            let director = evening.world.new_admin_client();
-            evening.world.outside.spawn(after_sales::run(director, houses[1], number, Arc::clone(&finished)));
+            let director = run.world.new_admin_client();
+            run.world.outside.spawn(after_sales::run(
+                director,
+                run.houses[1],
+                number,
+                Arc::clone(&run.finished),
+            ));
         }
     }
-    evening.run_fault_phase(seed);
-    evening.clean_up();
-    let ScenarioRun { world, books, ambush, .. } = evening;
-    let crashed_in = ambush.finish();
-    convergence::converge_and_check(world);
-    let (mut books, finished) = (books.lock(), finished.lock());
-    if world.auditor.violations().is_empty() {
-        audit::check_ledgers(world, houses, &mut books);
-        audit::check_after_sales(world, houses[1], &finished);
-    }
-    Some(books.stats(crashed_in, &finished))
+    run.run_fault_phase(seed);
+    run.finish();
+    Some(())
 }
 
 /// Sets up the cluster and both venues. The box office's own venue is first in the result.
 fn set_up_cluster(world: &mut World) -> Option<[VenueWithBranch; 2]> {
     world.add_node(NodeId(1));
     let mut director = world.new_admin_client();
-    wait_for(world, async move {
+    world.wait_for(async move {
         director.grow_cluster(REGIONAL_NODES.len() as u64).await?;
         director.join_node(GroupKind::Solo).await?;
         director.visitor.public.stage.mark_idle(&director.visitor.name);
         Some(())
     })?;
-    let is_ready = |world: &World| {
-        world.leaders().contains_key(&BOX_OFFICE_GROUP)
-            && world.why_unsettled().is_none()
-            && convergence::is_at_latest_level(world)
-    };
-    world.run_while(SETUP_TIMEOUT_MS, |world| !is_ready(world)).then_some(())?;
+    world.wait_until_ready()?;
     let mut director = world.new_admin_client();
-    wait_for(world, async move {
+    world.wait_for(async move {
         let houses = [
             set_up_venue(&mut director, BOX_OFFICE_GROUP, BRANCH_GROUP).await?,
             set_up_venue(&mut director, GroupId(3), BOX_OFFICE_GROUP).await?,
@@ -171,18 +160,6 @@ fn set_up_cluster(world: &mut World) -> Option<[VenueWithBranch; 2]> {
         director.visitor.public.stage.mark_idle(&director.visitor.name);
         Some(houses)
     })
-}
-
-/// Runs a client task to its end. Returns `None` if it fails or times out.
-pub(super) fn wait_for<T: Copy + Send + Sync + 'static>(
-    world: &mut World,
-    work: impl Future<Output = Option<T>> + Send + 'static,
-) -> Option<T> {
-    let result = Arc::new(OnceLock::new());
-    let slot = Arc::clone(&result);
-    world.outside.spawn(async move { _ = slot.set(work.await) });
-    world.run_while(SETUP_TIMEOUT_MS, |_world| result.get().is_none());
-    *result.get()?
 }
 
 async fn set_up_venue(
@@ -217,9 +194,33 @@ struct ScenarioRun<'w> {
     houses: [VenueWithBranch; 2],
     books: Arc<Mutex<OfficeRecords>>,
     ambush: CrashInjector,
+    finished: after_sales::FinishedRecords,
 }
 
-impl ScenarioRun<'_> {
+impl<'w> ScenarioRun<'w> {
+    fn set_up(world: &'w mut World, first_crash_per_mille: u64) -> Option<Self> {
+        (world.has_offices, world.plan.nodes) = (true, BOX_OFFICE.0);
+        let houses = set_up_cluster(world)?;
+        let books = Arc::new(Mutex::new(OfficeRecords::new(world.auditor.clone())));
+        let ambush =
+            CrashInjector::new(houses, first_crash_per_mille, world.dice.fork(7), world.trace.clone());
+        Some(Self { world, houses, books, ambush, finished: Arc::default() })
+    }
+
+    /// Cleans up and runs the final audit.
+    fn finish(mut self) {
+        self.clean_up();
+        let Self { world, houses, books, ambush, finished } = self;
+        let crashed_in = ambush.finish();
+        convergence::converge_and_check(world);
+        let (mut books, finished) = (books.lock(), finished.lock());
+        if world.auditor.violations().is_empty() {
+            audit::check_ledgers(world, houses, &mut books);
+            audit::check_after_sales(world, houses[1], &finished);
+        }
+        world.office_stats = Some(books.stats(crashed_in, &finished));
+    }
+
     fn spawn_staff(&mut self, recalling: RecallPolicy) {
         for house in self.houses {
             for (till, side) in house.tills() {
@@ -251,7 +252,8 @@ impl ScenarioRun<'_> {
         Staff { visitor, house, books: Arc::clone(&self.books) }
     }
 
-    fn run_fault_phase(&mut self, seed: u64) {
+    /// Returns the node that takes over the box office's venue in a promotion.
+    fn heir(&self) -> NodeId {
         let copies = self
             .world
             .directory_view()
@@ -259,7 +261,18 @@ impl ScenarioRun<'_> {
         // Do not fail over to the branch's leader. The box office must be able to send updates to its branch
         // that the node taking over never receives.
         let heir = copies.into_iter().flatten().find(|node| *node != BOX_OFFICE && node.0 != BRANCH_GROUP.0);
-        let (begin_ms, heir) = (self.world.now_ms, heir.unwrap_or(REGIONAL_NODES[0]));
+        heir.unwrap_or(REGIONAL_NODES[0])
+    }
+
+    fn promote(&mut self, heir: NodeId) {
+        let venue = self.houses[0].venue();
+        self.books.lock().promoted = Some(venue);
+        self.world.auditor.record_takeover(venue, BOX_OFFICE_GROUP);
+        self.world.spawn_operator_action(OperatorAction::Promote { venue, by: heir });
+    }
+
+    fn run_fault_phase(&mut self, seed: u64) {
+        let (begin_ms, heir) = (self.world.now_ms, self.heir());
         for (at_ms, incident) in plan::schedule_incidents(&self.world.plan, seed, heir) {
             if !self.run_until(begin_ms + at_ms) {
                 return;
@@ -274,12 +287,7 @@ impl ScenarioRun<'_> {
                     let ways = from.into_iter().flat_map(|node| [(node, BOX_OFFICE), (BOX_OFFICE, node)]);
                     self.world.cut_links(ways.collect(), for_ms);
                 }
-                Incident::Promotion => {
-                    let venue = self.houses[0].venue();
-                    self.books.lock().promoted = Some(venue);
-                    self.world.auditor.record_takeover(venue, BOX_OFFICE_GROUP);
-                    self.world.spawn_operator_action(OperatorAction::Promote { venue, by: heir });
-                }
+                Incident::Promotion => self.promote(heir),
             }
         }
         self.run_until(begin_ms + self.world.plan.storm_ms);

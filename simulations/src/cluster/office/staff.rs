@@ -3,9 +3,8 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::TillId;
 use marquee_ledger::command::{BestAvailable, Secret, Selection};
-use marquee_ledger::office::allotment::{AllotmentCommand, AllotmentSeats, SeatShare};
+use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::office::door::{DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
@@ -13,6 +12,7 @@ use marquee_ledger::office::till::{
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::Buyer;
+use marquee_ledger::{OrderId, TillId};
 use parking_lot::Mutex;
 
 use super::records::OfficeRecords;
@@ -31,8 +31,6 @@ pub(super) enum RecallPolicy {
     Waits,
     /// Seizes some allotments, accepting that their seats may be sold twice.
     AcceptsLoss,
-    /// Seizes every allotment after a timeout, wrongly assuming that this is safe.
-    TimesOut,
 }
 
 /// A member of a venue's staff.
@@ -67,7 +65,18 @@ impl Staff {
     async fn sell_or_refund(&mut self, till: TillId) -> Option<()> {
         let dice = &mut self.visitor.dice;
         let order = dice.chance(250).then(|| self.books.lock().begin_return(till, dice)).flatten();
-        let sale = (order.is_none() || dice.chance(300)).then(|| self.random_sale());
+        let seats = (order.is_none() || dice.chance(300)).then(|| self.random_seats());
+        self.trade(till, seats, order).await
+    }
+
+    /// Sells seats, takes back an order, or does both.
+    pub(super) async fn trade(
+        &mut self,
+        till: TillId,
+        seats: Option<Selection>,
+        order: Option<OrderId>,
+    ) -> Option<()> {
+        let sale = seats.map(|seats| self.sale_of(seats));
         let back = order.map(|order| Return {
             order,
             tickets: None,
@@ -87,24 +96,21 @@ impl Staff {
         Some(())
     }
 
-    fn random_sale(&mut self) -> Sale {
+    fn random_seats(&mut self) -> Selection {
         let dice = &mut self.visitor.dice;
-        let selection = if dice.chance(200) {
+        if dice.chance(200) {
             Selection::Seats(vec![(dice.next_below(u64::from(SEAT_COUNT / 3)) as u32, 0)])
         } else {
-            let concessions = vec![0; dice.between(1, 2) as usize];
-            Selection::BestAvailable(BestAvailable {
-                concessions,
-                section: None,
-                category: None,
-                accessible: false,
-            })
-        };
+            best_seats(dice.between(1, 2) as u8)
+        }
+    }
+
+    fn sale_of(&mut self, selection: Selection) -> Sale {
         Sale {
             performance: self.house.performance,
             places: RequestedSeats::Free(selection),
             buyer: Buyer::default(),
-            secret: Secret(dice.next_u128()),
+            secret: Secret(self.visitor.dice.next_u128()),
             seller: String::new(),
             options: None,
         }
@@ -139,12 +145,8 @@ impl Staff {
     }
 
     async fn allot_and_recall(&mut self, recalling: RecallPolicy) -> Option<()> {
-        let VenueWithBranch { performance, branch } = self.house;
         let percent = self.visitor.dice.between(2, 6) as u8;
-        let block = AllotmentSeats::Share(SeatShare { percent, section: None, rows: Vec::new() });
-        let allotted = self
-            .send_venue_action(AllotmentCommand::Allot { branch, performance, block, back_ms_before: None })
-            .await?;
+        let allotted = self.send_venue_action(self.house.allot_command(percent)).await?;
         let Ok(Some(OfficeOutcome::Allotted(id))) = allotted.result else { return Some(()) };
         if !self.pause_and_continue(300, 5_000).await {
             return Some(());
@@ -154,13 +156,12 @@ impl Staff {
             RecallPolicy::AcceptsLoss if self.visitor.dice.chance(500) => {
                 self.books.lock().seized.push((id, (SEAT_COUNT * u32::from(percent)).div_ceil(100)));
             }
-            RecallPolicy::TimesOut => self.visitor.sleep_between(1_000, 1_000).await,
             RecallPolicy::AcceptsLoss | RecallPolicy::Waits => return Some(()),
         }
         self.send_venue_action(AllotmentCommand::Seize(id)).await.map(drop)
     }
 
-    async fn send_venue_action(&mut self, act: AllotmentCommand) -> Option<OfficeResponse> {
+    pub(super) async fn send_venue_action(&mut self, act: AllotmentCommand) -> Option<OfficeResponse> {
         self.visitor.send_office_action(self.house.performance.office(), OfficeCommand::Venue(act)).await
     }
 }
@@ -182,4 +183,9 @@ pub(in crate::cluster) async fn send_till_operation(
     let act =
         TillCommand::Ring { clerk: visitor.name.clone(), operation, job: DeviceJob::default(), permissions };
     visitor.send_office_action(till.office(), OfficeCommand::Till(till.number(), act)).await
+}
+
+pub(in crate::cluster) fn best_seats(quantity: u8) -> Selection {
+    let concessions = vec![0; usize::from(quantity)];
+    Selection::BestAvailable(BestAvailable { concessions, section: None, category: None, accessible: false })
 }

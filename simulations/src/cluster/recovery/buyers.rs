@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::command::{BestAvailable, CancellingParty, Secret, Selection};
+use marquee_ledger::command::{CancellingParty, Secret};
 use marquee_ledger::office::till::{Operation, ReceiptEvent, RequestedSeats, Sale, Tender, TillTransaction};
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, PerformanceId, TillId};
@@ -14,7 +14,7 @@ use crate::cluster::commerce::request_document;
 use crate::cluster::customers::{SimClient, hold_request, order_command};
 use crate::cluster::frontend::{ClientRequest, ClientResponse};
 use crate::cluster::gateway::CARD_OK;
-use crate::cluster::office::staff::send_till_operation;
+use crate::cluster::office::staff::{best_seats, send_till_operation};
 
 /// A client that buys and returns tickets. It returns each ticket at most once, even if a rollback makes it
 /// valid again.
@@ -100,14 +100,7 @@ impl Shopper {
     /// Returns tickets for a full refund. The result is `None` if that is rejected.
     pub(super) async fn return_tickets(&mut self, order: OrderId, indexes: Vec<u8>) -> Option<()> {
         self.records.lock().record_return_request(order, &indexes);
-        let cancel = Command::CancelTickets {
-            order,
-            tickets: indexes.iter().map(|index| order.ticket(*index)).collect(),
-            ground: CancellingParty::Seller,
-            reason: "the buyer cannot attend".to_owned(),
-            by: None,
-        };
-        self.client.send_command(cancel).await?.1.ok()?;
+        self.client.send_command(return_command(order, &indexes)).await?.1.ok()?;
         self.records.lock().record_return(order, &indexes);
         Some(())
     }
@@ -127,7 +120,12 @@ impl Shopper {
     }
 }
 
-fn best_seats(quantity: u8) -> Selection {
-    let concessions = vec![0; usize::from(quantity)];
-    Selection::BestAvailable(BestAvailable { concessions, section: None, category: None, accessible: false })
+pub(super) fn return_command(order: OrderId, indexes: &[u8]) -> Command {
+    Command::CancelTickets {
+        order,
+        tickets: indexes.iter().map(|index| order.ticket(*index)).collect(),
+        ground: CancellingParty::Seller,
+        reason: "the buyer cannot attend".to_owned(),
+        by: None,
+    }
 }

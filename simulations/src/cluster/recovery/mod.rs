@@ -15,6 +15,7 @@
 //! | `backups` | Backup, restore and `recover` on simulated disks |
 //! | `buyers` | Buyers and the box office's clerk |
 //! | `operator` | Reconciliation and reopening sales |
+//! | `scripts` | Fixed sequences instead of random buyers and faults |
 //! | `audit` | Checks of identifiers, tickets and money |
 
 mod audit;
@@ -22,13 +23,14 @@ mod backups;
 mod buyers;
 mod operator;
 pub(super) mod plan;
+pub(super) mod scripts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use marquee_ledger::{HallId, Order, OrderId, PerformanceId};
+use marquee_ledger::{HallId, Order, OrderId, PerformanceId, Request};
 use marquee_node::directory::GroupKind;
 use marquee_node::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
@@ -42,8 +44,9 @@ use self::plan::{Disaster, Incident};
 use super::admin::{OperatorAction, START_MS};
 use super::auditor::{PerformanceSpec, sells_performance};
 use super::convergence;
+use super::frontend::ClientRequest;
 use super::gateway::RefundRules;
-use super::office::{staff, wait_for};
+use super::office::staff;
 use super::trace::note;
 use super::world::World;
 
@@ -56,10 +59,6 @@ const PRICE: i64 = 1_250;
 const SCRIPTED_RETURNS: [&[u8]; 3] = [&[0], &[1, 2], &[3, 4, 5]];
 /// Minimum time for which buyers shop in each history after the fault phase, in milliseconds.
 const SHOPPING_MS: u64 = 700;
-/// Timeout for each step of the scenario, in milliseconds.
-const STEP_TIMEOUT_MS: u64 = 60_000;
-/// Interval between checks of a condition that the scenario waits for, in milliseconds.
-const POLL_INTERVAL_MS: u64 = 20;
 
 /// Options for the scenario.
 #[derive(Clone, Copy, Debug, Default)]
@@ -101,7 +100,17 @@ impl fmt::Display for RecoveryStats {
 }
 
 /// Runs the scenario for a seed.
-pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario, is_calm: bool) -> RecoveryStats {
+pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> Option<()> {
+    let is_calm = world.options.wishes.calm;
+    run_steps(world, scenario, |run| run.run(seed, is_calm))
+}
+
+/// Sets up the cluster and runs `steps`.
+fn run_steps(
+    world: &mut World,
+    scenario: Scenario,
+    steps: impl FnOnce(&mut RecoveryRun<'_>) -> Option<()>,
+) -> Option<()> {
     // This starts the takeover workers, and turns off the checks that assume that no sale is ever lost.
     world.has_offices = true;
     let drops_epochs = scenario.bug == Some(RecoveryBug::RefundKeyReused);
@@ -113,24 +122,17 @@ pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario, is_
         if let Some(audit) = &world.commerce {
             audit.watch(shows.iter().map(|show| show.performance), false);
         }
-        RecoveryRun { world: &mut *world, scenario, shows, records, backups, stats: &mut stats }
-            .run(seed, is_calm)
+        steps(&mut RecoveryRun { world: &mut *world, scenario, shows, records, backups, stats: &mut stats })
     });
-    if finished.is_none() && world.auditor.violations().is_empty() {
-        world.auditor.record_violation(format!(
-            "a step of the recovery scenario failed; busy clients: {:?}; unsettled: {:?}",
-            world.public.stage.busy_clients(),
-            world.why_unsettled()
-        ));
-    }
-    stats
+    world.recovery_stats = Some(stats);
+    finished
 }
 
 /// Sets up the cluster and returns one performance for each of two venues.
 fn set_up_cluster(world: &mut World, scenario: Scenario) -> Option<[PerformanceSpec; 2]> {
     world.add_node(NodeId(1));
     let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
-    wait_for(world, async move {
+    world.wait_for(async move {
         admin.grow_cluster(nodes - u64::from(scenario.has_box_office)).await?;
         if scenario.has_box_office {
             admin.join_node(GroupKind::Solo).await?;
@@ -138,15 +140,11 @@ fn set_up_cluster(world: &mut World, scenario: Scenario) -> Option<[PerformanceS
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);
         Some(())
     })?;
-    wait_until(world, "the cluster is ready", |world| {
-        world.leaders().len() as u64 == nodes
-            && world.why_unsettled().is_none()
-            && convergence::is_at_latest_level(world)
-    })?;
+    world.wait_until_ready()?;
     let spec = |performance| PerformanceSpec { performance, seats: 240, area: 0, price: PRICE };
     let mut open_venue = |group: GroupId| {
         let mut admin = world.new_admin_client();
-        wait_for(world, async move {
+        world.wait_for(async move {
             let venue = admin.place_venue(group).await?;
             let performance = PerformanceId::from_parts(START_MS, venue, 2);
             admin.open_performance(HallId::from_parts(START_MS, venue, 1), 1, &spec(performance)).await?;
@@ -172,24 +170,20 @@ struct RecoveryRun<'r> {
 }
 
 impl RecoveryRun<'_> {
-    fn run(mut self, seed: u64, is_calm: bool) -> Option<()> {
+    fn run(&mut self, seed: u64, is_calm: bool) -> Option<()> {
         let disaster = Disaster::from_seed(seed, self.scenario);
-        let (mut shopper, show) = (self.new_shopper(), self.shows[0].clone());
-        let order = wait_for(self.world, async move {
-            let order = shopper.buy(&show, 6).await;
-            shopper.mark_idle();
-            order
-        })?;
-        self.start_backup();
-        let backups = Arc::clone(&self.backups);
-        wait_until(self.world, "the first backup is complete", |_world| !backups.lock().is_empty())?;
+        let order = self.buy_scripted_order()?;
+        self.take_backup()?;
         self.spawn_shoppers();
         self.run_fault_phase(seed, is_calm);
         note!(self.world.trace, "disaster: {disaster:?}");
         match disaster {
             Disaster::Restore => self.restore(order, 1)?,
             Disaster::RestoreTwice => self.restore(order, 2)?,
-            Disaster::Recover => self.recover(order)?,
+            Disaster::Recover => {
+                let survivor = NodeId(self.world.dice.between(1, self.world.plan.nodes));
+                self.recover(order, survivor)?;
+            }
             Disaster::Promotion => self.promote(order)?,
         }
         self.run_final_audit()?;
@@ -200,6 +194,22 @@ impl RecoveryRun<'_> {
             convergence::converge_and_check(self.world);
         }
         Some(())
+    }
+
+    fn buy_scripted_order(&mut self) -> Option<OrderId> {
+        let (mut shopper, show) = (self.new_shopper(), self.shows[0].clone());
+        self.world.wait_for(async move {
+            let order = shopper.buy(&show, 6).await;
+            shopper.mark_idle();
+            order
+        })
+    }
+
+    fn take_backup(&mut self) -> Option<()> {
+        self.stats.backups += 1;
+        self.start_backup();
+        self.world
+            .wait_until("the backup is complete", |_world| self.backups.lock().len() == self.stats.backups)
     }
 
     fn new_shopper(&mut self) -> Shopper {
@@ -263,6 +273,7 @@ impl RecoveryRun<'_> {
             self.stats.resolved_moves += resolved_moves;
             self.world.sites.get_mut(&backup.node)?.content = disks;
             self.start_alone(backup.node)?;
+            self.check_restored_venues()?;
             // A refund's number recurs only if the operator reopens sales before reconciling.
             if times > 1 || self.scenario.bug == Some(RecoveryBug::RefundKeyReused) {
                 operator::reopen_sales(self.world, backup.node)?;
@@ -278,10 +289,12 @@ impl RecoveryRun<'_> {
     }
 
     /// Isolates one node, loses the others, and runs `recover` on it.
-    fn recover(&mut self, order: OrderId) -> Option<()> {
-        let survivor = NodeId(self.world.dice.between(1, self.world.plan.nodes));
+    fn recover(&mut self, order: OrderId, survivor: NodeId) -> Option<()> {
         let others: Vec<NodeId> = self.world.sites.keys().copied().filter(|node| *node != survivor).collect();
         let cutoff_ms = self.fall_behind(survivor, &others)?;
+        // If the survivor is the leader, it logs this return but cannot commit it.
+        let command = buyers::return_command(order, SCRIPTED_RETURNS[2]);
+        self.world.send_in_background(survivor, ClientRequest::Ledger(Request { key: None, command }));
         self.return_scripted_tickets(order)?;
         self.shop_for_a_while();
         self.destroy_all_except(survivor);
@@ -294,7 +307,7 @@ impl RecoveryRun<'_> {
 
     /// Disconnects one replica from the box office, loses the box office, and promotes that replica.
     fn promote(&mut self, order: OrderId) -> Option<()> {
-        wait_until(self.world, "the directory has a leader", |world| world.directory_view().is_some())?;
+        self.world.wait_until("the directory has a leader", |world| world.directory_view().is_some())?;
         let view = self.world.directory_view()?;
         let heir = view.replicas(BOX_OFFICE_GROUP).iter().copied().find(|node| *node != BOX_OFFICE)?;
         let cutoff_ms = self.fall_behind(heir, &[BOX_OFFICE])?;
@@ -313,12 +326,12 @@ impl RecoveryRun<'_> {
     fn fall_behind(&mut self, node: NodeId, others: &[NodeId]) -> Option<u64> {
         let cutoff_ms = self.world.now_ms;
         self.shop_for_a_while();
-        wait_until(self.world, "the cluster settles", |world| {
+        self.world.wait_until("the cluster settles", |world| {
             operator::is_idle(world) && world.why_unsettled().is_none()
         })?;
         // Every replica must know that the last venue move is over, because `recover` does not resolve moves.
         self.shop_for_a_while();
-        wait_until(self.world, "the cluster settles again", |world| world.why_unsettled().is_none())?;
+        self.world.wait_until("the cluster settles again", |world| world.why_unsettled().is_none())?;
         let applied = |replica: &Replica| replica.group().metrics().applied_index;
         let leaders = self.world.leaders().into_iter();
         let held = leaders.filter(|(_group, leader)| {
@@ -326,7 +339,7 @@ impl RecoveryRun<'_> {
             members.voters.contains(&node) || members.learners.contains(&node)
         });
         let targets: Vec<_> = held.map(|(group, leader)| (group, applied(&leader.replica))).collect();
-        wait_until(self.world, "the surviving node catches up", |world| {
+        self.world.wait_until("the surviving node catches up", |world| {
             let replicas = world.replicas();
             targets.iter().all(|(group, index)| {
                 replicas
@@ -334,8 +347,7 @@ impl RecoveryRun<'_> {
                     .any(|(at, replica)| *at == node && replica.id() == *group && applied(replica) >= *index)
             })
         })?;
-        let links = others.iter().flat_map(|other| [(node, *other), (*other, node)]).collect();
-        self.world.cut_links(links, 10 * STEP_TIMEOUT_MS);
+        self.world.partition(&[node], others);
         Some(cutoff_ms)
     }
 
@@ -355,6 +367,24 @@ impl RecoveryRun<'_> {
         let lost: BTreeSet<NodeId> =
             (1..=self.world.plan.nodes).map(NodeId).filter(|lost| *lost != node).collect();
         operator::remove_lost_nodes(self.world, node, &lost)
+    }
+
+    /// Checks that each venue is in some restored group.
+    fn check_restored_venues(&mut self) -> Option<()> {
+        self.world.wait_until("the restored groups are open", |world| {
+            world.replicas().len() as u64 >= world.plan.nodes
+        })?;
+        for PerformanceSpec { performance, .. } in &self.shows {
+            let has_it = |(_node, replica): &(NodeId, Replica)| {
+                matches!(read_ledger(replica, |ledger| ledger.performance(*performance)), Ok(Some(_)))
+            };
+            if !self.world.replicas().iter().any(has_it) {
+                self.world
+                    .auditor
+                    .record_violation(format!("no restored group has venue {}", performance.partition()));
+            }
+        }
+        Some(())
     }
 
     fn audit_rollback(&mut self, cutoff_ms: u64) -> Option<()> {
@@ -380,13 +410,13 @@ impl RecoveryRun<'_> {
         let (tickets, mut shopper) =
             (SCRIPTED_RETURNS.get(self.stats.rollbacks)?.to_vec(), self.new_shopper());
         let expected = refunded(self.world) + PRICE * tickets.len() as i64;
-        wait_for(self.world, async move {
+        self.world.wait_for(async move {
             let returned = shopper.return_tickets(order, tickets).await;
             shopper.mark_idle();
             returned
         })?;
         let records = Arc::clone(&self.records);
-        wait_until(self.world, "the scripted buyer is refunded", |world| {
+        self.world.wait_until("the scripted buyer is refunded", |world| {
             records.lock().check_refund_keys(&world.gateway);
             refunded(world) == expected
         })
@@ -400,7 +430,7 @@ impl RecoveryRun<'_> {
         self.shop_for_a_while();
         self.world.public.stage.is_closing.store(true, Ordering::Relaxed);
         let shows = self.shows.clone();
-        wait_until(self.world, "all clients have a response and the outboxes are empty", |world| {
+        self.world.wait_until("all clients have a response and the outboxes are empty", |world| {
             let is_done = |owner: Replica| {
                 read_ledger(&owner, |ledger| ledger.tasks(0, 1)).is_ok_and(|tasks| tasks.is_empty())
             };
@@ -422,7 +452,7 @@ impl RecoveryRun<'_> {
         let mut orders = BTreeMap::new();
         for show in &self.shows {
             let what = format!("a group has venue {}", show.performance.partition());
-            wait_until(self.world, &what, |world| owner(world, show).is_some())?;
+            self.world.wait_until(&what, |world| owner(world, show).is_some())?;
             let replica = owner(self.world, show)?;
             let found =
                 read_ledger(&replica, |ledger| ledger.performance_orders(show.performance, None, usize::MAX));
@@ -444,21 +474,4 @@ fn owner(world: &World, show: &PerformanceSpec) -> Option<Replica> {
     let group = world.directory_view()?.group_of_venue(show.performance.partition());
     let replica = world.leaders().remove(&group)?.replica;
     sells_performance(&replica, show.performance).then_some(replica)
-}
-
-/// Advances time until `condition` holds. Returns `None` if there is a violation, which includes a timeout.
-fn wait_until(world: &mut World, what: &str, condition: impl Fn(&World) -> bool) -> Option<()> {
-    let until_ms = world.now_ms + STEP_TIMEOUT_MS;
-    while !condition(world) && world.auditor.violations().is_empty() {
-        if world.now_ms >= until_ms {
-            world.auditor.record_violation(format!(
-                "timed out waiting until {what}; busy clients: {:?}; unsettled: {:?}",
-                world.public.stage.busy_clients(),
-                world.why_unsettled()
-            ));
-        }
-        world.run_until(world.now_ms + POLL_INTERVAL_MS);
-    }
-    note!(world.trace, "waited until {what}");
-    world.auditor.violations().is_empty().then_some(())
 }

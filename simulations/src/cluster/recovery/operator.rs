@@ -10,8 +10,6 @@ use marquee_replication::testing::SeededRng;
 use marquee_replication::{GroupId, NodeId};
 use tokio::sync::oneshot;
 
-use super::wait_until;
-use crate::cluster::office::wait_for;
 use crate::cluster::trace::{Trace, note};
 use crate::cluster::world::World;
 
@@ -76,7 +74,7 @@ fn repeat_on_node<F: Future<Output = bool> + Send + 'static>(
     mut command: impl FnMut(Replica, Outbox) -> F,
 ) -> Option<()> {
     for _attempt in 0..ATTEMPTS_MAX {
-        wait_until(world, "the operator's node is open", |world| {
+        world.wait_until("the operator's node is open", |world| {
             world.sites.get(&node).and_then(|site| site.life.as_ref()).is_some_and(|life| life.seen.is_open())
         })?;
         let life = world.sites.get(&node)?.life.as_ref()?;
@@ -84,7 +82,7 @@ fn repeat_on_node<F: Future<Output = bool> + Send + 'static>(
         let (sender, result) = oneshot::channel();
         life.spawn(async move { _ = sender.send(running.await) });
         // A crash of the node drops the sender.
-        if wait_for(world, async move { result.await.ok() }) == Some(true) {
+        if world.wait_for(async move { result.await.ok() }) == Some(true) {
             return Some(());
         }
         world.run_until(world.now_ms + RETRY_DELAY_MS);

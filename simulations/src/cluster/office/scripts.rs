@@ -1,0 +1,124 @@
+//! [Scripts](crate::cluster::script) for a cluster with a box office.
+
+use marquee_ledger::command::{SeatOrArea, Selection};
+use marquee_ledger::office::allotment::AllotmentCommand;
+use marquee_ledger::{AllotmentId, TillId};
+use marquee_replication::GroupId;
+use marquee_services::office::read_ledger;
+
+use super::staff::{Staff, best_seats};
+use super::{BOX_OFFICE, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBranch};
+use crate::cluster::convergence;
+use crate::cluster::waits::STEP_TIMEOUT_MS;
+use crate::cluster::world::World;
+
+/// The time for which a venue waits for a recalled allotment, in milliseconds.
+const RECALL_TIMEOUT_MS: u64 = 1_000;
+
+/// A branch gets an allotment, sells a seat and returns the rest. A node crashes at each step of the protocol.
+pub(in crate::cluster) fn crash_at_every_step(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 1_000)?;
+    let venue = run.houses[1];
+    run.allot(venue)?;
+    run.sell(venue, venue.tills()[2], best_seats(1))?;
+    run.wait_until("the sale is reported", |world| {
+        world.leaders().values().any(|leader| {
+            read_ledger(&leader.replica, |ledger| ledger.allotments(venue.performance))
+                .is_ok_and(|all| all.iter().any(|allotment| allotment.reported > 0))
+        })
+    })?;
+    run.finish();
+    Some(())
+}
+
+/// A disconnected branch sells a seat of a recalled allotment, and the venue then tries to sell the same seat.
+pub(in crate::cluster) fn recall_during_partition(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let venue = run.houses[1];
+    let [_, venue_till, branch_till] = venue.tills();
+    let allotment = run.allot(venue)?;
+    run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
+    run.manage(venue, AllotmentCommand::Recall(allotment))?;
+    run.sell(venue, branch_till, best_seats(1))?;
+    let SeatOrArea::Seat(seat) = *run.books.lock().sales.values().next()?.places.first()? else {
+        return None;
+    };
+    run.run_until(run.world.now_ms + RECALL_TIMEOUT_MS);
+    if run.world.options.office.is_some_and(|scenario| scenario.seizes_by_timeout) {
+        run.manage(venue, AllotmentCommand::Seize(allotment))?;
+    }
+    run.sell(venue, venue_till, Selection::Seats(vec![(seat, 0)]))?;
+    run.finish();
+    Some(())
+}
+
+/// A disconnected box office and its promoted replica sell the same seat.
+pub(in crate::cluster) fn sell_on_both_sides_of_promotion(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let (venue, heir) = (run.houses[0], run.heir());
+    run.wait_until("the replicas catch up", convergence::have_same_index)?;
+    run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
+    run.promote(heir);
+    run.wait_until("the replica is promoted", |world| {
+        world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == GroupId(heir.0))
+    })?;
+    for till in &venue.tills()[..2] {
+        run.sell(venue, *till, Selection::Seats(vec![(0, 0)]))?;
+    }
+    run.finish();
+    Some(())
+}
+
+impl ScenarioRun<'_> {
+    /// Allots seats and waits until the branch has accepted them.
+    fn allot(&mut self, venue: VenueWithBranch) -> Option<AllotmentId> {
+        self.manage(venue, venue.allot_command(5))?;
+        let accepted = |world: &World| {
+            let branch = world.leaders().remove(&venue.branch_group())?.replica;
+            Some(read_ledger(&branch, |ledger| ledger.open_allotments(venue.branch)).ok()?.first()?.0)
+        };
+        self.wait_until("the branch accepts the allotment", |world| accepted(world).is_some())?;
+        accepted(self.world)
+    }
+
+    fn manage(&mut self, venue: VenueWithBranch, command: AllotmentCommand) -> Option<()> {
+        let mut manager = self.new_staff_member("manager", venue, PartitionSide::Region);
+        self.wait_for_staff(async move {
+            manager.send_venue_action(command).await;
+            manager
+        })
+    }
+
+    /// Tries to sell seats. The records show whether the till accepted the sale.
+    fn sell(
+        &mut self,
+        venue: VenueWithBranch,
+        (till, side): (TillId, PartitionSide),
+        seats: Selection,
+    ) -> Option<()> {
+        let mut clerk = self.new_staff_member("clerk", venue, side);
+        self.wait_for_staff(async move {
+            clerk.trade(till, Some(seats), None).await;
+            clerk
+        })
+    }
+
+    fn wait_for_staff(&mut self, work: impl Future<Output = Staff> + Send + 'static) -> Option<()> {
+        self.world.outside.spawn(async move {
+            let client = work.await.visitor;
+            client.public.stage.mark_idle(&client.name);
+        });
+        // The client starts in the next step.
+        self.run_until(self.world.now_ms + 1);
+        self.wait_until("the staff member has a response", convergence::are_clients_idle)
+    }
+
+    /// Like [`World::wait_until`], while injecting the allotment crashes.
+    fn wait_until(&mut self, what: &str, condition: impl Fn(&World) -> bool) -> Option<()> {
+        let until_ms = self.world.now_ms + STEP_TIMEOUT_MS;
+        while self.world.now_ms < until_ms && !condition(self.world) && self.run_until(self.world.now_ms + 1)
+        {
+        }
+        self.world.wait_until(what, condition)
+    }
+}

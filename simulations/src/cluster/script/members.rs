@@ -1,0 +1,83 @@
+//! Scripts for failure detection and replica changes.
+
+use marquee_replication::NodeId;
+use marquee_replication::membership::Liveness;
+
+use super::steps::{Admission, FIRST_NODE, FOLLOWER, GROUP, LEADER};
+use crate::cluster::admin::OperatorAction;
+use crate::cluster::faults::UNTIL_HEALED_MS;
+use crate::cluster::situation::Situation;
+use crate::cluster::world::World;
+
+/// The interval at which a node compares its member list with a random peer's, in milliseconds.
+const COMPARISON_INTERVAL_MS: u64 = 5_000;
+const SUSPICION_ROUNDS_MAX: u32 = 40;
+
+/// A node suspects both of its peers at the moment when they compare member lists. They choose a random partner for
+/// that, so the fault is repeated until one of them chooses this node.
+pub(super) fn spread_suspicion(world: &mut World) -> Option<()> {
+    world.begin_script()?;
+    let (all, peers) = ([FIRST_NODE, LEADER, FOLLOWER], [FIRST_NODE, LEADER]);
+    for _round in 0..SUSPICION_ROUNDS_MAX {
+        // Suspending every node makes the comparisons due, and no node notices the others' absence.
+        all.into_iter().try_for_each(|node| world.pause(node))?;
+        world.partition(&[FOLLOWER], &peers);
+        world.run_until(world.now_ms + COMPARISON_INTERVAL_MS);
+        world.resume(FOLLOWER)?;
+        world.wait_until("a node suspects its peers", |world| {
+            peers.iter().all(|peer| !considers_alive(world, FOLLOWER, *peer))
+        })?;
+        world.heal();
+        wait_for_full_membership(world)?;
+        if Situation::SuspicionFromMemberList.is_reached() {
+            break;
+        }
+    }
+    world.end_script()
+}
+
+/// All nodes restart while the cluster is partitioned into two halves.
+pub(super) fn restart_during_partition(world: &mut World) -> Option<()> {
+    world.plan.nodes = 4;
+    world.begin_script()?;
+    world.buy(Admission::Free, 0)?;
+    world.partition(&[FIRST_NODE, LEADER], &[FOLLOWER, NodeId(4)]);
+    world.cut_power(0);
+    world.reach(Situation::DisjointMemberships)?;
+    world.heal();
+    wait_for_full_membership(world)?;
+    world.end_script()
+}
+
+/// The leader is to be replaced by a node that stops responding during the change, and is then drained.
+pub(super) fn block_replica_change(world: &mut World) -> Option<()> {
+    world.plan.nodes = 4;
+    world.begin_script()?;
+    let voters = world.replica(LEADER)?.group().members().voters;
+    let newcomer = world.sites.keys().copied().find(|node| !voters.contains(node))?;
+    let replicas = [newcomer].into_iter().chain(voters.into_iter().filter(|node| *node != LEADER)).collect();
+    world.spawn_operator_action(OperatorAction::Reshuffle { group: GROUP, replicas });
+    world.wait_until("the leader adds the new replica", |world| {
+        world.replica(LEADER).is_some_and(|replica| replica.group().replica_lags().contains_key(&newcomer))
+    })?;
+    world.partition(&[LEADER], &[newcomer]);
+    world.reach(Situation::VoterChangeBlocked)?;
+    world.buy(Admission::Free, 0)?;
+    world.network.heal();
+    world.spawn_operator_action(OperatorAction::Drain { node: newcomer, for_ms: UNTIL_HEALED_MS });
+    world.reach(Situation::RemovedLeaderWithoutPreferredNode)?;
+    world.wait_until("the removed leader steps down", |world| {
+        world.leader().is_some_and(|node| node != LEADER)
+    })?;
+    world.end_script()
+}
+
+fn wait_for_full_membership(world: &mut World) -> Option<()> {
+    world.wait_until("all nodes consider each other alive", |world| {
+        world.sites.keys().all(|node| world.sites.keys().all(|peer| considers_alive(world, *node, *peer)))
+    })
+}
+
+fn considers_alive(world: &World, node: NodeId, peer: NodeId) -> bool {
+    world.node(node).and_then(|node| node.seen.liveness_of(peer)) == Some(Liveness::Alive)
+}
