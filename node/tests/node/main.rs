@@ -66,6 +66,7 @@ mod promo_codes;
 mod rebalance;
 mod recorded_data;
 mod redirect_reads;
+mod repeated_checkout;
 mod response_log;
 mod reviews_and_follows;
 mod routes;

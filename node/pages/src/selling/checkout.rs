@@ -15,11 +15,11 @@ use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
 use marquee_http::kinds;
 use marquee_http::selling::bookings::{PAYMENT_METHOD_BYTES_MAX, free};
 use marquee_http::selling::guest_tokens;
-use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, SeatOrArea};
+use marquee_ledger::command::{OrderRequest, PaymentChoice, SeatOrArea};
 use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, PaymentStatus};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::waitlist::offer_deadline_ms;
-use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
+use marquee_ledger::{Hold, HoldId, Money, OrderId, Outcome, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
@@ -30,9 +30,12 @@ use marquee_texts::{FormattedTime, Language, Texts};
 
 use super::bank_transfer::BankTransferChoice;
 use super::booking::GuestTokenQuery;
+use super::checkout_access::{
+    HoldLookup, checkout_proof_cookie, find_own_hold, grant_booking, redirect_to_booking,
+};
 use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
-use super::exchange_review::{ExchangeReview, exchange_order_request, may_check_out, open_checkout};
+use super::exchange_review::{ExchangeReview, exchange_order_request, open_checkout};
 use super::order_summary::OrderSummary;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
@@ -135,13 +138,16 @@ pub(crate) async fn show_checkout(
     }
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     let page = build_page(&visit, id, &hold, &CheckoutForm::default(), Feedback::default()).await?;
     let mut response = allow_payment_form(&visit, &page, visit.render(&page)?);
-    let cookie = visit.held_performance_cookie(id, hold.performance);
-    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    let cookies =
+        [visit.held_performance_cookie(id, hold.performance), checkout_proof_cookie(&visit, id, &hold)];
+    for cookie in cookies.into_iter().flatten() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
     Ok(response)
 }
 
@@ -155,7 +161,7 @@ async fn show_again(
 ) -> Result<Response, Problem> {
     let hold = match find_own_hold(visit, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(visit, performance),
     };
     let page = build_page(visit, id, &hold, form, feedback).await?;
@@ -218,44 +224,6 @@ fn allow_payment_form(visit: &PageContext, page: &CheckoutPage, mut response: Re
         );
     }
     response
-}
-
-/// The state of a hold at checkout.
-enum HoldLookup {
-    /// The seats are still held.
-    Open(Hold),
-    /// An order was placed. Going back, reloading or resubmitting shows the booking.
-    Ordered(OrderId),
-    /// The hold expired and the seats are on sale again.
-    Lapsed(PerformanceId),
-}
-
-/// Looks up a hold that belongs to this account or browser.
-fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
-    let ledger_failed = marquee_cluster::replica::Failure::from;
-    let snapshot = visit.app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let hold = ledger.hold(id).map_err(ledger_failed)?.filter(|hold| may_check_out(visit, hold));
-    match hold {
-        Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
-        Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(HoldLookup::Open(hold)),
-        Some(hold) => Ok(HoldLookup::Lapsed(hold.performance)),
-        None => {
-            let order = match visit.paid {
-                Some(order) => ledger.order(order),
-                None => ledger.order_of_hold(id),
-            };
-            let order = order.map_err(ledger_failed)?.filter(|order| {
-                let is_theirs = visit.paid.is_some()
-                    || order.buyer.account.is_some_and(|buyer| visit.owns_hold(Holder::Account(buyer)));
-                is_theirs && order.hold == id && order.claims_hold()
-            });
-            order
-                .map(|order| HoldLookup::Ordered(order.id))
-                .or(visit.held.map(HoldLookup::Lapsed))
-                .ok_or_else(Problem::hold_expired)
-        }
-    }
 }
 
 async fn build_page(
@@ -389,7 +357,7 @@ pub(crate) async fn change_hold(
 ) -> Result<Response, Problem> {
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     save_choices(&visit, id, &hold, &posted.form).await
@@ -415,9 +383,21 @@ pub(crate) async fn place_order(
     ClientIp(address): ClientIp,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&visit, id)? {
+    let lookup = find_own_hold(&visit, id);
+    let may_have_missed_response = match &lookup {
+        Ok(HoldLookup::Open(_)) => false,
+        Ok(HoldLookup::Ordered(order)) => visit.paid != Some(*order),
+        Ok(HoldLookup::Lapsed(_)) | Err(_) => true,
+    };
+    if may_have_missed_response
+        && let Some(Outcome::Ordered { order, .. }) =
+            visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?
+    {
+        return complete_order(&visit, order).await;
+    }
+    let hold = match lookup? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     let form = &posted.form;
@@ -443,32 +423,13 @@ pub(crate) async fn place_order(
             return show_rejection(&visit, (id, &hold), form, problem, identity).await;
         }
     };
-    let settled = visit.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
-    // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
-    // returns to the booking page afterward.
-    let must_go_on = settled
-        .as_ref()
-        .is_some_and(|settled| matches!(settled.order.payment, PaymentStatus::ActionRequired { .. }));
-    let mut response =
-        redirect_to(&format!("/bookings/{order}{}", if must_go_on { "?go-on=yes" } else { "" }));
-    response
-        .headers_mut()
-        .extend(visit.paid_checkout_cookie(id, order).map(|cookie| (header::SET_COOKIE, cookie)));
-    if hold.exchange.is_some() {
-        // The payer of a payment link may not be signed in.
-        if !matches!(hold.holder, Holder::Account(_)) || !visit.owns_hold(hold.holder) {
-            let cookie = visit.order_cookie(order, hold.secret);
-            cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
-        }
-        return Ok(response);
-    }
-    if settled.is_some_and(|settled| settled.order.buyer.account.is_none()) {
-        let cookie = visit.order_cookie(order, hold.secret);
-        // Append, so that the checkout cookie set above is not replaced.
-        cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
-        super::confirmation::mark_buying_browser(&visit, order, hold.secret, &mut response);
-    }
-    Ok(response)
+    complete_order(&visit, order).await
+}
+
+/// Waits briefly for the payment result, and redirects to the booking.
+async fn complete_order(visit: &PageContext, order: OrderId) -> Result<Response, Problem> {
+    let found = visit.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
+    Ok(grant_booking(visit, &found.ok_or_else(|| Problem::not_found("order"))?.order))
 }
 
 async fn build_order_request(
@@ -541,7 +502,7 @@ pub(crate) async fn extend_hold(
 ) -> Result<Response, Problem> {
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     // The form's idempotency key belongs to the order. A hold can be extended only once, so this needs none.
@@ -559,7 +520,7 @@ pub(crate) async fn release_hold(
 ) -> Result<Response, Problem> {
     let hold = match find_own_hold(&visit, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return Ok(redirect_to(&format!("/bookings/{order}"))),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
     visit.app.selling.release_hold(posted.idempotency_key(), id, hold.secret).await?;

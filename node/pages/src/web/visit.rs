@@ -47,7 +47,7 @@ pub(crate) struct PageContext {
     /// The organization that the browser has selected. It is not authorized.
     pub(crate) organization: Option<OrganizationId>,
     /// Identifies the browser. It survives signing in, so holds placed as a guest stay accessible.
-    visitor: Option<VisitorId>,
+    pub(crate) visitor: Option<VisitorId>,
     /// The holder of a waitlist offer that this browser has accepted. Read from a cookie.
     offer_holder: Option<Secret>,
     /// A guest's access token for the booking or conversation at this path.
@@ -58,6 +58,8 @@ pub(crate) struct PageContext {
     pub(crate) remembered: RememberedBookings,
     /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
     pub(crate) paid: Option<OrderId>,
+    /// On a checkout page, the proof that this browser placed the hold. Read from a cookie, and not verified.
+    pub(crate) checkout_proof: Option<Secret>,
     /// On a checkout page, the performance whose seats were held. Read from a cookie.
     pub(crate) held: Option<PerformanceId>,
     /// The token for the ticket at this path, or for its pending transfer.
@@ -486,7 +488,8 @@ const PAID_CHECKOUT_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
 const OFFER_COOKIE: &str = "marquee_offer";
 const HELD_PERFORMANCE_COOKIE: &str = "marquee_held";
-const HELD_COOKIE_SECONDS: u64 = 24 * 60 * 60;
+pub(crate) const CHECKOUT_COOKIE: &str = "marquee_checkout";
+pub(crate) const HELD_COOKIE_SECONDS: u64 = 24 * 60 * 60;
 
 /// Awaits data that a page can do without. Returns `None` on failure or after 1.5 seconds.
 pub(crate) async fn ok_within_timeout<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<T> {
@@ -522,8 +525,9 @@ impl FromRequestParts<App> for PageContext {
             Caller::Guest(visitor) => *visitor,
             Caller::Account(_) => None,
         });
-        let [order_token, ticket_token, buyer_proof] = [ORDER_COOKIE, TICKET_COOKIE, BUYER_COOKIE]
-            .map(|name| cookies::get(&parts.headers, name).and_then(guest_tokens::decode));
+        let [order_token, ticket_token, buyer_proof, checkout_proof] =
+            [ORDER_COOKIE, TICKET_COOKIE, BUYER_COOKIE, CHECKOUT_COOKIE]
+                .map(|name| cookies::get(&parts.headers, name).and_then(guest_tokens::decode));
         let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
         let back = return_path(&parts.method, &parts.uri, &parts.headers);
         let texts = Texts::for_language(language).with_browser_country(&parts.headers);
@@ -544,6 +548,7 @@ impl FromRequestParts<App> for PageContext {
             offer_holder: cookies::get(&parts.headers, OFFER_COOKIE).and_then(guest_tokens::decode),
             order_token: order_token.or_else(|| remembered.token_for_path(&path)),
             buyer_proof,
+            checkout_proof,
             remembered,
             paid: cookies::get(&parts.headers, PAID_CHECKOUT_COOKIE).and_then(|order| order.parse().ok()),
             held: cookies::get(&parts.headers, HELD_PERFORMANCE_COOKIE).and_then(|held| held.parse().ok()),

@@ -59,7 +59,7 @@ impl SalesService {
             && group.inspect(|machine| machine.is_key_unused(venue, key)).await
     }
 
-    fn leads_venue(&self, venue: u32) -> bool {
+    pub(super) fn leads_venue(&self, venue: u32) -> bool {
         let replica = &self.0.replica;
         replica.is_leader()
             && replica.context().owning_group(Partition::Venue(venue), replica.id()) == replica.id()

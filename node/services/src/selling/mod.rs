@@ -34,6 +34,7 @@ pub mod orders;
 pub(crate) mod payouts;
 pub mod permissions;
 pub mod promo_codes;
+mod replay;
 pub mod reports;
 mod repricing;
 pub mod retention;

@@ -1,0 +1,120 @@
+//! Access to a checkout, and to the order that it has placed.
+//!
+//! The response to the order form carries a guest's access token, and it can get lost. The browser then gets the token
+//! by resubmitting the form, whose idempotency key is bound to its sender, or by reopening the checkout with the cookie
+//! of [`checkout_proof_cookie`]. The response deletes that cookie, so a forgotten booking stays forgotten.
+
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::Problem;
+use marquee_http::selling::guest_tokens;
+use marquee_http::web::cookies;
+use marquee_ledger::command::{Holder, Secret};
+use marquee_ledger::order::PaymentStatus;
+use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
+
+use super::confirmation::mark_buying_browser;
+use super::exchange_review::may_check_out;
+use crate::web::visit::{
+    CHECKOUT_COOKIE, HELD_COOKIE_SECONDS, PageContext, hash_parts, redirect_to, truncate_hash,
+};
+
+/// The state of a hold at checkout.
+pub(super) enum HoldLookup {
+    /// The seats are still held.
+    Open(Hold),
+    /// An order was placed. Going back, reloading or resubmitting shows the booking.
+    Ordered(OrderId),
+    /// The hold expired and the seats are on sale again.
+    Lapsed(PerformanceId),
+}
+
+/// Looks up a hold that belongs to this account or browser.
+pub(super) fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
+    let snapshot = visit.app.replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let hold = ledger.hold(id).map_err(Failure::from)?.filter(|hold| may_check_out(visit, hold));
+    match hold {
+        Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
+        Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(HoldLookup::Open(hold)),
+        Some(hold) => Ok(HoldLookup::Lapsed(hold.performance)),
+        None => {
+            let paid = visit.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
+            let order = match paid.filter(|order| order.hold == id && order.claims_hold()) {
+                Some(order) => Some(order),
+                None => ledger
+                    .order_of_hold(id)
+                    .map_err(Failure::from)?
+                    .filter(|order| is_signed_in_buyer(visit, order) || has_missed_order(visit, order)),
+            };
+            order
+                .map(|order| HoldLookup::Ordered(order.id))
+                .or(visit.held.map(HoldLookup::Lapsed))
+                .ok_or_else(Problem::hold_expired)
+        }
+    }
+}
+
+/// Builds the cookie that proves that this browser placed a guest's hold, for use after the ledger has deleted it.
+/// A waiting list offer gets none, because several browsers can open it.
+pub(super) fn checkout_proof_cookie(visit: &PageContext, id: HoldId, hold: &Hold) -> Option<HeaderValue> {
+    visit.visitor.filter(|visitor| hold.holder == Holder::Guest(visitor.0))?;
+    checkout_cookie(visit, id, &guest_tokens::encode(checkout_proof(visit, id)?), HELD_COOKIE_SECONDS)
+}
+
+/// Responds to a request for a checkout that is complete.
+pub(super) fn redirect_to_booking(visit: &PageContext, id: OrderId) -> Result<Response, Problem> {
+    Ok(match visit.app.selling.order_with_receipt(id)? {
+        Some(found) if has_missed_order(visit, &found.order) => grant_booking(visit, &found.order),
+        Some(_) | None => redirect_to(&format!("/bookings/{id}")),
+    })
+}
+
+/// Redirects the browser that placed the order to its booking, with the cookies that open it.
+pub(super) fn grant_booking(visit: &PageContext, order: &Order) -> Response {
+    // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
+    // returns to the booking page afterward.
+    let query = if matches!(order.payment, PaymentStatus::ActionRequired { .. }) { "?go-on=yes" } else { "" };
+    let mut response = redirect_to(&format!("/bookings/{}{query}", order.id));
+    // The current secret may belong to somebody else, after a change of the buyer.
+    let secret = order.original_secret();
+    let (is_exchange, is_guest) = (order.replacement().is_some(), order.buyer.account.is_none());
+    // The payer of an exchange's payment link may not be signed in.
+    let needs_token = is_guest || (is_exchange && !is_signed_in_buyer(visit, order));
+    let cookies = [
+        visit.paid_checkout_cookie(order.hold, order.id),
+        visit.order_cookie(order.id, secret).filter(|_cookie| needs_token),
+        visit.checkout_proof.and_then(|_proof| checkout_cookie(visit, order.hold, "", 0)),
+    ];
+    for cookie in cookies.into_iter().flatten() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
+    if is_guest && !is_exchange {
+        mark_buying_browser(visit, order.id, secret, &mut response);
+    }
+    response
+}
+
+fn is_signed_in_buyer(visit: &PageContext, order: &Order) -> bool {
+    order.buyer.account.is_some_and(|buyer| visit.owns_hold(Holder::Account(buyer)))
+}
+
+/// Returns whether the order's hold belonged to this browser, which has not received the response to the order form.
+fn has_missed_order(visit: &PageContext, order: &Order) -> bool {
+    let owned_hold = match order.replacement() {
+        Some(_) => visit.credentials().token == Some(order.original_secret()),
+        None => visit.checkout_proof.is_some() && visit.checkout_proof == checkout_proof(visit, order.hold),
+    };
+    owned_hold && visit.paid != Some(order.id)
+}
+
+fn checkout_proof(visit: &PageContext, hold: HoldId) -> Option<Secret> {
+    let hash = hash_parts(&visit.app, &[b"checkout", &hold.0.to_be_bytes(), &visit.visitor?.0.to_be_bytes()]);
+    Some(Secret(truncate_hash(&hash)))
+}
+
+/// The cookie reaches all nodes, because a browser reopens the checkout at another one when its own fails.
+fn checkout_cookie(visit: &PageContext, hold: HoldId, value: &str, seconds: u64) -> Option<HeaderValue> {
+    cookies::set_path_cookie_header(&visit.app, CHECKOUT_COOKIE, value, &format!("/checkout/{hold}"), seconds)
+}
