@@ -13,9 +13,9 @@ import json
 import sys
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable
 from functools import partial
 
+import smtp_sink
 from balancer import read_message
 
 REQUEST_LINE_END = b" HTTP/1.1\r\n"
@@ -24,24 +24,10 @@ counts = {"buyers": 0, "duplicates": 0, "requests": 0, "rejected": 0}
 buyers: set[bytes] = set()
 
 
-async def accept_mail(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    recipient = b""
-    writer.write(b"220 localhost\r\n")
-    with contextlib.closing(writer), contextlib.suppress(ConnectionError, asyncio.IncompleteReadError):
-        async for command in reader:
-            match command[:4].upper():
-                case b"RCPT":
-                    recipient = command
-                case b"DATA":
-                    writer.write(b"354 Send the message\r\n")
-                    await reader.readuntil(b"\r\n.\r\n")
-                    if b"<buyer-" in recipient:
-                        counts["duplicates" if recipient in buyers else "buyers"] += 1
-                        buyers.add(recipient)
-                case b"QUIT":
-                    writer.write(b"221 Closing\r\n")
-                    return
-            writer.write(b"250 OK\r\n")
+def count_email(recipient: bytes, _message: bytes) -> None:
+    if b"<buyer-" in recipient:
+        counts["duplicates" if recipient in buyers else "buyers"] += 1
+        buyers.add(recipient)
 
 
 async def relay(port: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -78,13 +64,14 @@ async def limit(port: int, recent: deque[float], reader: asyncio.StreamReader, w
 
 
 async def main() -> None:
-    handler: Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]] = accept_mail
-    if sys.argv[1] == "relay":
+    if sys.argv[1] == "smtp":
+        print(smtp_sink.start(count_email), flush=True)
+    else:
         handler = partial(relay, int(sys.argv[2]))
-    elif sys.argv[1] == "limit":
-        handler = partial(limit, int(sys.argv[2]), deque(maxlen=int(sys.argv[3])))
-    server = await asyncio.start_server(handler, "127.0.0.1", 0, limit=16 << 20, backlog=1024)
-    print(server.sockets[0].getsockname()[1], flush=True)
+        if sys.argv[1] == "limit":
+            handler = partial(limit, int(sys.argv[2]), deque(maxlen=int(sys.argv[3])))
+        server = await asyncio.start_server(handler, "127.0.0.1", 0, limit=16 << 20, backlog=1024)
+        print(server.sockets[0].getsockname()[1], flush=True)
     while await asyncio.to_thread(sys.stdin.readline):
         print(json.dumps(counts), flush=True)
 

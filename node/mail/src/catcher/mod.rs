@@ -1,7 +1,7 @@
 //! An SMTP server for demos and tests that displays e-mails instead of delivering them.
 
 mod page;
-mod smtp;
+pub(crate) mod smtp;
 
 use std::io;
 use std::net::SocketAddr;
@@ -81,7 +81,7 @@ impl MailCatcher {
         let smtp = mail.local_addr()?;
         let (caught, stopping) = (Arc::<Inbox>::default(), CancellationToken::new());
         let tracker = TaskTracker::new();
-        tracker.spawn(stopping.clone().run_until_cancelled_owned(smtp::serve(mail, Arc::clone(&caught))));
+        tracker.spawn(stopping.clone().run_until_cancelled_owned(smtp::serve(mail, caught.clone())));
         tracker.spawn(stopping.clone().run_until_cancelled_owned(page::serve(page, Arc::clone(&caught))));
         Ok(Self { smtp, http, caught, _stopping: stopping.drop_guard() })
     }

@@ -16,16 +16,37 @@ const MESSAGE_BYTES_MAX: usize = 32 << 20;
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// The maximum duration of a connection.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(300);
-/// Recipients in this domain are rejected, so that tests can provoke a rejection.
-const REJECTED_DOMAIN: &str = "@invalid>";
+/// Recipients in these domains are rejected, so that tests can provoke a rejection.
+const REJECTED_DOMAINS: [&str; 2] = ["@invalid>", "@gone.example>"];
 
-pub(super) async fn serve(listener: TcpListener, caught: Arc<Inbox>) {
+/// Decides which e-mails the server accepts, and stores them.
+pub(crate) trait Mailbox: Send + Sync {
+    /// Notes the client's `EHLO` name, and returns the reply that lists the extensions.
+    fn greet(&self, _name: &str) -> &'static str {
+        "250-mail catcher\r\n250-8BITMIME\r\n250 SMTPUTF8"
+    }
+
+    /// Called for each `MAIL` command. An error is the reply with which the server closes the connection.
+    fn admit(&self) -> Result<(), &'static str> {
+        Ok(())
+    }
+
+    fn store(&self, from: String, to: Vec<String>, message: Vec<u8>);
+}
+
+impl Mailbox for Inbox {
+    fn store(&self, from: String, to: Vec<String>, message: Vec<u8>) {
+        self.add(CaughtMessage { returns_to: from, ..parse_message(&message, to) });
+    }
+}
+
+pub(crate) async fn serve(listener: TcpListener, mailbox: Arc<dyn Mailbox>) {
     loop {
         let Ok((stream, _client)) = listener.accept().await else { continue };
-        let caught = Arc::clone(&caught);
+        let mailbox = Arc::clone(&mailbox);
         tokio::spawn(async move {
             if let Ok(Err(error)) =
-                tokio::time::timeout(CONNECTION_TIMEOUT, handle_connection(stream, &caught)).await
+                tokio::time::timeout(CONNECTION_TIMEOUT, handle_connection(stream, &*mailbox)).await
             {
                 tracing::debug!(%error, "mail catcher connection failed");
             }
@@ -33,7 +54,7 @@ pub(super) async fn serve(listener: TcpListener, caught: Arc<Inbox>) {
     }
 }
 
-async fn handle_connection(mut stream: TcpStream, caught: &Inbox) -> io::Result<()> {
+async fn handle_connection(mut stream: TcpStream, mailbox: &dyn Mailbox) -> io::Result<()> {
     let (reader, mut writer) = stream.split();
     let mut reader = BufReader::new(reader);
     let (mut to, mut from): (Vec<String>, String) = Default::default();
@@ -41,14 +62,21 @@ async fn handle_connection(mut stream: TcpStream, caught: &Inbox) -> io::Result<
     while let Some(line) = read_line(&mut reader).await? {
         let line = String::from_utf8_lossy(&line).trim_end().to_owned();
         let verb = line.split(' ').next().unwrap_or_default().to_ascii_uppercase();
+        if verb == "MAIL"
+            && let Err(reply) = mailbox.admit()
+        {
+            return writer.write_all(format!("{reply}\r\n").as_bytes()).await;
+        }
         let answer = match verb.as_str() {
-            "EHLO" => "250-mail catcher\r\n250-8BITMIME\r\n250 SMTPUTF8",
+            "EHLO" => mailbox.greet(line[verb.len()..].trim()),
             "HELO" | "NOOP" | "RSET" | "MAIL" => {
                 to.clear();
                 from = parse_address(&line).unwrap_or_default().to_owned();
                 "250 OK"
             }
-            "RCPT" if line.to_ascii_lowercase().contains(REJECTED_DOMAIN) => "550 5.1.1 no such mailbox",
+            "RCPT" if REJECTED_DOMAINS.iter().any(|domain| line.to_ascii_lowercase().contains(domain)) => {
+                "550 5.1.1 no such mailbox"
+            }
             "RCPT" => {
                 to.extend(parse_address(&line).map(ToOwned::to_owned));
                 "250 OK"
@@ -57,8 +85,7 @@ async fn handle_connection(mut stream: TcpStream, caught: &Inbox) -> io::Result<
             "DATA" => {
                 writer.write_all(b"354 go on\r\n").await?;
                 let Some(message) = read_data(&mut reader).await? else { return Ok(()) };
-                let returns_to = std::mem::take(&mut from);
-                caught.add(CaughtMessage { returns_to, ..parse_message(&message, std::mem::take(&mut to)) });
+                mailbox.store(std::mem::take(&mut from), std::mem::take(&mut to), message);
                 "250 OK"
             }
             "QUIT" => {
