@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -13,6 +14,10 @@ from pathlib import Path
 from figures import BenchmarkError
 
 Process = subprocess.Popen[bytes]
+
+# The range and the locks of `node/launcher/src/port.rs`.
+PORTS = range(24_000, 28_000)
+port_locks: list[socket.socket] = []
 
 
 class Workspace:
@@ -85,8 +90,17 @@ def read_line(process: Process) -> bytes:
 
 
 def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as probes:
-        return [probes.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+    """Reserves ports until this process ends."""
+    ports = []
+    for port in random.sample(PORTS, len(PORTS)):
+        with contextlib.suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as lock:
+            lock.bind(("127.0.0.1", port + len(PORTS)))
+            socket.create_server(("127.0.0.1", port)).close()
+            port_locks.append(lock.dup())
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise BenchmarkError("found too few free ports")
 
 
 def cpu_seconds(pid: int) -> float:

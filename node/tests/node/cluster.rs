@@ -1,7 +1,5 @@
 //! The cluster administration API on a standalone node and on the first node of a cluster.
 
-use std::net::UdpSocket;
-
 use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
@@ -28,7 +26,7 @@ pub(crate) fn node_settings(name: &str) -> Settings {
 
 /// Returns the settings of a clustered node that listens on a free port.
 pub(crate) fn clustered_settings(name: &str) -> Settings {
-    let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let port = marquee_launcher::ReservedPort::find().unwrap().keep();
     Settings {
         network: Some(NodeNetwork { listen: port.into(), ..NodeNetwork::default() }),
         ..node_settings(name)

@@ -2,9 +2,9 @@
 //!
 //! The few protobuf messages needed, a put request and a member's status, are encoded and decoded directly.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -14,6 +14,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use http_body_util::{BodyExt as _, Full};
 use hyper::client::conn::http2::{SendRequest, handshake};
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use marquee_launcher::Process;
 
 use super::COMMAND_BYTES;
 use super::measure::{Measurement, measure};
@@ -33,7 +34,7 @@ type Client = SendRequest<Full<Bytes>>;
 /// Three running etcd members. They are killed on drop.
 #[derive(Debug)]
 pub struct EtcdCluster {
-    members: Vec<Child>,
+    _members: Vec<Process>,
     leader: SocketAddr,
 }
 
@@ -51,33 +52,24 @@ impl EtcdCluster {
     /// # Errors
     /// Fails if a member cannot start or no leader is elected in time.
     pub async fn start(folder: &Path) -> anyhow::Result<Self> {
-        let listeners =
-            (0..2 * MEMBER_COUNT).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
-        let addresses = listeners.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>()?;
-        drop(listeners);
+        let addresses = super::member::free_addresses(2 * MEMBER_COUNT as u64)?;
         let (peers, clients) = addresses.split_at(MEMBER_COUNT);
         let cluster: Vec<_> =
             peers.iter().enumerate().map(|(nth, peer)| format!("m{nth}=http://{peer}")).collect();
         let cluster = cluster.join(",");
         let mut members = Vec::new();
         for (nth, (peer, client)) in peers.iter().zip(clients).enumerate() {
-            let log = std::fs::File::create(folder.join(format!("m{nth}.log")))?;
             let (peer, client) = (format!("http://{peer}"), format!("http://{client}"));
-            let child = Command::new("etcd")
-                .args(["--name", &format!("m{nth}"), "--data-dir"])
+            let mut etcd = Command::new("etcd");
+            etcd.args(["--name", &format!("m{nth}"), "--data-dir"])
                 .arg(folder.join(format!("m{nth}")))
                 .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
                 .args(["--listen-client-urls", &client, "--advertise-client-urls", &client])
                 .args(["--initial-cluster", &cluster, "--initial-cluster-state", "new"])
-                .args(["--quota-backend-bytes", "8589934592", "--log-level", "error"])
-                .stdin(Stdio::null())
-                .stdout(Stdio::null())
-                .stderr(log)
-                .spawn()
-                .context("cannot start etcd")?;
-            members.push(child);
+                .args(["--quota-backend-bytes", "8589934592", "--log-level", "error"]);
+            members.push(Process::spawn("etcd", &mut etcd, Some(&folder.join(format!("m{nth}.log"))))?);
         }
-        let mut etcd = Self { members, leader: clients[0] };
+        let mut etcd = Self { _members: members, leader: clients[0] };
         let found = async {
             loop {
                 for client in clients {
@@ -116,16 +108,6 @@ impl EtcdCluster {
             }
         })
         .await
-    }
-}
-
-impl Drop for EtcdCluster {
-    fn drop(&mut self) {
-        for member in &mut self.members {
-            // Ignore errors: the process may already have exited.
-            let _killed = member.kill();
-            let _status = member.wait();
-        }
     }
 }
 

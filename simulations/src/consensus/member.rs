@@ -1,7 +1,7 @@
 //! A benchmark member: a process that hosts one Marquee replica and reads instructions from standard input.
 
 use std::io::{BufRead, BufReader, Write as _};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
+use marquee_launcher::ReservedPort;
 use marquee_ledger::audit::audit;
 use marquee_node::replica;
 use marquee_replication::testing::RecordingMachine;
@@ -203,9 +204,8 @@ impl Drop for BenchCluster {
     }
 }
 
-fn free_addresses(count: u64) -> anyhow::Result<Vec<SocketAddr>> {
-    let sockets = (0..count).map(|_| UdpSocket::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
-    Ok(sockets.iter().map(UdpSocket::local_addr).collect::<Result<Vec<_>, _>>()?)
+pub(super) fn free_addresses(count: u64) -> anyhow::Result<Vec<SocketAddr>> {
+    (0..count).map(|_| Ok(ReservedPort::find()?.keep())).collect()
 }
 
 /// Runs as a member until standard input is closed.

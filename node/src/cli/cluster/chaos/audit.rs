@@ -120,7 +120,7 @@ async fn count_missing_emails(cluster: &Cluster, orders: &[AcknowledgedOrder], w
 async fn verify_ledger(cluster: &mut Cluster, index: usize, orders: usize) -> Result<(), CliError> {
     let node = &mut cluster.nodes[index];
     node.wait_for_clean_exit().await?;
-    let report: Value = serde_json::from_slice(&node.run(&["ledger", "verify", "--json"], "").await?)?;
+    let report: Value = serde_json::from_str(&node.run(&["ledger", "verify", "--json"], "").await?)?;
     if report["tickets_valid"] == orders {
         return Ok(());
     }

@@ -18,7 +18,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::ChaosArgs;
 use super::api::{Api, ApiError, ApiRequest, text_field};
 use super::faults::FaultKind;
-use super::node::{DrillNode, POLL_INTERVAL, RECOVERY_TIMEOUT, ReservedPort, Service, node_name};
+use super::node::{DrillNode, POLL_INTERVAL, RECOVERY_TIMEOUT, Service, node_name};
 use super::proxy::Proxy;
 use crate::cli::{CliError, gateway};
 
@@ -79,12 +79,8 @@ impl Cluster {
             arguments.settings.join("\n"),
         );
         let has_tmpfs = arguments.faults.contains(&FaultKind::FillDisk);
-        let (mut nodes, mut ports) = (Vec::new(), Vec::new());
-        for index in 0..NODE_COUNT {
-            let reserved = [ReservedPort::find()?, ReservedPort::find()?];
-            nodes.push(DrillNode::create(index, binary, directory, &reserved, &settings, has_tmpfs)?);
-            ports.push(reserved);
-        }
+        let create = |index| DrillNode::create(index, binary, directory, &settings, has_tmpfs);
+        let nodes = (0..NODE_COUNT).map(create).collect::<Result<_, _>>()?;
         let recipients = Arc::<Mutex<BTreeSet<String>>>::default();
         let mail_server = tokio::spawn(collect_recipients(catcher, Arc::clone(&recipients)));
         let mut cluster = Self {
@@ -98,14 +94,13 @@ impl Cluster {
             authorization: String::new(),
             _mail_server: AbortOnDropHandle::new(mail_server),
         };
-        for (index, reserved) in ports.into_iter().enumerate() {
-            drop(reserved);
+        for index in 0..NODE_COUNT {
             if index == 0 {
                 cluster.init().await?;
             } else {
                 cluster.join(index).await?;
             }
-            cluster.nodes[index].start(&cluster.api).await?;
+            cluster.nodes[index].start().await?;
         }
         cluster.wait_until_settled().await?;
         Ok(cluster)
@@ -212,7 +207,7 @@ impl Cluster {
     }
 
     pub(super) async fn fetch_status(&mut self) -> Result<ClusterStatus, CliError> {
-        self.nodes[0].check_running()?;
+        self.nodes[0].process()?.check_running()?;
         Ok(ClusterStatus::parse(&self.send_as_operator(ApiRequest::get("/v1/cluster?venues=1")).await?))
     }
 
@@ -222,7 +217,7 @@ impl Cluster {
         while Instant::now() < deadline {
             let mut are_ready = true;
             for node in &mut self.nodes {
-                node.check_running()?;
+                node.process()?.check_running()?;
                 let is_ready =
                     self.api.send(node.endpoint.monitor, &ApiRequest::get("/readyz")).await.is_ok();
                 if is_ready && !node.endpoint.has_provided(Service::Everything, Instant::now()) {

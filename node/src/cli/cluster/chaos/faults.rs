@@ -146,14 +146,14 @@ impl PlannedFault<'_> {
             Self::Upgrade { binary, .. } => {
                 node.stop().await?;
                 node.binary = binary.to_path_buf();
-                return node.start(api).await;
+                return node.start().await;
             }
         };
         match kind {
             FaultKind::Kill => {
                 node.kill();
                 sleep(duration).await;
-                node.start(api).await?;
+                node.start().await?;
             }
             FaultKind::Pause => {
                 node.endpoint.set_service(Service::Nothing);
@@ -164,7 +164,7 @@ impl PlannedFault<'_> {
             }
             FaultKind::Restart => {
                 node.stop().await?;
-                node.start(api).await?;
+                node.start().await?;
             }
             FaultKind::Gateway | FaultKind::Mail => {
                 let proxy =
@@ -188,19 +188,19 @@ impl PlannedFault<'_> {
                 sleep(DISK_FAILURE_DELAY).await;
                 // A node exits when a write fails, and its service manager restarts it.
                 if api.send(node.endpoint.address, &ApiRequest::get("/health")).await.is_err() {
-                    node.wait_for_exit().await?;
-                    node.start(api).await?;
+                    node.process()?.wait_for_exit().await?;
+                    node.start().await?;
                 }
             }
             FaultKind::SkewClock => {
                 node.stop().await?;
                 node.clock_skew_hours = CLOCK_SKEW_HOURS;
-                node.start(api).await?;
+                node.start().await?;
                 node.endpoint.set_service(Service::Reads);
                 sleep(duration).await;
                 node.stop().await?;
                 node.clock_skew_hours = 0;
-                node.start(api).await?;
+                node.start().await?;
             }
             FaultKind::Nothing => {}
         }

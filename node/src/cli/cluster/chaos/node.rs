@@ -1,28 +1,24 @@
 //! One node of the drill: its ports, its files and its process.
 
-use std::fs::{self, File};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::fs;
+use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_state::keys::random_bytes;
+use marquee_launcher::{Process, ReservedPort};
 use parking_lot::Mutex;
-use rustix::process::{Pid, Signal, kill_process};
-use tokio::io::AsyncWriteExt;
-use tokio::time::{Instant, sleep};
+use rustix::process::Signal;
+use tokio::time::Instant;
 
-use super::api::{Api, ApiRequest};
 use super::host::{self, Tmpfs};
 use crate::cli::CliError;
 
-/// Timeout for a node to start or stop, and for the cluster to recover.
+/// Timeout for the cluster to recover.
 pub(super) const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Below the ports that Linux gives to outgoing connections, which could take a node's port while it is down.
-const PORTS: std::ops::Range<u16> = 24_000..32_000;
 
 /// The requests that a node is expected to serve.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,32 +60,12 @@ pub(super) struct DrillNode {
     name: String,
     config: PathBuf,
     log: PathBuf,
-    process: Option<Child>,
+    process: Option<Process>,
 }
 
 /// Returns the name of the node with this index, which is also its id in the cluster.
 pub(super) fn node_name(index: usize) -> String {
     format!("n{}", index + 1)
-}
-
-/// A loopback port that is free for both TCP and UDP. It stays bound until this is dropped.
-pub(super) struct ReservedPort {
-    address: SocketAddr,
-    _sockets: (TcpListener, UdpSocket),
-}
-
-impl ReservedPort {
-    pub(super) fn find() -> Result<Self, CliError> {
-        let reserved = (0..1_000).find_map(|_attempt| {
-            let port = PORTS.start + u16::from_be_bytes(random_bytes()) % (PORTS.end - PORTS.start);
-            let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-            Some(Self {
-                address,
-                _sockets: (TcpListener::bind(address).ok()?, UdpSocket::bind(address).ok()?),
-            })
-        });
-        reserved.ok_or_else(|| CliError::new(format!("found no free loopback port in {PORTS:?}")))
-    }
 }
 
 impl DrillNode {
@@ -99,11 +75,11 @@ impl DrillNode {
         index: usize,
         binary: &Path,
         directory: &Path,
-        [port, monitor_port]: &[ReservedPort; 2],
         shared_settings: &str,
         has_tmpfs: bool,
     ) -> Result<Self, CliError> {
-        let (name, address, monitor) = (node_name(index), port.address, monitor_port.address);
+        let (name, address, monitor) =
+            (node_name(index), ReservedPort::find()?.keep(), ReservedPort::find()?.keep());
         let data = directory.join(&name);
         let (config, log) = (data.with_extension("toml"), data.with_extension("log"));
         let data_dir = serde_json::to_string(&data)?;
@@ -122,69 +98,38 @@ impl DrillNode {
 
     /// Builds a command for this node. It has its own process group, so that Ctrl-C reaches only the drill, and no
     /// environment, which could name a real node or its credentials.
-    fn command(&self, arguments: &[&str]) -> Result<Command, CliError> {
-        let log = File::options().create(true).append(true).open(&self.log)?;
+    fn command(&self) -> Command {
         let mut command = Command::new(&self.binary);
-        command.args(arguments).arg("--config").arg(&self.config).env_clear().process_group(0);
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log);
-        Ok(command)
+        command.env_clear().process_group(0);
+        command
     }
 
     /// Runs a command on the stopped node, and returns its standard output.
-    pub(super) async fn run(&self, arguments: &[&str], input: &str) -> Result<Vec<u8>, CliError> {
-        let mut command = tokio::process::Command::from(self.command(arguments)?);
-        let spawned = command.stdout(Stdio::piped()).kill_on_drop(true).spawn();
-        let mut child = spawned.map_err(|error| self.error(&format!("cannot be run: {error}")))?;
-        if let Some(mut stdin) = child.stdin.take() {
-            // A command that reads no input may already have exited.
-            let _ = stdin.write_all(input.as_bytes()).await;
-        }
-        let output = child.wait_with_output().await?;
-        if output.status.success() {
-            return Ok(output.stdout);
-        }
-        let name = arguments.iter().take(2).copied().collect::<Vec<_>>().join(" ");
-        let printed = String::from_utf8_lossy(&output.stdout);
-        Err(self.error(&format!("failed to run `{name}` ({}) {}", output.status, printed.trim())))
+    pub(super) async fn run(&self, arguments: &[&str], input: &str) -> Result<String, CliError> {
+        let name = format!("`{}` on {}", arguments[..2].join(" "), self.label());
+        let mut command = self.command();
+        command.args(arguments).arg("--config").arg(&self.config);
+        Ok(Process::spawn(&name, &mut command, Some(&self.log))?.finish(input).await?)
     }
 
     /// Starts the node, and waits until it responds.
-    pub(super) async fn start(&mut self, api: &Api) -> Result<(), CliError> {
-        // The node stops when its standard input closes, even if the drill is killed.
-        let mut command = self.command(&["serve", "--stop-with-input"])?;
+    pub(super) async fn start(&mut self) -> Result<(), CliError> {
+        let mut command = self.command();
         if self.clock_skew_hours > 0 {
             host::skew_clock(&mut command, self.clock_skew_hours)?;
         }
-        self.process = Some(command.spawn().map_err(|error| self.error(&format!("cannot be run: {error}")))?);
-        let deadline = Instant::now() + RECOVERY_TIMEOUT;
-        loop {
-            let is_up = api.send(self.endpoint.address, &ApiRequest::get("/health")).await.is_ok();
-            self.check_running()?;
-            if is_up {
-                return Ok(());
-            }
-            if Instant::now() > deadline {
-                return Err(self.error("did not start in time"));
-            }
-            sleep(POLL_INTERVAL).await;
-        }
+        let process = Process::serve(&self.label(), &mut command, &self.config, Some(&self.log))?;
+        Ok(self.process.insert(process).wait_until_healthy(self.endpoint.address).await?)
     }
 
-    pub(super) fn check_running(&mut self) -> Result<(), CliError> {
-        match self.process.as_mut().map(Child::try_wait).transpose()? {
-            Some(None) => Ok(()),
-            Some(Some(status)) => Err(self.error(&format!("exited unexpectedly ({status})"))),
-            None => Err(self.error("is not running")),
-        }
+    pub(super) fn process(&mut self) -> Result<&mut Process, CliError> {
+        let stopped = self.error("is not running");
+        self.process.as_mut().ok_or(stopped)
     }
 
     pub(super) fn signal(&mut self, signal: Signal) -> Result<(), CliError> {
-        // The id of a process that has been waited for may belong to another one by now.
-        self.check_running()?;
-        if let Some(process) = &self.process {
-            kill_process(Pid::from_child(process), signal)?;
-        }
-        Ok(())
+        self.process()?.check_running()?;
+        Ok(self.process()?.signal(signal)?)
     }
 
     /// Sends SIGTERM, as a service manager does, and waits for the node to exit successfully.
@@ -195,43 +140,26 @@ impl DrillNode {
     }
 
     pub(super) async fn wait_for_clean_exit(&mut self) -> Result<(), CliError> {
-        let status = self.wait_for_exit().await?;
-        if status.success() { Ok(()) } else { Err(self.error(&format!("failed to stop cleanly ({status})"))) }
+        self.process.take().ok_or_else(|| self.error("is not running"))?.wait_for_success().await?;
+        Ok(())
     }
 
-    pub(super) async fn wait_for_exit(&mut self) -> Result<ExitStatus, CliError> {
-        let deadline = Instant::now() + RECOVERY_TIMEOUT;
-        while Instant::now() < deadline {
-            let Some(process) = &mut self.process else { return Err(self.error("is not running")) };
-            let status = process.try_wait()?;
-            if let Some(status) = status {
-                self.process = None;
-                return Ok(status);
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-        Err(self.error("did not stop in time"))
-    }
-
-    /// Sends SIGKILL, which also ends a paused process, and waits for it to take effect.
     pub(super) fn kill(&mut self) {
         self.endpoint.set_service(Service::Nothing);
-        if let Some(mut process) = self.process.take() {
-            // Both fail only if the process has already exited.
-            let _ = process.kill();
+        if let Some(process) = self.process.take() {
             if self.clock_skew_hours > 0 {
-                host::remove_libfaketime_files(process.id());
+                host::remove_libfaketime_files(process.pid());
             }
-            let _ = process.wait();
+            process.kill();
         }
     }
 
-    /// Builds an error about this node that quotes the last line of its log.
     pub(super) fn error(&self, problem: &str) -> CliError {
-        let log = fs::read_to_string(&self.log).unwrap_or_default();
-        let last_line =
-            log.lines().next_back().map(|line| format!("; its log ends with: {line}")).unwrap_or_default();
-        CliError::new(format!("node {} ({}) {problem}{last_line}", self.name, self.binary.display()))
+        CliError::new(format!("{} {problem}", self.label()))
+    }
+
+    fn label(&self) -> String {
+        format!("node {} ({})", self.name, self.binary.display())
     }
 }
 
