@@ -15,12 +15,15 @@ use tracing_subscriber::{EnvFilter, Registry};
 use super::CliError;
 use super::log_targets::with_current_paths;
 
+/// `openraft` logs every sync and every missed heartbeat. `tantivy` warns when it discards a merge because a commit
+/// has removed one of its segments, which loses nothing.
+const QUIET_LIBRARIES: &str = "openraft=off,tantivy::indexer::segment_manager=off";
+
 /// Initializes logging from the configuration. The `MARQUEE_LOG` environment variable overrides the filter.
 pub(super) fn start(logging: &Logging) -> Result<(), CliError> {
     let filter = std::env::var("MARQUEE_LOG").unwrap_or_else(|_unset| logging.filter.clone());
-    // Silence `openraft` by default, because it logs every sync and every missed heartbeat. The operator's
-    // filter comes later and takes precedence.
-    let filter = EnvFilter::try_new(format!("openraft=off,{}", with_current_paths(&filter)))
+    // The operator's filter comes later and takes precedence.
+    let filter = EnvFilter::try_new(format!("{QUIET_LIBRARIES},{}", with_current_paths(&filter)))
         .map_err(|error| CliError::usage(format!("invalid logging.filter {filter:?}: {error}")))?;
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     // Disable colors for files and journals.

@@ -72,7 +72,7 @@ enum Command {
     /// selling its venues. `--single` runs one node in this process instead.
     ///
     /// All data is stored in the data directory, so a restarted demo resumes where it stopped. URLs and
-    /// logins are printed once it is ready.
+    /// logins are printed once it is ready. The three nodes encrypt their data, with keys in the same directory.
     #[command(
         after_help = "Examples:\n  marquee demo\n  marquee demo --listen 127.0.0.1:9000 --data /tmp/demo --json"
     )]
@@ -285,9 +285,9 @@ struct DemoArguments {
     #[arg(long, default_value = "data/demo", value_name = "DIR")]
     data: PathBuf,
     /// Listen address of the first node. The gateway uses the next port, and the other nodes the ports after
-    /// that. Port 0 lets the operating system choose all of them.
-    #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS", value_parser = parse_listen_address)]
-    listen: SocketAddr,
+    /// that. Port 0 picks free ports. Default: 127.0.0.1:8080, or a higher port if that is in use.
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_listen_address)]
+    listen: Option<SocketAddr>,
     /// Print one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
     json: bool,
@@ -306,6 +306,9 @@ struct DemoArguments {
     /// Add a performance whose sale opens in 30 seconds, with a waiting room and 300 simulated buyers.
     #[arg(long)]
     rush: bool,
+    /// Run one step of the first start, as a child of the demo.
+    #[arg(long, hide = true)]
+    setup_step: Option<demo::SetupStep>,
 }
 
 #[derive(Debug, Subcommand)]

@@ -125,6 +125,13 @@ fn issue_local_token(config: &Path) -> Result<Result<Zeroizing<String>, Unreadab
     Ok(Ok(Zeroizing::new(control::sign_operator_token(&tokens, now_ms))))
 }
 
+impl ConnectionArgs {
+    /// Returns the options for calling the local node that has this configuration file.
+    pub(in crate::cli) fn local(config: &Path) -> Self {
+        Self { config: Some(config.to_owned()), ..Self::default() }
+    }
+}
+
 impl OperatorClient {
     /// Creates a client, reading the password if needed. Sends no request yet.
     pub(in crate::cli) fn new(asking: &ConnectionArgs) -> Result<Self, CliError> {
@@ -176,7 +183,10 @@ impl OperatorClient {
     }
 
     /// Fetches the cluster status, including at most `venues` venues.
-    pub(super) async fn fetch_status(&mut self, venues: usize) -> Result<ClusterStatusBody, CliError> {
+    pub(in crate::cli) async fn fetch_status(
+        &mut self,
+        venues: usize,
+    ) -> Result<ClusterStatusBody, CliError> {
         self.request_json("GET", &format!("/v1/cluster?venues={venues}"), None).await
     }
 

@@ -388,7 +388,7 @@ pub(super) enum DrillCommand {
 }
 
 /// Connection and authentication options.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(super) struct ConnectionArgs {
     /// URL of any node in the cluster. Default: the node of --config, or else port 8080 on 127.0.0.1.
     #[arg(long, env = "MARQUEE_NODE", value_name = "URL")]

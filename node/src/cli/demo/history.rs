@@ -6,7 +6,7 @@
 //! Buyers have no language, so they get no e-mails or reminders. Online payments name a gateway that is not
 //! configured, so nothing calls a gateway for them and reconciliation skips them.
 
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
@@ -57,16 +57,6 @@ pub(super) async fn create(settings: &Settings, address: SocketAddr) -> Result<(
     }
     if let Err(error) = write(settings, address).await? {
         output::notice(&format!("Warning: the demo's sales history is incomplete: {}", error.words));
-    }
-    // A closed node releases its cluster port in the background, and the caller binds that port next.
-    if let Some(network) = &settings.network {
-        let released = async {
-            while UdpSocket::bind(network.listen.socket_addr()).is_err() {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        // If the port stays in use, opening the node reports it.
-        _ = tokio::time::timeout(Duration::from_secs(30), released).await;
     }
     Ok(())
 }

@@ -1,12 +1,14 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
 mod history;
+mod ports;
 mod rush;
 mod sales_rules;
+mod setup;
 mod single_node;
 mod three_nodes;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::process::ExitCode;
 
 use marquee_config::Settings;
@@ -17,6 +19,7 @@ use marquee_state::accounts::{self, Password, Role};
 use serde::Serialize;
 use tokio::net::TcpListener;
 
+pub(super) use self::setup::SetupStep;
 use super::{CliError, DemoArguments, output};
 use crate::node::Node;
 
@@ -59,8 +62,10 @@ struct DemoAccountOutput {
 }
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
-    let address = arguments.listen.ip();
-    if !address.is_loopback() {
+    if let Some(step) = arguments.setup_step {
+        return setup::run_step(step, arguments);
+    }
+    if let Some(address) = arguments.listen.map(|listen| listen.ip()).filter(|ip| !ip.is_loopback()) {
         output::notice(&format!(
             "Warning: anyone who can reach {address} can sign in to this demo as its operator, because \
              the passwords are public. Without --listen, only this machine can connect."
@@ -71,18 +76,6 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
 
 fn settings() -> Result<Settings, CliError> {
     Settings::parse(SETTINGS_TOML, "config/demo.toml").map_err(|error| CliError::usage(error.to_string()))
-}
-
-/// Returns the sandbox gateway's listen address, which uses the port after the first node's. If the node uses
-/// port 0, so does the gateway.
-const fn gateway_address(node: SocketAddr) -> SocketAddr {
-    let port = match node.port() {
-        0 => 0,
-        // There is no higher port, so use the one below.
-        u16::MAX => u16::MAX - 1,
-        port => port + 1,
-    };
-    SocketAddr::new(node.ip(), port)
 }
 
 /// Starts the mail catcher, serving its web page on a free port.

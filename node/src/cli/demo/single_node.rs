@@ -3,34 +3,28 @@
 use std::process::ExitCode;
 
 use marquee_config::{Mail, MailServer, PublicUrl};
-use tokio::net::TcpListener;
 
+use super::ports::Listeners;
 use super::{
-    DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, ORGANIZER_EMAIL, create_demo_accounts,
-    gateway_address, settings, start_mail_catcher,
+    DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, ORGANIZER_EMAIL, create_demo_accounts, settings,
+    start_mail_catcher,
 };
-use crate::cli::serve::{bind_http, serve_until_shutdown};
+use crate::cli::serve::serve_until_shutdown;
 use crate::cli::{CliError, build_runtime, gateway, import, logging, output, signals};
 use crate::node::{Node, confirm_clock};
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let mut settings = settings()?;
-    settings.http.listen = arguments.listen.into();
     settings.storage.data_dir.clone_from(&arguments.data);
     logging::start(&settings.logging)?;
     build_runtime()?.block_on(async {
         let asked = signals::shutdown_signal()?;
-        let listener = bind_http(&settings)?;
+        let Listeners { gateway: sandbox, nodes: [listener] } = Listeners::bind(arguments.listen)?;
         let address = listener.local_addr()?;
-        let sandbox = TcpListener::bind(gateway_address(arguments.listen)).await.map_err(|error| {
-            let address = gateway_address(arguments.listen);
-            CliError::new(format!(
-                "cannot listen on {address} for the gateway: {error}; choose another --listen"
-            ))
-        })?;
+        settings.http.listen = address.into();
         let sandbox = gateway::start(sandbox, Some(format!("http://{address}")))?;
         settings.cluster.payments.url = Some(PublicUrl::try_from(sandbox.base_url())?);
-        let catcher = start_mail_catcher(arguments.listen.ip()).await?;
+        let catcher = start_mail_catcher(address.ip()).await?;
         let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
         settings.cluster.mail = Mail { from: MAIL_FROM.to_owned(), servers: vec![server], ..Mail::default() };
         let own = settings.node.clone();

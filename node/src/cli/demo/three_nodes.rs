@@ -1,31 +1,19 @@
 //! The three-node demo: one process per region, all on this machine.
-//!
-//! The first start sets up the cluster within this process: it creates the cluster, joins two nodes, loads
-//! the catalog and closes everything. After that, each node runs as a normal process that can be killed and
-//! restarted.
 
-use std::net::{SocketAddr, TcpListener as Probe};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{ExitCode, Stdio};
+use std::process::{Command, ExitCode};
 use std::time::Duration;
 
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::join_protocol;
 use marquee_config::Settings;
-use marquee_replication::trust::JoinToken;
-use marquee_state::directory;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::process::{Child, Command};
-use tokio::task::JoinSet;
-use tokio::time::Instant;
+use marquee_launcher::{Process, ReservedPort};
 
-use super::{
-    DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, ORGANIZER_EMAIL, create_demo_accounts,
-    gateway_address, start_mail_catcher,
-};
-use crate::cli::{CliError, build_runtime, gateway, import, logging, output, signals};
-use crate::node::{Node, describe_node};
+use super::ports::Listeners;
+use super::{DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, setup, start_mail_catcher};
+use crate::cli::cluster::ConnectionArgs;
+use crate::cli::cluster::client::OperatorClient;
+use crate::cli::setup::files::generate_storage_key;
+use crate::cli::{CliError, build_runtime, gateway, logging, output, signals};
 
 /// The regions: name, latitude, longitude, and the one-way delay to each region in milliseconds with `--wan`.
 const REGIONS: [(&str, f64, f64, [u64; 3]); 3] = [
@@ -33,79 +21,76 @@ const REGIONS: [(&str, f64, f64, [u64; 3]); 3] = [
     ("eu-west", 51.51, -0.13, [38, 0, 60]),
     ("ap-south", 19.08, 72.88, [95, 60, 0]),
 ];
-/// Timeout for the nodes to become ready.
-const READY_TIMEOUT: Duration = Duration::from_secs(180);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// After this time, the demo opens even if its status has a finding about a group.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The configuration of one demo node.
 struct DemoNodeConfig {
     name: &'static str,
     http: SocketAddr,
     file: PathBuf,
-    settings: Settings,
 }
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     logging::start(&super::settings()?.logging)?;
     build_runtime()?.block_on(async {
-        let gateway_at = gateway_address(arguments.listen);
-        let listener = TcpListener::bind(gateway_at).await.map_err(|error| {
-            CliError::new(format!(
-                "cannot listen on {gateway_at} for the gateway: {error}; choose another --listen"
-            ))
-        })?;
-        let gateway_at = listener.local_addr()?;
-        let catcher = start_mail_catcher(arguments.listen.ip()).await?;
-        let plans = write_node_configs(arguments, &format!("http://{gateway_at}"), &catcher.smtp_url())?;
-        let sandbox = gateway::start(listener, Some(format!("http://{}", plans[0].http)))?;
-        set_up_cluster(&plans, arguments).await?;
-        let told = (sandbox.base_url(), catcher.url());
-        let status = run_nodes(&plans, told, arguments).await;
+        let listeners = Listeners::<3>::bind(arguments.listen)?;
+        let first = listeners.nodes[0].local_addr()?;
+        let catcher = start_mail_catcher(first.ip()).await?;
+        let gateway_url = format!("http://{}", listeners.gateway.local_addr()?);
+        let sandbox = gateway::start(listeners.gateway, Some(format!("http://{first}")))?;
+        let mut configs = Vec::new();
+        for (nth, file) in config_files(&arguments.data).into_iter().enumerate() {
+            let config =
+                DemoNodeConfig { name: REGIONS[nth].0, http: listeners.nodes[nth].local_addr()?, file };
+            write_settings(&config, REGIONS[nth].3, (&gateway_url, &catcher.smtp_url()), arguments)?;
+            configs.push(config);
+        }
+        setup::set_up(arguments).await?;
+        drop(listeners.nodes);
+        let status = run_nodes(&configs, (sandbox.base_url(), catcher.url()), arguments).await;
         sandbox.stop().await;
         status
     })
 }
 
-/// Builds the three nodes' configurations and writes them to their data directories.
-fn write_node_configs(
-    arguments: &DemoArguments,
-    gateway: &str,
-    mail: &str,
-) -> Result<Vec<DemoNodeConfig>, CliError> {
-    let mut plans = Vec::with_capacity(REGIONS.len());
-    for (nth, (name, ..)) in (0u16..).zip(REGIONS) {
-        let port = match (arguments.listen.port(), nth) {
-            (0, _) => Probe::bind((arguments.listen.ip(), 0))?.local_addr()?.port(),
-            (port, 0) => port,
-            // Skip one port for the gateway.
-            (port, nth) => port
-                .checked_add(nth + 1)
-                .ok_or_else(|| CliError::usage("choose a lower port for --listen".to_owned()))?,
-        };
-        let http = SocketAddr::new(arguments.listen.ip(), port);
-        let folder = arguments.data.join(name);
-        std::fs::create_dir_all(&folder)?;
-        let file = folder.join("node.toml");
-        let text = settings_toml(nth.into(), http, &folder, (gateway, mail), arguments.wan);
-        std::fs::write(&file, &text)?;
-        let settings = Settings::parse(&text, &file.display().to_string());
-        let settings = settings.map_err(|error| CliError::usage(error.to_string()))?;
-        plans.push(DemoNodeConfig { name, http, file, settings });
-    }
-    Ok(plans)
+pub(super) fn config_files(data: &Path) -> [PathBuf; 3] {
+    REGIONS.map(|(name, ..)| data.join(name).join("node.toml"))
 }
 
-fn settings_toml(
-    nth: usize,
-    http: SocketAddr,
-    folder: &Path,
+/// A node keeps the cluster port of its first start, because its peers have stored it.
+fn reserve_cluster_port(config: &DemoNodeConfig) -> Result<ReservedPort, CliError> {
+    let Some(network) = Settings::load(&config.file).ok().and_then(|earlier| earlier.network) else {
+        return Ok(ReservedPort::find_at(config.http.ip())?);
+    };
+    let address = SocketAddr::new(config.http.ip(), network.listen.socket_addr().port());
+    ReservedPort::reclaim_udp(address).map_err(|error| {
+        CliError::new(format!(
+            "cannot use {address} (UDP), the cluster port of {}: {error}; if this demo is already running, \
+             stop it or choose another --data",
+            config.name
+        ))
+    })
+}
+
+fn write_settings(
+    config: &DemoNodeConfig,
+    delays: [u64; 3],
     (gateway, mail): (&str, &str),
-    wan: bool,
-) -> String {
-    let (name, _, _, delays) = REGIONS[nth];
+    arguments: &DemoArguments,
+) -> Result<(), CliError> {
+    let (DemoNodeConfig { name, http, file }, wan) = (config, arguments.wan);
+    let cluster = reserve_cluster_port(config)?.keep();
+    let (folder, key) = (arguments.data.join(name), arguments.data.join(format!("{name}.key")));
+    std::fs::create_dir_all(&folder)?;
+    // The data of a demo that began without a key stays unencrypted.
+    if !file.exists() && !key.exists() {
+        generate_storage_key(&key)?;
+    }
     let mut text = format!(
         "# Generated by `marquee demo` and overwritten at every start.\n\n[node]\nname = \"{name}\"\nregion = \"{name}\"\n\n\
-         [http]\nlisten = \"{http}\"\n\n[network]\nlisten = \"{http}\"\n"
+         [http]\nlisten = \"{http}\"\n\n[network]\nlisten = \"{cluster}\"\n"
     );
     if wan {
         let delays = REGIONS.iter().zip(delays).filter(|(_, delay)| *delay > 0);
@@ -114,6 +99,9 @@ fn settings_toml(
         text.push_str(&format!("delay = {{ {} }}\n", delays.join(", ")));
     }
     text.push_str(&format!("\n[storage]\ndata_dir = {:?}\n", folder.display().to_string()));
+    if key.exists() {
+        text.push_str(&format!("encryption = {{ key_file = {:?} }}\n", key.display().to_string()));
+    }
     text.push_str("\n[limits]\nloopback_exempt = true\n\n[logging]\nfilter = \"warn\"\n");
     text.push_str(&format!("\n[cluster.payments]\ngateway = \"sandbox\"\nurl = \"{gateway}\"\n"));
     text.push_str(&format!("\n[cluster.mail]\nfrom = \"{MAIL_FROM}\"\nservers = [{{ url = \"{mail}\" }}]\n"));
@@ -124,168 +112,62 @@ fn settings_toml(
     for (region, lat, lon, _) in REGIONS {
         text.push_str(&format!("\n[cluster.regions.{region}]\nlocation = {{ lat = {lat}, lon = {lon} }}\n"));
     }
-    text
+    Ok(std::fs::write(file, text)?)
 }
 
-/// Sets up the cluster, skipping the steps that are already done.
-async fn set_up_cluster(plans: &[DemoNodeConfig], arguments: &DemoArguments) -> Result<(), CliError> {
-    let first = &plans[0].settings.storage.data_dir;
-    let ready = first.join("demo-is-set-up");
-    if ready.exists() {
-        return Ok(());
-    }
-    let lifetime = plans[0].settings.cluster.trust.certificate_lifetime;
-    if ClusterMembership::read(first)?.is_none() {
-        ClusterMembership::create_cluster(first, "demo", lifetime)?;
-    }
-    if !arguments.empty && !arguments.no_history {
-        super::history::create(&plans[0].settings, plans[0].http).await?;
-    }
-    let mut nodes = vec![Node::open(plans[0].settings.clone(), plans[0].http).await?];
-    wait_until(&nodes, |node| !node.app().replica.context().views.current().nodes().is_empty()).await?;
-    for plan in &plans[1..] {
-        join_cluster(&nodes[0], plan).await?;
-    }
-    for plan in &plans[1..] {
-        nodes.push(Node::open(plan.settings.clone(), plan.http).await?);
-    }
-    // Wait for three voters, so that all later writes are replicated to every node.
-    wait_until(&nodes, |node| node.app().replica.group().members().voters.len() == REGIONS.len()).await?;
-    retry(async || create_demo_accounts(&nodes[0]).await).await?;
-    if !arguments.empty {
-        retry(async || import::import_demo_catalog(&nodes[0], ORGANIZER_EMAIL).await).await?;
-        retry(async || Box::pin(super::sales_rules::apply(&nodes[0])).await).await?;
-    }
-    for node in nodes {
-        node.close().await?;
-    }
-    std::fs::write(ready, "")?;
-    Ok(())
-}
-
-/// Retries a resumable operation until it succeeds or times out. On a busy machine, a group may briefly lose
-/// its leader.
-async fn retry(todo: impl AsyncFn() -> Result<(), CliError>) -> Result<(), CliError> {
-    let deadline = Instant::now() + READY_TIMEOUT;
-    loop {
-        match todo().await {
-            Err(_not_yet) if Instant::now() < deadline => tokio::time::sleep(POLL_INTERVAL).await,
-            done => return done,
-        }
-    }
-}
-
-async fn join_cluster(member: &Node, plan: &DemoNodeConfig) -> Result<(), CliError> {
-    if ClusterMembership::read(&plan.settings.storage.data_dir)?.is_some() {
-        return Ok(());
-    }
-    let Some(net) = member.net() else { return Err(CliError::new("the first node has no cluster network")) };
-    let replica = &member.app().replica;
-    let token = JoinToken::generate(net.belonging.identity().fingerprint())?;
-    let expires_ms = replica.now_ms() + 60_000;
-    let issue = directory::Command::IssueToken { hash: token.secret_hash(), expires_ms };
-    replica.submit_directory(None, issue).await??;
-    let facts = describe_node(&plan.settings, plan.http, plan.http);
-    join_protocol::join(&plan.settings, facts, net.address, &token).await?;
-    Ok(())
-}
-
-/// Waits until a condition holds on all nodes.
-async fn wait_until(nodes: &[Node], holds: impl Fn(&Node) -> bool) -> Result<(), CliError> {
-    let all = async {
-        while !nodes.iter().all(&holds) {
+/// Waits until no node reports a problem with a group. A node responds before the groups have elected their leaders.
+async fn wait_until_settled(configs: &[DemoNodeConfig]) -> Result<(), CliError> {
+    for config in configs {
+        let mut client = OperatorClient::new(&ConnectionArgs::local(&config.file))?;
+        while !client
+            .fetch_status(0)
+            .await
+            .is_ok_and(|status| status.findings.iter().all(|finding| finding.group.is_none()))
+        {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-    };
-    tokio::time::timeout(READY_TIMEOUT, all)
-        .await
-        .map_err(|_elapsed| CliError::new("timed out waiting for the nodes to form a cluster"))
+    }
+    Ok(())
 }
 
 async fn run_nodes(
-    plans: &[DemoNodeConfig],
+    configs: &[DemoNodeConfig],
     (gateway, mail): (String, String),
     arguments: &DemoArguments,
 ) -> Result<ExitCode, CliError> {
     let program = std::env::current_exe()?;
-    let mut children = Vec::with_capacity(plans.len());
-    // Each node shuts down cleanly when its standard input closes, even if this process is killed.
-    let mut inputs = Vec::with_capacity(plans.len());
-    for plan in plans {
-        let mut child = Command::new(&program)
-            .args(["serve", "--stop-with-input", "--config"])
-            .arg(&plan.file)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .kill_on_drop(true)
-            .spawn()?;
-        // Move the standard input handle out of `child`. `Child::wait` would otherwise close it, which stops
-        // the node.
-        inputs.push(child.stdin.take());
-        children.push(child);
+    let mut running = Vec::new();
+    for config in configs {
+        running.push((config, Process::serve(config.name, &mut Command::new(&program), &config.file, None)?));
     }
-    let mut told = Vec::with_capacity(plans.len());
-    for (plan, child) in plans.iter().zip(&mut children) {
-        wait_until_healthy(plan, child).await?;
-        let http = format!("http://{}", plan.http);
-        let pid = child.id().unwrap_or_default();
-        told.push(DemoNodeOutput { name: plan.name.to_owned(), region: plan.name.to_owned(), http, pid });
+    let mut nodes = Vec::new();
+    for (config, process) in &mut running {
+        process.wait_until_healthy(config.http).await?;
+        let (name, http) = (config.name.to_owned(), format!("http://{}", config.http));
+        nodes.push(DemoNodeOutput { region: name.clone(), name, http, pid: process.pid() });
     }
-    let mut asked = std::pin::pin!(signals::shutdown_signal()?);
-    DemoOutput::new(told, gateway, mail).announce(arguments);
+    tokio::time::timeout(SETTLE_TIMEOUT, wait_until_settled(configs)).await.unwrap_or(Ok(()))?;
+    let mut shutdown = std::pin::pin!(signals::shutdown_signal()?);
+    DemoOutput::new(nodes, gateway, mail).announce(arguments);
 
-    let mut running = JoinSet::new();
-    for (plan, mut child) in plans.iter().zip(children) {
-        let (name, file) = (plan.name, plan.file.clone());
-        running.spawn(async move { (name, file, child.wait().await) });
-    }
-    let mut is_stopping = false;
-    loop {
-        tokio::select! {
-            ended = running.join_next() => match ended {
-                Some(Ok((name, file, status))) if !is_stopping => {
-                    let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
-                    let program = program.display();
-                    output::notice(&format!(
-                        "{name} exited ({status}); the other nodes keep selling its venues. Restart it with:\n  \
-                         {program} serve --config {}",
-                        file.display()
-                    ));
-                }
-                Some(_ended) => {}
-                None => break,
-            },
-            () = asked.as_mut(), if !is_stopping => {
-                is_stopping = true;
-                inputs.clear();
-            }
+    while tokio::time::timeout(POLL_INTERVAL, shutdown.as_mut()).await.is_err() {
+        running.retain_mut(|(DemoNodeConfig { name, file, .. }, process)| {
+            let Ok(Some(status)) = process.exit_status() else { return true };
+            output::notice(&format!(
+                "{name} exited ({status}); the other nodes keep selling its venues. Restart it with:\n  \
+                 {} serve --config {}",
+                program.display(),
+                file.display()
+            ));
+            false
+        });
+        if running.is_empty() {
+            return Err(CliError::new("all nodes have exited"));
         }
     }
-    if is_stopping { Ok(ExitCode::SUCCESS) } else { Err(CliError::new("all nodes have exited")) }
-}
-
-/// Waits until a node passes its health check.
-async fn wait_until_healthy(plan: &DemoNodeConfig, child: &mut Child) -> Result<(), CliError> {
-    let answers = async {
-        while !is_healthy(plan.http).await {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    tokio::select! {
-        answered = tokio::time::timeout(READY_TIMEOUT, answers) => {
-            answered.map_err(|_elapsed| CliError::new(format!("{} did not become ready in time", plan.name)))
-        }
-        ended = child.wait() => Err(CliError::new(format!("{} exited during startup: {}", plan.name, ended?))),
+    running.iter_mut().for_each(|(_config, process)| process.close_input());
+    for (_config, process) in &mut running {
+        process.wait_for_exit().await?;
     }
-}
-
-async fn is_healthy(address: SocketAddr) -> bool {
-    let asked = async {
-        let mut stream = TcpStream::connect(address).await?;
-        stream.write_all(b"GET /health HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n").await?;
-        let mut answer = [0; 12];
-        stream.read_exact(&mut answer).await?;
-        Ok::<_, std::io::Error>(answer == *b"HTTP/1.1 204")
-    };
-    asked.await.unwrap_or(false)
+    Ok(ExitCode::SUCCESS)
 }

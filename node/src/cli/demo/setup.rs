@@ -1,0 +1,146 @@
+//! The first start of the three-node demo: creates the cluster, joins two nodes and loads the catalog.
+//!
+//! Each step opens its nodes in a child process. A closed node releases its cluster port only when its last
+//! background task has ended, but a process that has exited holds no port and no file lock.
+
+use std::process::{Command, ExitCode};
+use std::time::Duration;
+
+use clap::ValueEnum;
+use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::join_protocol;
+use marquee_config::Settings;
+use marquee_launcher::Process;
+use marquee_replication::trust::JoinToken;
+use marquee_state::directory;
+use marquee_state::secret_files::SecretFiles;
+use tokio::time::Instant;
+
+use super::three_nodes::{POLL_INTERVAL, config_files};
+use super::{DemoArguments, ORGANIZER_EMAIL, create_demo_accounts};
+use crate::cli::cluster::bootstrap::describe_joining_node;
+use crate::cli::{CliError, build_runtime, import, load_settings, logging};
+use crate::node::Node;
+
+/// Timeout for the nodes to form a cluster, and for each import.
+const READY_TIMEOUT: Duration = Duration::from_secs(180);
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(in crate::cli) enum SetupStep {
+    History,
+    Cluster,
+}
+
+/// Sets up the nodes whose configuration files are in the data directory, skipping what is already done.
+pub(super) async fn set_up(arguments: &DemoArguments) -> Result<(), CliError> {
+    let marker = config_files(&arguments.data)[0].with_file_name("demo-is-set-up");
+    if marker.exists() {
+        return Ok(());
+    }
+    let history = (!arguments.empty && !arguments.no_history).then_some("history");
+    for step in history.into_iter().chain(["cluster"]) {
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["demo", "--setup-step", step, "--data"]).arg(&arguments.data);
+        let mut child =
+            Process::spawn("the demo's setup", command.args(arguments.empty.then_some("--empty")), None)?;
+        // The step has its own timeouts.
+        while child.exit_status()?.is_none() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        child.wait_for_success().await?;
+    }
+    Ok(std::fs::write(marker, "")?)
+}
+
+pub(super) fn run_step(step: SetupStep, arguments: &DemoArguments) -> Result<ExitCode, CliError> {
+    std::thread::spawn(|| {
+        // Standard input closes if the demo is killed.
+        _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+        std::process::exit(1);
+    });
+    let files = config_files(&arguments.data);
+    let mut settings = files.iter().map(|file| load_settings(file)).collect::<Result<Vec<_>, _>>()?;
+    // The import keeps the machine busy, which would cause elections with the shorter timeouts.
+    settings.iter_mut().for_each(|settings| settings.cluster.replication.wan = true);
+    let first = &settings[0];
+    logging::start(&first.logging)?;
+    if !is_member(first)? {
+        let (files, lifetime) =
+            (SecretFiles::from_settings(&first.storage), first.cluster.trust.certificate_lifetime);
+        ClusterMembership::create_cluster_with(&first.storage.data_dir, &files, "demo", lifetime)?;
+    }
+    build_runtime()?.block_on(async {
+        match step {
+            SetupStep::History => super::history::create(first, first.http.listen.socket_addr()).await,
+            SetupStep::Cluster => form_cluster(&settings, arguments).await,
+        }
+    })?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn is_member(settings: &Settings) -> Result<bool, CliError> {
+    let files = SecretFiles::from_settings(&settings.storage);
+    Ok(ClusterMembership::read_with(&settings.storage.data_dir, &files)?.is_some())
+}
+
+async fn form_cluster(settings: &[Settings], arguments: &DemoArguments) -> Result<(), CliError> {
+    let open = |settings: &Settings| Node::open(settings.clone(), settings.http.listen.socket_addr());
+    let mut nodes = vec![open(&settings[0]).await?];
+    wait_until(&nodes, |node| !node.app().replica.context().views.current().nodes().is_empty()).await?;
+    for joining in &settings[1..] {
+        join_cluster(&nodes[0], joining).await?;
+    }
+    for joining in &settings[1..] {
+        nodes.push(open(joining).await?);
+    }
+    // Wait for three voters, so that all later writes are replicated to every node.
+    wait_until(&nodes, |node| node.app().replica.group().members().voters.len() == settings.len()).await?;
+    retry(async || create_demo_accounts(&nodes[0]).await).await?;
+    if !arguments.empty {
+        retry(async || import::import_demo_catalog(&nodes[0], ORGANIZER_EMAIL).await).await?;
+        retry(async || Box::pin(super::sales_rules::apply(&nodes[0])).await).await?;
+    }
+    for node in nodes {
+        node.close().await?;
+    }
+    Ok(())
+}
+
+/// Retries a resumable operation until it succeeds or times out. On a busy machine, a group may briefly lose
+/// its leader.
+async fn retry(todo: impl AsyncFn() -> Result<(), CliError>) -> Result<(), CliError> {
+    let deadline = Instant::now() + READY_TIMEOUT;
+    loop {
+        match todo().await {
+            Err(_not_yet) if Instant::now() < deadline => tokio::time::sleep(POLL_INTERVAL).await,
+            done => return done,
+        }
+    }
+}
+
+async fn join_cluster(member: &Node, settings: &Settings) -> Result<(), CliError> {
+    if is_member(settings)? {
+        return Ok(());
+    }
+    let Some(net) = member.net() else { return Err(CliError::new("the first node has no cluster network")) };
+    let replica = &member.app().replica;
+    let token = JoinToken::generate(net.belonging.identity().fingerprint())?;
+    let expires_ms = replica.now_ms() + 60_000;
+    let issue = directory::Command::IssueToken { hash: token.secret_hash(), expires_ms };
+    replica.submit_directory(None, issue).await??;
+    let facts = describe_joining_node(settings, net.address)?;
+    join_protocol::join(settings, facts, net.address, &token).await?;
+    Ok(())
+}
+
+/// Waits until a condition holds on all nodes.
+async fn wait_until(nodes: &[Node], holds: impl Fn(&Node) -> bool) -> Result<(), CliError> {
+    let all = async {
+        while !nodes.iter().all(&holds) {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    tokio::time::timeout(READY_TIMEOUT, all)
+        .await
+        .map_err(|_elapsed| CliError::new("timed out waiting for the nodes to form a cluster"))
+}
