@@ -33,6 +33,8 @@ pub mod past_sales;
 pub mod pipeline;
 pub mod scale;
 pub mod search;
+#[doc(hidden)]
+pub mod test_directory;
 pub mod venue_setup;
 pub mod waiting_room;
 #[doc(hidden)]

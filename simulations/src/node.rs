@@ -1,13 +1,13 @@
 //! The node under test: either one that is already running or a child process.
 
-use std::io::{BufRead as _, BufReader};
 use std::net::{SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 
 #[doc(hidden)]
 pub use crate::compat::node::*;
-use anyhow::{Context as _, bail};
+use crate::fleet::Executable;
+use anyhow::Context as _;
+use marquee_launcher::Process;
 use serde::Deserialize;
 
 /// First argument that makes a program of this crate run as `marquee`. The arguments for `marquee` follow.
@@ -55,7 +55,7 @@ pub struct ReadyNode {
 /// A node running in a child process. It is killed on drop.
 #[derive(Debug)]
 pub struct ChildNode {
-    child: Child,
+    process: Process,
     /// The information that the node printed when it became ready.
     pub ready: StartupInfo,
 }
@@ -66,64 +66,19 @@ impl ChildNode {
     /// # Errors
     /// Fails if the node does not become ready. The error includes the end of its log.
     pub fn start(data: &Path) -> anyhow::Result<Self> {
-        let log = data.with_extension("log");
-        let errors =
-            std::fs::File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        let program = std::env::current_exe().context("cannot find the current executable")?;
-        let mut child = Command::new(program)
-            .args([SUBCOMMAND, "demo", "--single", "--empty", "--json", "--listen", "127.0.0.1:0", "--data"])
-            .arg(data)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(errors)
-            .spawn()
-            .context("cannot start a node")?;
-        let output = child.stdout.take().context("the node has no standard output")?;
-        let mut line = String::new();
-        let read = BufReader::new(output).read_line(&mut line);
-        let ready = match (read, serde_json::from_str::<StartupInfo>(&line)) {
-            (Ok(_bytes), Ok(ready)) if !ready.nodes.is_empty() => ready,
-            _otherwise => {
-                // The process may still be running if its output could not be parsed.
-                let _killed = child.kill();
-                let _status = child.wait();
-                bail!("the node did not become ready; its output was:\n{line}{}", last_lines(&log));
-            }
-        };
-        Ok(Self { child, ready })
+        let mut process = Process::empty_demo(&mut Executable::current()?.command(), data)?;
+        let line = process.read_line()?;
+        let ready = serde_json::from_str(&line).with_context(|| format!("the demo printed {line:?}"))?;
+        Ok(Self { process, ready })
     }
 
     /// Shuts the node down and waits for it to exit.
     ///
     /// # Errors
     /// Fails if it exits unsuccessfully.
-    pub fn stop(mut self) -> anyhow::Result<()> {
-        terminate(&self.child)?;
-        let status = self.child.wait()?;
-        if status.success() { Ok(()) } else { bail!("the node exited with {status}") }
+    pub fn stop(self) -> anyhow::Result<()> {
+        Ok(self.process.terminate()?)
     }
-}
-
-impl Drop for ChildNode {
-    fn drop(&mut self) {
-        // Ignore errors: the process has either exited or cannot be killed.
-        if matches!(self.child.try_wait(), Ok(None)) {
-            let _killed = self.child.kill();
-            let _status = self.child.wait();
-        }
-    }
-}
-
-pub(crate) fn terminate(child: &Child) -> anyhow::Result<()> {
-    let pid = i32::try_from(child.id()).ok().and_then(rustix::process::Pid::from_raw);
-    let pid = pid.context("the node has no process id")?;
-    Ok(rustix::process::kill_process(pid, rustix::process::Signal::TERM)?)
-}
-
-pub(crate) fn last_lines(log: &Path) -> String {
-    let text = std::fs::read_to_string(log).unwrap_or_default();
-    let lines: Vec<_> = text.lines().collect();
-    lines[lines.len().saturating_sub(20)..].join("\n")
 }
 
 /// Resolves a node's URL to a socket address.

@@ -3,16 +3,15 @@
 //! The data directory is filled through the commit pipeline, with the clock set back. A real `marquee serve`
 //! then starts on it. Memory is read from `/proc`, so this needs Linux.
 
-use std::fs::File;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
-use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::future::try_join_all;
+use marquee_launcher::{Process, ReservedPort};
 use marquee_ledger::audit::audit;
 use marquee_ledger::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Command, EventId, HallId, PerformanceId};
@@ -24,9 +23,9 @@ use marquee_node::keys::KeyFolder;
 use marquee_node::replica::{Clock, Replica};
 use serde::Serialize;
 
+use crate::fleet::Executable;
 use crate::load::connection::Connection;
 use crate::load::request::Request;
-use crate::node::{SUBCOMMAND, last_lines, terminate};
 use crate::pipeline::{KeySource, Pipeline, Stadium, propose, system_clock};
 
 const ROWS: u32 = 15;
@@ -233,17 +232,6 @@ async fn create_performance(
     Ok(performance)
 }
 
-/// A child process that is killed on drop.
-struct NodeProcess(Child);
-
-impl Drop for NodeProcess {
-    fn drop(&mut self) {
-        // Ignore errors: the process has usually exited.
-        let _killed = self.0.kill();
-        let _status = self.0.wait();
-    }
-}
-
 /// Starts and stops a node. Returns its anonymous memory in MB and its startup time in milliseconds.
 async fn run_node(
     folder: &Path,
@@ -252,7 +240,7 @@ async fn run_node(
 ) -> anyhow::Result<(f64, f64)> {
     // No payment is made. The listener only reserves the gateway's port.
     let gateway = TcpListener::bind("127.0.0.1:0")?;
-    let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?;
+    let address = ReservedPort::find()?.keep();
     let (config, log, data) = (folder.join("node.toml"), folder.join("node.log"), folder.join("data"));
     let settings = format!(
         "[http]\nlisten = \"{address}\"\n[storage]\ndata_dir = {data:?}\ncache = \"{}MiB\"\n\
@@ -261,15 +249,12 @@ async fn run_node(
         gateway.local_addr()?
     );
     std::fs::write(&config, settings)?;
-    let mut marquee = std::process::Command::new(std::env::current_exe()?);
-    marquee.args([SUBCOMMAND, "serve", "--config"]).arg(&config);
-    marquee.stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(&log)?);
 
     let (path, began) = (format!("/v1/performances/{performance}"), Instant::now());
-    let mut node = NodeProcess(marquee.spawn().context("cannot start a node")?);
+    let mut node = Process::serve("the node", &mut Executable::current()?.command(), &config, Some(&log))?;
     while !is_served(address, &path).await {
-        let is_starting = node.0.try_wait()?.is_none() && began.elapsed() < START_TIMEOUT;
-        ensure!(is_starting, "the node does not serve {path}:\n{}", last_lines(&log));
+        node.check_running()?;
+        ensure!(began.elapsed() < START_TIMEOUT, "the node does not serve {path}:\n{}", node.log_tail());
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     let ready_ms = began.elapsed().as_secs_f64() * 1e3;
@@ -282,15 +267,14 @@ async fn run_node(
             break;
         }
     }
-    let status = std::fs::read_to_string(format!("/proc/{}/status", node.0.id()))?;
+    let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid()))?;
     let kib = status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.strip_suffix("kB"));
     let anonymous_mb =
         kib.context("the process status has no RssAnon")?.trim().parse::<f64>()? * 1_024.0 / 1e6;
 
     // Fail any call that waits for the gateway, so that it does not delay the shutdown.
     drop(gateway);
-    terminate(&node.0)?;
-    ensure!(node.0.wait()?.success(), "the node failed:\n{}", last_lines(&log));
+    node.terminate()?;
     Ok((anonymous_mb, ready_ms))
 }
 

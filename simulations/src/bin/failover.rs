@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use marquee_simulations::fleet::Executable;
-use marquee_simulations::fleet::failover::{FailoverReport, Fault, sell_with_faults};
+use marquee_simulations::fleet::failover::{FailoverReport, Fault, SaleOptions};
 use marquee_simulations::load::audit::Findings;
 use marquee_simulations::node;
 
@@ -37,6 +37,8 @@ struct Options {
     /// Number of buyers at each of the two followers.
     #[arg(long, default_value_t = 8)]
     buyers: usize,
+    #[command(flatten)]
+    sale: SaleOptions,
     /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
@@ -69,9 +71,9 @@ fn run(options: &Options) -> anyhow::Result<FailoverReport> {
     let times = |fault: &Fault| if *fault == Fault::Kill { options.rounds } else { options.others };
     let faults: Vec<_> = options.faults.iter().map(|fault| (*fault, times(fault))).collect();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let selling = sell_with_faults(Executable::current()?, data, &faults, options.buyers, |words| {
-        print_to_stderr(&words)
-    });
+    let selling = options
+        .sale
+        .sell(Executable::current()?, data, &faults, options.buyers, |words| print_to_stderr(&words));
     let sold = runtime.block_on(selling)?;
     let mut out = std::io::stdout().lock();
     if options.json {

@@ -20,7 +20,7 @@ const THINK_TIME: Duration = Duration::from_millis(20);
 /// Delay before a retry.
 const RETRY_DELAY: Duration = Duration::from_millis(5);
 /// Response timeout, after which a buyer tries another node.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A completed purchase and its timing.
 #[derive(Debug)]
@@ -87,6 +87,11 @@ impl Buyers {
     #[must_use]
     pub fn has_bought_since(&self, instant: Instant) -> bool {
         lock(&self.book).bought.iter().rev().any(|bought| bought.asked_at > instant)
+    }
+
+    /// Returns the first definite rejection. A rejected buyer stops.
+    pub(super) fn first_rejection(&self) -> Option<String> {
+        lock(&self.book).refused.first().cloned()
     }
 
     /// Lets every buyer finish its current purchase and returns the results.

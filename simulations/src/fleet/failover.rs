@@ -1,12 +1,16 @@
 //! A sale on real node processes during which leaders are killed, paused and partitioned.
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use clap::ValueEnum;
+use clap::{Args, ValueEnum};
+use futures_util::future::{LocalBoxFuture, try_join_all};
 use serde::Serialize;
+use tokio_util::sync::CancellationToken;
 
+use super::browser::Checkout;
 use super::buyer::{Buyers, PurchaseLog};
 use super::{Executable, Fleet, poll_until};
 use crate::load::audit::{Findings, read_back};
@@ -86,6 +90,31 @@ impl FailoverReport {
     }
 }
 
+/// Options that turn the benchmark into a test.
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub struct SaleOptions {
+    /// Number of additional guests who buy through the HTML forms, and resubmit the checkout after lost responses.
+    #[arg(long, default_value_t = 0)]
+    browsers: usize,
+    /// Use a small hall, and end each fault as soon as sales have resumed.
+    #[arg(long)]
+    quick: bool,
+}
+
+impl SaleOptions {
+    /// Like [`sell_with_faults`], with these options.
+    pub fn sell<'a>(
+        self,
+        program: Executable,
+        data: &'a Path,
+        faults: &'a [(Fault, u32)],
+        buyers: usize,
+        progress: fn(String),
+    ) -> LocalBoxFuture<'a, anyhow::Result<FailoverReport>> {
+        Box::pin(sell(program, data, faults, buyers, self, progress))
+    }
+}
+
 /// Sells single seats through the followers, with `buyers` buyers at each, while injecting each fault into
 /// the leader the given number of times. Then reads every purchase back and verifies the ledgers of all
 /// nodes. `tell` receives progress messages.
@@ -97,19 +126,41 @@ pub async fn sell_with_faults(
     data: &Path,
     faults: &[(Fault, u32)],
     buyers: usize,
+    tell: impl FnMut(String),
+) -> anyhow::Result<FailoverReport> {
+    sell(program, data, faults, buyers, SaleOptions::default(), tell).await
+}
+
+async fn sell(
+    program: Executable,
+    data: &Path,
+    faults: &[(Fault, u32)],
+    buyers: usize,
+    options: SaleOptions,
     mut tell: impl FnMut(String),
 ) -> anyhow::Result<FailoverReport> {
     let fleet = Fleet::start(program, NODE_COUNT, data).await?;
     let mut organizer = fleet.organizer(1).await?;
     let mut stage = LoadTestVenue::build(&mut organizer, "failover").await?;
-    let hall = stage.add_hall(&mut organizer, 100_000).await?;
+    let hall = stage.add_hall(&mut organizer, if options.quick { 10_000 } else { 100_000 }).await?;
     let performances = stage.add_performances(&mut organizer, &hall, 1).await?;
-    let group = fleet.group_of(1, stage.venue()).await?;
-    let home = fleet.groups(1).await?.get(&group).and_then(|view| view.home);
-    let preferred = home.context("the venue's group has no leader")?;
     let performance = performances.first().context("no performance was created")?.clone();
-    let mut sale =
-        FailoverRun { fleet, group, preferred, performance, buyers, rounds: 0, book: PurchaseLog::default() };
+    fleet.wait_for_performance(&performance).await?;
+    let group = fleet.group_of(1, stage.venue()).await?;
+    // A group has the number of its founding node, to which its leadership returns.
+    let preferred = group.trim_start_matches('g').parse()?;
+    let (book, browser_orders) = Default::default();
+    let mut sale = FailoverRun {
+        fleet,
+        group,
+        preferred,
+        performance,
+        buyers,
+        options,
+        rounds: 0,
+        book,
+        browser_orders,
+    };
     let mut outages = Vec::new();
     for (fault, times) in faults {
         if fault.cuts_links() && !sale.fleet.network().can_cut_links() {
@@ -130,6 +181,9 @@ pub async fn sell_with_faults(
         outage.booked_ms.sort_unstable();
         outages.push(outage);
     }
+    if options.browsers > 0 {
+        tell(format!("{} browsers reached their booking page", sale.browser_orders.len()));
+    }
     sale.finish(outages, performances).await
 }
 
@@ -140,8 +194,10 @@ struct FailoverRun {
     preferred: u8,
     performance: String,
     buyers: usize,
+    options: SaleOptions,
     rounds: u32,
     book: PurchaseLog,
+    browser_orders: Vec<AcquiredSeats>,
 }
 
 impl FailoverRun {
@@ -155,9 +211,48 @@ impl FailoverRun {
         let nodes: Vec<_> = others.iter().map(|member| self.fleet.address(*member)).collect();
         let run = format!("{:?}{}", fault, self.rounds).to_lowercase();
         let buyers = Buyers::start(&nodes, self.buyers, &self.performance, &run);
-        let warm = 20 * self.buyers;
-        poll_until("the first purchases", async || (buyers.purchase_count() >= warm).then_some(())).await?;
+        let warm = if self.options.quick { 2 } else { 20 } * self.buyers;
+        wait_for_buyers("the first purchases", &buyers, || buyers.purchase_count() >= warm).await?;
 
+        // These guests pay at the old leader, and resubmit at the new one.
+        let mut unanswered = Vec::new();
+        for nth in 0..self.options.browsers {
+            let mut checkout =
+                Checkout::open(&nodes, &self.performance, &format!("{run}-early-{nth}")).await?;
+            checkout.submit_and_lose_response().await?;
+            unanswered.push(checkout);
+        }
+        let (performance, stop) = (self.performance.clone(), CancellationToken::new());
+        let browse = |nth| buy_in_browsers(&nodes, &performance, format!("{run}-browser-{nth}"), &stop);
+        let browsing = try_join_all((0..self.options.browsers).map(browse));
+        let injecting = async {
+            let _stops_browsers = stop.drop_guard_ref();
+            self.inject(fault, &others, &buyers, unanswered).await
+        };
+        let (orders, [began, applied]) = tokio::try_join!(browsing, injecting)?;
+        self.browser_orders.extend(orders.into_iter().flatten());
+        let mut book = buyers.stop().await;
+        let afterwards = || book.bought.iter().filter(|bought| bought.asked_at > applied);
+        let held = afterwards().map(|bought| bought.held_at).min().context("nothing was held")?;
+        let booked = afterwards().map(|bought| bought.booked_at).min().context("nothing was bought")?;
+        self.book.bought.append(&mut book.bought);
+        self.book.refused.append(&mut book.refused);
+        self.book.asked_again += book.asked_again;
+        self.fleet.wait_until_replicated(NODE_COUNT.into()).await?;
+        Ok([held - began, booked - began])
+    }
+
+    /// Injects a fault, and ends it after sales have resumed. Returns the times before and after the injection.
+    async fn inject(
+        &mut self,
+        fault: Fault,
+        others: &[u8],
+        buyers: &Buyers,
+        unanswered: Vec<Checkout>,
+    ) -> anyhow::Result<[Instant; 2]> {
+        let replica = self.preferred;
+        // On a busy machine, the first purchases can cause an election.
+        self.fleet.wait_for_leader(&self.group, replica).await?;
         let began = Instant::now();
         match fault {
             Fault::Kill => self.fleet.kill(replica)?,
@@ -166,27 +261,19 @@ impl FailoverRun {
             Fault::Deaf => others.iter().try_for_each(|other| self.fleet.cut_link(*other, replica))?,
         }
         let applied = Instant::now();
-        poll_until("a purchase after the fault", async || buyers.has_bought_since(applied).then_some(()))
-            .await?;
-        if let Some(lasts) = fault.duration() {
+        wait_for_buyers("a purchase during the fault", buyers, || buyers.has_bought_since(applied)).await?;
+        self.browser_orders.extend(try_join_all(unanswered.into_iter().map(Checkout::submit)).await?);
+        if let Some(lasts) = fault.duration().filter(|_lasts| !self.options.quick) {
             tokio::time::sleep_until((began + lasts).into()).await;
         }
         match fault {
-            Fault::Kill => self.fleet.start_member(replica)?,
+            Fault::Kill => self.fleet.restart(replica).await?,
             Fault::Pause => self.fleet.resume(replica)?,
             Fault::Cut | Fault::Deaf => self.fleet.heal()?,
         }
-        tokio::time::sleep(TIME_AFTER_FAULT).await;
-        let mut book = buyers.stop().await;
-        let afterwards = || book.bought.iter().filter(|bought| bought.asked_at > applied);
-        let held = afterwards().map(|bought| bought.held_at).min().context("nothing was held")?;
-        let booked = afterwards().map(|bought| bought.booked_at).min().context("nothing was bought")?;
-        self.book.bought.append(&mut book.bought);
-        self.book.refused.append(&mut book.refused);
-        self.book.asked_again += book.asked_again;
-        self.fleet.wait_until_ready(replica).await?;
-        self.fleet.wait_until_replicated(NODE_COUNT.into()).await?;
-        Ok([held - began, booked - began])
+        let ended = Instant::now() + if self.options.quick { Duration::ZERO } else { TIME_AFTER_FAULT };
+        wait_for_buyers("a purchase after the fault", buyers, || buyers.has_bought_since(ended)).await?;
+        Ok([began, applied])
     }
 
     async fn finish(
@@ -195,10 +282,12 @@ impl FailoverRun {
         performances: Vec<String>,
     ) -> anyhow::Result<FailoverReport> {
         let PurchaseLog { bought, refused, asked_again } = self.book;
-        let possessions: Vec<AcquiredSeats> = bought.into_iter().map(|bought| bought.possession).collect();
+        let possessions: Vec<AcquiredSeats> =
+            bought.into_iter().map(|bought| bought.possession).chain(self.browser_orders).collect();
         let bought = possessions.len();
         let wish =
             PurchaseParams { performances, tickets: 1, card: "card_ok".to_owned(), run: String::new() };
+        self.fleet.wait_for_leader(&self.group, self.preferred).await?;
         let mut organizer = self.fleet.organizer(self.preferred).await?;
         let findings =
             read_back(&mut organizer, &wish, CustomerTask::Purchase, possessions, |_read| {}).await?;
@@ -210,4 +299,27 @@ impl FailoverRun {
         }
         Ok(FailoverReport { has_links, outages, bought, asked_again, refused, findings })
     }
+}
+
+async fn wait_for_buyers(what: &str, buyers: &Buyers, is_done: impl Fn() -> bool) -> anyhow::Result<()> {
+    let waited = poll_until(what, async || is_done().then_some(())).await;
+    waited.with_context(|| format!("first rejection of a buyer: {:?}", buyers.first_rejection()))
+}
+
+/// Buys as one new guest after another. Every second guest loses the first response to the checkout form.
+async fn buy_in_browsers(
+    nodes: &[SocketAddr],
+    performance: &str,
+    name: String,
+    stop: &CancellationToken,
+) -> anyhow::Result<Vec<AcquiredSeats>> {
+    let mut orders = Vec::new();
+    while !stop.is_cancelled() {
+        let mut checkout = Checkout::open(nodes, performance, &format!("{name}-{}", orders.len())).await?;
+        if orders.len() % 2 == 1 {
+            checkout.submit_and_lose_response().await?;
+        }
+        orders.push(checkout.submit().await?);
+    }
+    Ok(orders)
 }

@@ -7,9 +7,9 @@
 //! through the other nodes and record the responses.
 
 pub mod archive_cost;
+mod browser;
 pub mod buyer;
 pub mod failover;
-mod member;
 mod network;
 pub mod office;
 mod settings;
@@ -19,13 +19,12 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::Child;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use marquee_launcher::Process;
 use serde_json::{Value, json};
 
-use self::member::MemberProcess;
 pub use self::network::FleetNetwork;
 #[doc(hidden)]
 pub use crate::compat::fleet::*;
@@ -66,8 +65,8 @@ pub struct Fleet {
     ground: FleetNetwork,
     program: Executable,
     folder: PathBuf,
-    members: BTreeMap<u8, MemberProcess>,
-    gateway: Option<Child>,
+    members: BTreeMap<u8, Process>,
+    _gateway: Process,
 }
 
 /// A group's leader and replication status.
@@ -89,8 +88,8 @@ impl Fleet {
     pub async fn start(program: Executable, nodes: u8, folder: &Path) -> anyhow::Result<Self> {
         let ground = FleetNetwork::choose()?;
         let folder = folder.to_owned();
-        let mut fleet = Self { ground, program, folder, members: BTreeMap::new(), gateway: None };
-        fleet.start_gateway().await?;
+        let gateway = Process::gateway(&mut program.command(), settings::gateway_address(&ground), &folder)?;
+        let mut fleet = Self { ground, program, folder, members: BTreeMap::new(), _gateway: gateway };
         fleet.init_cluster().await?;
         for member in 2..=nodes {
             fleet.join(member).await?;
@@ -128,16 +127,6 @@ impl Fleet {
         settings::member_data_dir(&self.folder, member)
     }
 
-    async fn start_gateway(&mut self) -> anyhow::Result<()> {
-        let address = settings::gateway_address(&self.ground);
-        let log = std::fs::File::create(self.folder.join("gateway.log"))?;
-        let mut gateway = self.program.command();
-        gateway.args(["gateway", "--listen", &address.to_string()]);
-        self.gateway = Some(gateway.stdout(std::process::Stdio::null()).stderr(log).spawn()?);
-        poll_until("the gateway", async || tokio::net::TcpStream::connect(address).await.ok()).await?;
-        Ok(())
-    }
-
     async fn init_cluster(&mut self) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, 1, "")?;
         self.run(1, &["cluster", "init", "--name", "fleet", "--config", &file], "").await?;
@@ -165,7 +154,7 @@ impl Fleet {
     async fn join_with_token(&mut self, member: u8, form: &Value) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, member, "")?;
         let mut operator = self.sign_in(1, OPERATOR_EMAIL).await?;
-        let made: Value = operator.call("POST", "/v1/cluster/tokens", Some(form)).await?;
+        let made: Value = operator.create("/v1/cluster/tokens", form).await?;
         let token = made["token"].as_str().context("the response has no join token")?;
         let at = settings::quic_address(&self.ground, 1).to_string();
         let join = ["cluster", "join", &at, "--token", token, "--config", &file];
@@ -192,9 +181,27 @@ impl Fleet {
             !self.members.contains_key(&member),
             "member {member} is running, so its IP address is in use"
         );
+        let finished = self.spawn(member, &self.program, arguments)?.finish(input).await;
+        finished.map(drop).with_context(|| format!("marquee {}", arguments.join(" ")))
+    }
+
+    /// Starts a `marquee` command at a member's IP address.
+    fn spawn(&self, member: u8, program: &Executable, arguments: &[&str]) -> anyhow::Result<Process> {
+        let mut command = self.ground.deferred_command();
+        command.arg(&program.file).args(&program.before).args(arguments);
         let log = self.folder.join(format!("{member}.log"));
-        let running = MemberProcess::spawn(&self.ground, &self.program, member, arguments, &log)?;
-        running.finish(input).await.with_context(|| format!("marquee {}", arguments.join(" ")))
+        let mut process = Process::spawn(&format!("member {member}"), &mut command, Some(&log))?;
+        self.ground.connect(member, process.pid())?;
+        process.write_input("go\n");
+        Ok(process)
+    }
+
+    fn process(&self, member: u8) -> anyhow::Result<&Process> {
+        self.members.get(&member).context("the member is not running")
+    }
+
+    fn take_process(&mut self, member: u8) -> anyhow::Result<Process> {
+        self.members.remove(&member).context("the member is not running")
     }
 
     /// Starts a stopped member and waits until it responds.
@@ -215,10 +222,8 @@ impl Fleet {
     }
 
     fn start_member_as(&mut self, member: u8, program: &Executable) -> anyhow::Result<()> {
-        let file = settings::file_path(&self.folder, member).display().to_string();
-        let log = self.folder.join(format!("{member}.log"));
-        let arguments = ["serve", "--stop-with-input", "--config", &file];
-        let running = MemberProcess::spawn(&self.ground, program, member, &arguments, &log)?;
+        let running =
+            self.spawn(member, program, &["serve", "--stop-with-input", "--config", &self.settings(member)])?;
         self.members.insert(member, running);
         Ok(())
     }
@@ -230,7 +235,7 @@ impl Fleet {
     pub async fn wait_until_ready(&mut self, member: u8) -> anyhow::Result<()> {
         let address = self.address(member);
         let running = self.members.get_mut(&member).context("the member is not running")?;
-        running.wait_until_ready(address).await
+        Ok(running.wait_until_healthy(address).await?)
     }
 
     /// Kills a member with SIGKILL.
@@ -238,7 +243,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn kill(&mut self, member: u8) -> anyhow::Result<()> {
-        self.members.remove(&member).context("the member is not running")?.kill()
+        self.take_process(member).map(Process::kill)
     }
 
     /// Waits for a member to exit with an error by itself, and returns the end of its log.
@@ -246,7 +251,9 @@ impl Fleet {
     /// # Errors
     /// Fails if it keeps running or exits successfully.
     pub async fn wait_for_failure(&mut self, member: u8) -> anyhow::Result<String> {
-        self.members.remove(&member).context("the member is not running")?.wait_for_failure().await
+        let mut process = self.take_process(member)?;
+        ensure!(!process.wait_for_exit().await?.success(), "member {member} was expected to fail");
+        Ok(process.log_tail())
     }
 
     /// Returns the path of a member's settings file.
@@ -260,7 +267,7 @@ impl Fleet {
     /// # Errors
     /// Fails if it exits unsuccessfully.
     pub async fn stop(&mut self, member: u8) -> anyhow::Result<()> {
-        self.members.remove(&member).context("the member is not running")?.finish("").await
+        Ok(self.take_process(member)?.finish("").await.map(drop)?)
     }
 
     /// Suspends a member with SIGSTOP.
@@ -268,7 +275,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn pause(&self, member: u8) -> anyhow::Result<()> {
-        self.members.get(&member).context("the member is not running")?.signal(rustix::process::Signal::STOP)
+        Ok(self.process(member)?.signal(rustix::process::Signal::STOP)?)
     }
 
     /// Resumes a member with SIGCONT.
@@ -276,7 +283,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn resume(&self, member: u8) -> anyhow::Result<()> {
-        self.members.get(&member).context("the member is not running")?.signal(rustix::process::Signal::CONT)
+        Ok(self.process(member)?.signal(rustix::process::Signal::CONT)?)
     }
 
     /// Drops all packets from one member to another.
@@ -284,8 +291,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the [network](FleetNetwork) does not use namespaces.
     pub fn cut_link(&self, from: u8, to: u8) -> anyhow::Result<()> {
-        let receiver = self.members.get(&to).context("the member is not running")?;
-        self.ground.cut_link(from, receiver.pid())
+        self.ground.cut_link(from, self.process(to)?.pid())
     }
 
     /// Partitions a member from all other members in both directions. Clients can still reach it.
@@ -336,7 +342,10 @@ impl Fleet {
     /// # Errors
     /// Fails if the member does not respond.
     pub async fn groups(&self, member: u8) -> anyhow::Result<BTreeMap<String, GroupView>> {
-        let mut operator = self.sign_in(member, OPERATOR_EMAIL).await?;
+        Self::read_groups(&mut self.operator(member).await?).await
+    }
+
+    async fn read_groups(operator: &mut Session) -> anyhow::Result<BTreeMap<String, GroupView>> {
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await?;
         let groups = cluster["groups"].as_array().context("the cluster status lists no groups")?;
         let number = |node: &Value| node.as_str()?.strip_prefix('n')?.parse().ok();
@@ -374,8 +383,9 @@ impl Fleet {
     /// Fails on timeout.
     pub async fn wait_until_replicated(&self, voters: usize) -> anyhow::Result<()> {
         let member = self.running().next().context("no node is running")?;
+        let mut operator = self.operator(member).await?;
         let is_whole = async || {
-            let groups = self.groups(member).await.ok()?;
+            let groups = Self::read_groups(&mut operator).await.ok()?;
             let is_so = |view: &GroupView| view.home.is_some() && view.voters == voters && view.lag_max <= 64;
             (groups.len() >= voters && groups.values().all(is_so)).then_some(())
         };
@@ -387,11 +397,22 @@ impl Fleet {
     /// # Errors
     /// Fails on timeout.
     pub async fn wait_for_leader(&self, group: &str, home: u8) -> anyhow::Result<()> {
+        let mut operator = self.operator(home).await?;
         let is_home = async || {
-            let groups = self.groups(home).await.ok()?;
+            let groups = Self::read_groups(&mut operator).await.ok()?;
             (groups.get(group)?.home == Some(home)).then_some(())
         };
         poll_until("the expected group leader", is_home).await
+    }
+
+    /// Waits until the catalog of every running member has the performance.
+    async fn wait_for_performance(&self, performance: &str) -> anyhow::Result<()> {
+        let path = format!("/v1/performances/{performance}");
+        for member in self.running() {
+            let mut guest = office::client::Client::new(self.address(member));
+            poll_until("the performance in every catalog", async || guest.get(&path).await.ok()).await?;
+        }
+        Ok(())
     }
 
     /// Shuts all nodes down gracefully.
@@ -424,20 +445,10 @@ impl Fleet {
 }
 
 impl Executable {
-    fn command(&self) -> std::process::Command {
+    pub(crate) fn command(&self) -> std::process::Command {
         let mut command = std::process::Command::new(&self.file);
         command.args(&self.before).stdin(std::process::Stdio::null());
         command
-    }
-}
-
-impl Drop for Fleet {
-    fn drop(&mut self) {
-        if let Some(mut gateway) = self.gateway.take() {
-            // Ignore errors: the process may already have exited.
-            let _killed = gateway.kill();
-            let _status = gateway.wait();
-        }
     }
 }
 

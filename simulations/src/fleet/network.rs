@@ -111,7 +111,7 @@ impl FleetNetwork {
             Self::Loopback { .. } => ("sh", WAIT[1..].to_vec()),
         };
         let mut command = Command::new(program);
-        command.args(arguments).stdin(Stdio::piped());
+        command.args(arguments);
         command
     }
 

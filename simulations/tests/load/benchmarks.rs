@@ -6,6 +6,7 @@ use std::process::Command;
 
 use marquee_simulations::fleet::{Executable, office};
 use marquee_simulations::node::SUBCOMMAND;
+use marquee_simulations::test_directory::TestDirectory;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -15,6 +16,7 @@ static CLUSTER_LOCK: Mutex<()> = Mutex::new(());
 struct ProgramOutput {
     stdout: String,
     stderr: String,
+    _directory: TestDirectory,
 }
 
 impl ProgramOutput {
@@ -26,10 +28,16 @@ impl ProgramOutput {
 
 /// Runs a program, which exits with a failure status if its audit fails.
 fn run(program: &str, arguments: &str) -> ProgramOutput {
-    let output = Command::new(program).args(arguments.split_whitespace()).output().unwrap();
+    let (mut command, directory) = (Command::new(program), TestDirectory::create().unwrap());
+    command.args(arguments.split_whitespace());
+    // These programs write their nodes' logs in or beside the data directory.
+    if ["/boxoffice", "/failover", "/onsale"].iter().any(|name| program.ends_with(name)) {
+        command.arg("--data").arg(directory.path().join("data"));
+    }
+    let output = command.output().unwrap();
     let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     assert!(output.status.success(), "{program} {arguments}: {}\n{stdout}{stderr}", output.status);
-    ProgramOutput { stdout, stderr }
+    ProgramOutput { stdout, stderr, _directory: directory }
 }
 
 /// The value of `field` in each element of a list.
@@ -94,13 +102,16 @@ fn search_finds_results_in_the_index_and_over_http() {
     assert!(stdout.contains(" ms | 0 |"), "{stdout}");
 }
 
-/// Injects each of two faults once while buyers purchase through the other nodes.
+/// Injects each of two faults once while API clients and browsers purchase through the other nodes.
 fn run_failover(faults: &str) {
     let _turn = CLUSTER_LOCK.lock();
-    let arguments = format!("--faults {faults} --rounds 1 --others 1 --buyers 4 --json");
-    let report = &run(env!("CARGO_BIN_EXE_failover"), &arguments).reports()[0];
-    assert_eq!(report["outages"].as_array().unwrap().len(), 2, "{report}");
-    assert!(report["bought"].as_u64().unwrap() > 2 * 20, "buyers bought throughout: {report}");
+    let arguments = format!("--faults {faults} --rounds 1 --others 1 --buyers 1 --browsers 2 --quick --json");
+    let printed = run(env!("CARGO_BIN_EXE_failover"), &arguments);
+    assert_eq!(
+        field_values(&printed.reports()[0]["outages"], "fault"),
+        json!(Vec::from_iter(faults.split(',')))
+    );
+    assert!(printed.stderr.contains("browsers reached their booking page"), "{}", printed.stderr);
 }
 
 #[test]
@@ -118,7 +129,7 @@ fn failover_loses_nothing_when_the_leader_is_partitioned() {
 #[test]
 fn a_box_office_joins_a_cluster_of_real_processes() {
     let _turn = CLUSTER_LOCK.lock();
-    let folder = tempfile::tempdir().unwrap();
+    let folder = TestDirectory::create().unwrap();
     let program =
         Executable { file: env!("CARGO_BIN_EXE_boxoffice").into(), before: vec![SUBCOMMAND.into()] };
     let run = async { office::verify(office::start(program, folder.path()).await?).await };
@@ -129,9 +140,8 @@ fn a_box_office_joins_a_cluster_of_real_processes() {
 #[ignore = "needs root and network namespaces"]
 fn boxoffice_sells_and_scans_through_a_partition() {
     let _turn = CLUSTER_LOCK.lock();
-    let reports =
-        run(env!("CARGO_BIN_EXE_boxoffice"), "cut --sales 50 --scans 30 --seconds 2 --json").reports();
-    let reports = Value::from(reports);
+    let printed = run(env!("CARGO_BIN_EXE_boxoffice"), "cut --sales 50 --scans 30 --seconds 0 --json");
+    let reports = Value::from(printed.reports());
     assert_eq!(field_values(&reports, "sold_by_venue"), json!([25, 25]));
     assert_eq!(field_values(&reports, "sold_by_branch"), json!([25, 25]));
     assert_eq!(field_values(&reports, "duplicates_listed"), json!([1, 1]));

@@ -1,25 +1,21 @@
 //! Continuous backup and point-in-time restore, to a directory and to an S3-compatible server.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
 
 use hyper::Method;
+use marquee_launcher::Process;
 use marquee_simulations::fleet::Fleet;
 use serde_json::{Value, json};
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
 use crate::backup::{purchase, run_json, start_cluster};
 use crate::client::Client;
-use crate::process::{DemoProcess, binary_path, create_temp_dir, decode_utf8, poll_until, run, serve};
+use crate::process::{
+    DemoProcess, create_temp_dir, decode_utf8, poll_until, reserve_address, run, serve, start_gateway,
+};
 use crate::venue::{TestVenue, order_body};
-
-fn free_ports<const COUNT: usize>() -> [u16; COUNT] {
-    let listeners = [(); COUNT].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    listeners.map(|listener| listener.local_addr().unwrap().port())
-}
 
 /// A payment gateway, and the settings of standalone nodes that share an archive. One node runs at a time.
 struct ArchiveFixture {
@@ -28,29 +24,28 @@ struct ArchiveFixture {
     settings: String,
     url: String,
     monitor: Client,
-    _gateway: Child,
+    _gateway: Process,
 }
 
 impl ArchiveFixture {
     /// `archive` has the lines of `[cluster.archive]`, except the key.
     fn new(folder: &Path, archive: &str) -> Self {
-        let [http, monitor, gateway] = free_ports::<3>().map(|port| format!("127.0.0.1:{port}"));
+        let (http, monitor) = (reserve_address(), reserve_address());
+        let (_gateway, gateway) = start_gateway(folder);
         let key = folder.join("archive.key");
         fs::write(&key, "a1".repeat(32)).unwrap();
         let settings = format!(
             "sync_interval = \"10ms\"\n[http]\nlisten = \"{http}\"\nmonitor = \"{monitor}\"\n\
              [limits]\nloopback_exempt = true\n\
-             [cluster.payments]\ngateway = \"sandbox\"\nurl = \"http://{gateway}\"\n\
+             [cluster.payments]\ngateway = \"sandbox\"\nurl = \"{gateway}\"\n\
              [cluster.archive]\nkey_file = {key:?}\n{archive}\n"
         );
-        let mut command = Command::new(binary_path());
-        command.args(["gateway", "--listen", &gateway]).stdout(Stdio::null()).stderr(Stdio::null());
         Self {
             folder: folder.to_owned(),
             settings,
             url: format!("http://{http}"),
             monitor: Client::new(&format!("http://{monitor}")),
-            _gateway: command.kill_on_drop(true).spawn().unwrap(),
+            _gateway,
         }
     }
 
@@ -72,7 +67,7 @@ impl ArchiveFixture {
         venue
     }
 
-    async fn start(&self, node: &str) -> Child {
+    async fn start(&self, node: &str) -> Process {
         serve(&self.config(node), &self.url).await
     }
 
@@ -124,18 +119,18 @@ impl ArchiveFixture {
 /// Sells three and then two tickets, loses the node, and restores it. Returns a time between the two sales.
 async fn sell_kill_and_restore(fixture: &ArchiveFixture) -> String {
     let venue = fixture.create("first").await;
-    let mut node = fixture.start("first").await;
+    let node = fixture.start("first").await;
     fixture.wait_until_archived(0, &[]).await;
     fixture.buy(&venue, 3).await;
     fixture.wait_until_archived(3, &[]).await;
     let between = jiff::Timestamp::now().to_string();
     // After a crash, the node continues the same chain.
-    node.kill().await.unwrap();
+    node.kill();
     node = fixture.start("first").await;
     fixture.buy(&venue, 2).await;
     fixture.wait_until_archived(5, &[]).await;
     fixture.wait_until_archived(3, &["--until", &between]).await;
-    node.kill().await.unwrap();
+    node.kill();
 
     assert_eq!(fixture.count_tickets("latest", &["restore"]).await, Ok(5));
     assert_eq!(fixture.count_tickets("earlier", &["restore", "--until", &between]).await, Ok(3));
@@ -150,11 +145,11 @@ async fn sell_kill_and_restore(fixture: &ArchiveFixture) -> String {
 
 /// Starts the node that was restored to `between`, and then another cluster, on the same archive.
 async fn continue_after_restore(fixture: &ArchiveFixture, between: &str) {
-    let mut node = fixture.start("earlier").await;
+    let node = fixture.start("earlier").await;
     // The later sale belongs to the abandoned history.
     fixture.wait_until_archived(3, &[]).await;
     fixture.wait_until_archived(3, &["--until", between]).await;
-    node.kill().await.unwrap();
+    node.kill();
 
     fixture.create("stranger").await;
     let _node = fixture.start("stranger").await;
@@ -208,9 +203,9 @@ async fn sales_continue_while_the_archive_is_unreachable_and_the_gap_is_recorded
     let folder = create_temp_dir();
     let fixture = ArchiveFixture::with_directory(folder.path(), "log_entries = 256");
     let venue = fixture.create("node").await;
-    let mut node = fixture.start("node").await;
+    let node = fixture.start("node").await;
     fixture.wait_until_archived(0, &[]).await;
-    node.kill().await.unwrap();
+    node.kill();
     let (archive, away) = (folder.path().join("archive"), folder.path().join("away"));
     fs::rename(&archive, &away).unwrap();
     fs::write(&archive, "not a directory").unwrap();
@@ -222,7 +217,7 @@ async fn sales_continue_while_the_archive_is_unreachable_and_the_gap_is_recorded
         fixture.buy(&venue, 1).await;
     }
     fixture.wait_until_positive("marquee_archive_lag_seconds").await;
-    node.kill().await.unwrap();
+    node.kill();
     fs::remove_file(&archive).unwrap();
     fs::rename(&away, &archive).unwrap();
 
@@ -239,14 +234,14 @@ async fn expired_snapshots_and_segments_are_deleted() {
     let fixture =
         ArchiveFixture::with_directory(folder.path(), "snapshot_interval = \"1s\"\nretention = \"1s\"");
     let (venue, archive) = (fixture.create("node").await, folder.path().join("archive"));
-    let mut node = fixture.start("node").await;
+    let node = fixture.start("node").await;
     let first =
         async |kind: &str| poll_until(kind, async || objects(&archive, kind).into_iter().next()).await;
     let expiring = [first("log").await, first("snapshots").await];
     fixture.buy(&venue, 2).await;
     poll_until("the deletion", async || expiring.iter().all(|object| !object.exists()).then_some(())).await;
     fixture.wait_until_archived(2, &[]).await;
-    node.kill().await.unwrap();
+    node.kill();
     assert_eq!(fixture.count_tickets("restored", &["restore"]).await, Ok(2));
 }
 
@@ -256,7 +251,7 @@ async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_fi
     let folder = create_temp_dir();
     let mut fixture = ArchiveFixture::with_directory(folder.path(), "");
     let venue = fixture.create("first").await;
-    let mut node = fixture.start("first").await;
+    let node = fixture.start("first").await;
     let (guest, email, password) = (Client::new(&fixture.url), "leaving@example.org", "correct horse");
     let account = json!({"email": email, "password": password, "name": NAME});
     guest.post("/v1/accounts", &account).await.expect_status(201);
@@ -271,7 +266,7 @@ async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_fi
     let archive = folder.path().join("archive");
     poll_until("the erasure to be listed", async || objects(&archive, "erasures").pop()).await;
     fixture.wait_until_archived(2, &["--until", &before]).await;
-    node.kill().await.unwrap();
+    node.kill();
     assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &before]).await, Ok(2));
 
     let has_name = |node: &str| {
@@ -287,12 +282,10 @@ async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_fi
         let session = Client::new(&fixture.url).post("/v1/sessions", &credentials).await;
         assert_eq!(session.status, 401, "{name}");
         poll_until("the name to leave the files", async || (!has_name(name)).then_some(())).await;
-        node.kill().await.unwrap();
+        node.kill();
     }
 }
 
-/// `docs/backup.md` promises that losing every node loses at most this period of sales.
-const LOSS_MAX: Duration = Duration::from_secs(5);
 /// A PNG file of 2 by 2 pixels.
 const IMAGE: &[u8] =
     b"\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x02\x00\x00\x00\x02\x08\x02\x00\x00\x00\
@@ -413,7 +406,11 @@ async fn archive_of_a_cluster_survives_a_venue_move_a_leader_change_and_total_lo
     for _purchase in 0..4 {
         orders.push(purchase(&mut organizer, &performance).await);
     }
-    tokio::time::sleep(LOSS_MAX).await;
+    poll_until("the last sales in the archive", async || {
+        (run_json(&["backup", "verify", "--config", &settings]).await.1["tickets_valid"] == orders.len())
+            .then_some(())
+    })
+    .await;
     for member in fleet.running().collect::<Vec<_>>() {
         fleet.kill(member).unwrap();
     }
@@ -458,11 +455,12 @@ async fn archive_in_seaweedfs_restores_a_point_in_time() {
                  -master.volumeSizeLimitMB=16 -volume.max=64 -volume.minFreeSpace=0 -filer.localSocket=filer.sock \
                  -s3 -s3.config=s3.json -s3.port.iceberg=0 -s3.localSocket=s3.sock";
     weed.args(flags.split_whitespace()).current_dir(folder.path());
-    let ports = free_ports::<8>();
+    let ports = [(); 8].map(|()| reserve_address().port());
     for (service, ports) in ["s3", "master", "volume", "filer"].into_iter().zip(ports.chunks(2)) {
         weed.args([format!("-{service}.port={}", ports[0]), format!("-{service}.port.grpc={}", ports[1])]);
     }
-    let _server = weed.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap();
+    let _server =
+        Process::spawn("SeaweedFS", weed.as_std_mut(), Some(&folder.path().join("weed.log"))).unwrap();
     let endpoint = format!("http://127.0.0.1:{}", ports[0]);
     poll_until("the bucket", async || {
         let flags = "-sf -m 10 --noproxy * --aws-sigv4 aws:amz:us-east-1:s3 -u test:test-secret -X PUT";

@@ -1,12 +1,12 @@
 //! `marquee cluster drill chaos` at its smallest size. `tests/run full` runs every kind of fault.
 
 use std::path::Path;
-use std::process::Stdio;
 
-use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use marquee_launcher::Process;
+use rustix::process::{Pid, Signal, test_kill_process};
 use serde_json::Value;
 
-use crate::process::{TEST_TIMEOUT, binary_path, create_temp_dir, decode_utf8, poll_until, run};
+use crate::process::{create_temp_dir, decode_utf8, marquee, poll_until, run};
 
 fn entry_count(directory: &Path) -> usize {
     std::fs::read_dir(directory).unwrap().count()
@@ -44,13 +44,13 @@ fn find_node_process(directory: &Path) -> Option<Pid> {
 #[tokio::test]
 async fn interrupted_chaos_drill_removes_its_nodes_and_data() {
     let folder = create_temp_dir();
-    let mut command = tokio::process::Command::new(binary_path());
+    let mut command = marquee();
     command.args(["cluster", "drill", "chaos", "--temp-dir"]).arg(folder.path());
-    let mut drill = command.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap();
+    let logs = create_temp_dir();
+    let mut drill = Process::spawn("the drill", &mut command, Some(&logs.path().join("drill.log"))).unwrap();
     let node = poll_until("the drill's first node", async || find_node_process(folder.path())).await;
-    kill_process(Pid::from_raw(drill.id().unwrap().try_into().unwrap()).unwrap(), Signal::INT).unwrap();
-    let status = tokio::time::timeout(TEST_TIMEOUT, drill.wait()).await.unwrap().unwrap();
-    assert_eq!(status.code(), Some(1));
+    drill.signal(Signal::INT).unwrap();
+    assert_eq!(drill.wait_for_exit().await.unwrap().code(), Some(1));
     assert!(test_kill_process(node).is_err(), "the node is still running");
     assert_eq!(entry_count(folder.path()), 0);
 }

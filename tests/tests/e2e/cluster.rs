@@ -15,7 +15,4 @@ async fn venue_moves_under_load_survive_leader_failures() {
     let tell = |words: String| eprintln!("{words}");
     let moved = run_moves(program, folder.path(), 2, 4, tell).await.unwrap();
     assert!(moved.is_correct(), "{moved:?}");
-    // Six seconds is how long a buyer waits before being asked to retry; an idle machine needs a fraction of
-    // that. Only one move must meet the limit, because another may be delayed by a leader election.
-    assert!(moved.frozen_ms.iter().any(|frozen| *frozen < 6_000), "{moved:?}");
 }

@@ -43,7 +43,7 @@ async fn no_acknowledged_sale_is_lost_across_repeated_kills() {
         let crowd = BuyerPool::start(&demo, &stage, round);
         // Kill the node after a random number of sales, not after a fixed time.
         crowd.wait_for_purchases(5 + fastrand::usize(..15)).await;
-        demo.kill().await;
+        demo.kill();
         let (bought, unanswered) = crowd.join().await;
         assert!(bought.len() >= 5, "some sales must complete before the kill");
         acknowledged.extend(bought);

@@ -73,14 +73,14 @@ async fn the_tutorial_prints_the_output_that_it_shows() {
         .env("TMPDIR", folder.path())
         .current_dir(folder.path())
         .stdin(Stdio::null())
-        .stdout(fs::File::create(file("stdout")).unwrap())
-        .stderr(fs::File::create(file("stderr")).unwrap())
+        .stdout(fs::File::create(file("stdout.log")).unwrap())
+        .stderr(fs::File::create(file("stderr.log")).unwrap())
         .process_group(0)
         .spawn()
         .unwrap();
     let _group = ProcessGroup(Pid::from_raw(shell.id().unwrap().try_into().unwrap()).unwrap());
     let status = tokio::time::timeout(2 * TEST_TIMEOUT, shell.wait()).await;
-    let (stdout, trace) = (read(file("stdout")), read(file("stderr")));
+    let (stdout, trace) = (read(file("stdout.log")), read(file("stderr.log")));
     assert!(matches!(status, Ok(Ok(status)) if status.success()), "{status:?}\n{stdout}\n{trace}");
     assert_eq!(stdout, code_blocks(&page, "text"), "{trace}");
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::{TcpListener, UdpSocket};
+use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -11,10 +11,11 @@ use std::time::{Duration, SystemTime};
 use marquee_mail::mock_smtp::MockSmtpServer;
 use marquee_simulations::fleet::{Executable, Fleet};
 use serde_json::Value;
-use tokio::io::{AsyncBufReadExt, BufReader};
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
-use crate::process::{binary_path, create_temp_dir, decode_utf8, poll_until, run, serve};
+use crate::process::{
+    binary_path, create_temp_dir, decode_utf8, poll_until, reserve_address, run, serve, start_gateway,
+};
 
 /// The output of `marquee doctor --json`.
 #[derive(Debug)]
@@ -62,16 +63,6 @@ impl Report {
     }
 }
 
-/// Starts the sandbox gateway and returns its URL.
-async fn start_gateway() -> (Child, String) {
-    let mut command = Command::new(binary_path());
-    command.args(["gateway", "--listen", "127.0.0.1:0"]).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut child = command.kill_on_drop(true).spawn().unwrap();
-    let mut line = String::new();
-    BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut line).await.unwrap();
-    (child, line.split_whitespace().last().unwrap().to_owned())
-}
-
 /// Writes a storage key that consists of the bytes from `first` upward.
 fn write_key(file: &Path, first: u8, mode: u32) {
     fs::write(file, (first..first + 64).map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat())
@@ -97,8 +88,8 @@ fn list_files(directory: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
 async fn doctor_passes_a_healthy_node_and_explains_a_broken_one() {
     let folder = create_temp_dir();
     let [data, config, key] = ["data", "node.toml", "storage.key"].map(|name| folder.path().join(name));
-    let ((_gateway, gateway), smtp) = (start_gateway().await, MockSmtpServer::start(10).await);
-    let address = TcpListener::bind("127.0.0.3:0").unwrap().local_addr().unwrap();
+    let ((_gateway, gateway), smtp) = (start_gateway(folder.path()), MockSmtpServer::start(10).await);
+    let address = reserve_address();
     let settings = format!(
         "http.listen = '{address}'\nstorage.data_dir = {data:?}\nstorage.encryption = {{ key_file = {key:?} }}\n\
          [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{}' }}]\n\
@@ -111,7 +102,7 @@ async fn doctor_passes_a_healthy_node_and_explains_a_broken_one() {
     let report = Report::run(&config).await;
     assert!(report.failed().is_empty() && !data.exists(), "{report:#?}");
 
-    let mut node = serve(&config, &format!("http://{address}")).await;
+    let node = serve(&config, &format!("http://{address}")).await;
     let report = Report::run(&config).await;
     assert!(report.failed().is_empty(), "{report:#?}");
     report.assert_has("node", "ok", "running");
@@ -120,7 +111,7 @@ async fn doctor_passes_a_healthy_node_and_explains_a_broken_one() {
     report.assert_has("gateway", "ok", "accepted");
     report.assert_has("mail", "ok", "accepted");
 
-    node.kill().await.unwrap();
+    node.kill();
     let before = list_files(&data);
     let report = Report::run(&config).await;
     assert!(report.failed().is_empty(), "{report:#?}");
@@ -152,7 +143,7 @@ async fn doctor_passes_a_healthy_node_and_explains_a_broken_one() {
 async fn doctor_passes_a_node_that_init_has_set_up() {
     let folder = create_temp_dir();
     let [data, config] = ["data", "node.toml"].map(|name| folder.path().join(name));
-    let quic = UdpSocket::bind("127.0.0.3:0").unwrap().local_addr().unwrap().to_string();
+    let quic = reserve_address().to_string();
     let mut init = Command::new(binary_path());
     init.args(["init", "--name", "a", "--operator", "ops@example.org", "--acme"]);
     init.args(["--public-url", "https://tickets.test", "--cluster-listen", quic.as_str()]);
@@ -160,7 +151,7 @@ async fn doctor_passes_a_node_that_init_has_set_up() {
     init.arg("--config").arg(&config).arg("--data-dir").arg(&data).stdin(Stdio::null());
     let output = init.env("MARQUEE_PASSWORD", "correct horse battery").output().await.unwrap();
     assert!(output.status.success(), "{output:?}");
-    let (_gateway, gateway) = start_gateway().await;
+    let (_gateway, gateway) = start_gateway(folder.path());
     let written = fs::read_to_string(&config).unwrap();
     fs::write(&config, format!("{written}[cluster.payments]\nurl = '{gateway}'\n")).unwrap();
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_mail::mock_smtp::MockSmtpServer;
 
 use crate::client::Client;
-use crate::process::{DemoProcess, create_temp_dir, poll_until, serve};
+use crate::process::{DemoProcess, create_temp_dir, poll_until, reserve_address, serve};
 use crate::venue::{TestVenue, order_body};
 
 const BUYER_COUNT: usize = 15;
@@ -32,14 +32,14 @@ async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
     // Together the servers accept fewer e-mails than there are buyers, so some are still queued when the node
     // is killed.
     let servers = [MockSmtpServer::start(5).await, MockSmtpServer::start(5).await];
-    let address = std::net::TcpListener::bind("127.0.0.2:0").unwrap().local_addr().unwrap();
+    let address = reserve_address();
     let (url, [first, second]) = (format!("http://{address}"), [&servers[0].url, &servers[1].url]);
     let settings = format!(
         "http.listen = '{address}'\nstorage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
          [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{first}' }}, {{ url = '{second}' }}]"
     );
     std::fs::write(&file, settings).unwrap();
-    let (mut node, guest) = (serve(&file, &url).await, Client::new(&url));
+    let (node, guest) = (serve(&file, &url).await, Client::new(&url));
     for buyer in 0..BUYER_COUNT {
         let mut order = order_body(&stage.hold(&guest, 1).await, "card_ok");
         order["email"] = format!("buyer-{buyer}@example.org").into();
@@ -49,7 +49,7 @@ async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
         (!message_ids_by_buyer(&servers[1..]).is_empty()).then_some(())
     })
     .await;
-    node.kill().await.unwrap();
+    node.kill();
 
     servers[1].accept_next(usize::MAX);
     let _node = serve(&file, &url).await;

@@ -12,6 +12,7 @@ mod client;
 mod cluster;
 mod commands;
 mod crash;
+mod demo;
 mod docs;
 mod doctor;
 mod fuzz;

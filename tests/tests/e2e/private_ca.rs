@@ -1,12 +1,12 @@
 //! The command line reaches a node whose HTTPS certificate comes from a private CA.
 
 use std::fs;
-use std::process::Stdio;
 
+use marquee_launcher::Process;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use tokio::process::Command;
 
-use crate::process::{binary_path, create_temp_dir, decode_utf8, poll_until, run};
+use crate::process::{binary_path, create_temp_dir, decode_utf8, marquee, poll_until, reserve_address, run};
 
 #[tokio::test]
 async fn a_join_token_is_issued_behind_a_private_ca() {
@@ -25,12 +25,7 @@ async fn a_join_token_is_issued_behind_a_private_ca() {
     let ca = write("ca.pem", &authority.pem());
     let (cert, key) = (write("cert.pem", &cert.pem()), write("key.pem", &key.serialize_pem()));
 
-    // Below the ephemeral range, so that no other test can take the port before the node binds it.
-    let is_free = |port: &u16| {
-        let address = ("127.0.0.1", *port);
-        std::net::TcpListener::bind(address).is_ok() && std::net::UdpSocket::bind(address).is_ok()
-    };
-    let port = (21_443..22_000).find(is_free).unwrap();
+    let port = reserve_address().port();
     let quic = format!("127.0.0.1:{port}");
     let data = folder.path().join("data");
     let settings = format!(
@@ -41,9 +36,8 @@ async fn a_join_token_is_issued_behind_a_private_ca() {
     let config_with_ca = write("with-ca.toml", &format!("{settings}node.extra_ca_file = {ca:?}\n"));
     let created = run(&["cluster", "init", "--config", &config, "--name", "test"]).await;
     assert!(created.status.success(), "{created:?}");
-    let mut serve = Command::new(binary_path());
-    serve.args(["serve", "--config", &config]).stdin(Stdio::null()).stderr(Stdio::null());
-    let _node = serve.kill_on_drop(true).spawn().unwrap();
+    let log = folder.path().join("node.log");
+    let _node = Process::serve("the node", &mut marquee(), config.as_ref(), Some(&log)).unwrap();
 
     let token = |host: &str, config: &str| {
         let mut command = Command::new(binary_path());

@@ -1,14 +1,16 @@
 //! Helpers for running the `marquee` binary.
 
-use std::ffi::OsStr;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::{Duration, Instant};
 
+use marquee_launcher::{Process, ReservedPort};
+use marquee_simulations::node::resolve_url;
+use marquee_simulations::test_directory::TestDirectory;
+use rustix::process::Signal;
 use serde_json::Value;
-use tempfile::TempDir;
-use tokio::io::{AsyncBufReadExt, BufReader};
-use tokio::process::{Child, ChildStdout, Command};
+use tokio::process::Command;
 
 use crate::client::Client;
 
@@ -25,6 +27,21 @@ pub(crate) fn binary_path() -> PathBuf {
     let binary = test.parent().and_then(Path::parent).unwrap().join("marquee");
     assert!(binary.is_file(), "{} is missing: run `cargo build -p marquee-node`", binary.display());
     binary
+}
+
+pub(crate) fn marquee() -> std::process::Command {
+    std::process::Command::new(binary_path())
+}
+
+/// Returns a loopback socket address that is reserved until the test ends.
+pub(crate) fn reserve_address() -> SocketAddr {
+    ReservedPort::find().unwrap().keep()
+}
+
+/// Starts the sandbox gateway and returns its URL.
+pub(crate) fn start_gateway(folder: &Path) -> (Process, String) {
+    let address = reserve_address();
+    (Process::gateway(&mut marquee(), address, folder).unwrap(), format!("http://{address}"))
 }
 
 /// Runs a `marquee` command to completion.
@@ -59,41 +76,22 @@ pub(crate) fn decode_utf8(bytes: &[u8]) -> String {
 }
 
 /// Creates a temporary directory for a test's data.
-pub(crate) fn create_temp_dir() -> TempDir {
-    tempfile::Builder::new().prefix("marquee-e2e-").tempdir().unwrap()
+pub(crate) fn create_temp_dir() -> TestDirectory {
+    TestDirectory::create().unwrap()
 }
 
 /// A `marquee demo` process with the sandbox gateway and an empty catalog.
 pub(crate) struct DemoProcess {
-    child: Child,
-    /// Held open, because the process may exit if its standard output is closed.
-    _output: BufReader<ChildStdout>,
+    process: Process,
     told: Value,
-    log: PathBuf,
 }
 
 impl DemoProcess {
     /// Starts the demo on a data directory and waits until it is ready.
     pub(crate) async fn start(data: &Path) -> Self {
-        let arguments = ["demo", "--single", "--empty", "--json", "--listen", "127.0.0.1:0", "--data"];
-        let arguments = arguments.iter().map(OsStr::new).chain([data.as_os_str()]);
-        let log = data.with_extension("log");
-        // A restart appends to the same log file.
-        let errors = std::fs::OpenOptions::new().create(true).append(true).open(&log).unwrap();
-        let mut child = Command::new(binary_path())
-            .args(arguments)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(errors)
-            .kill_on_drop(true)
-            .spawn()
-            .unwrap();
-        let mut output = BufReader::new(child.stdout.take().unwrap());
-        let mut line = String::new();
-        let read = tokio::time::timeout(TEST_TIMEOUT, output.read_line(&mut line)).await;
-        assert!(matches!(read, Ok(Ok(1..))), "the node is not ready: {}", read_log(&log));
-        let told: Value = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
-        Self { child, _output: output, told, log }
+        let mut process = Process::empty_demo(&mut marquee(), data).unwrap();
+        let ready = move || Self { told: process.read_line().unwrap().parse().unwrap(), process };
+        tokio::task::spawn_blocking(ready).await.unwrap()
     }
 
     /// Returns the JSON that the process printed when it became ready.
@@ -120,24 +118,18 @@ impl DemoProcess {
     }
 
     /// Sends SIGKILL to simulate a crash.
-    pub(crate) async fn kill(mut self) {
-        self.child.kill().await.unwrap();
+    pub(crate) fn kill(self) {
+        self.process.kill();
     }
 
     /// Sends SIGTERM to request a graceful shutdown.
     pub(crate) fn terminate(&self) {
-        let pid = i32::try_from(self.child.id().expect("the process is running")).unwrap();
-        let pid = rustix::process::Pid::from_raw(pid).unwrap();
-        rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
+        self.process.signal(Signal::TERM).unwrap();
     }
 
     /// Waits for the process to exit and asserts that it succeeded.
-    pub(crate) async fn wait_for_exit(mut self) {
-        let status = tokio::time::timeout(TEST_TIMEOUT, self.child.wait())
-            .await
-            .expect("the process exits in time")
-            .unwrap();
-        assert!(status.success(), "{status}: {}", read_log(&self.log));
+    pub(crate) async fn wait_for_exit(self) {
+        self.process.wait_for_success().await.unwrap();
     }
 
     /// Shuts the process down gracefully and waits for it to exit.
@@ -148,21 +140,11 @@ impl DemoProcess {
 }
 
 /// Starts `marquee serve` with a settings file and waits until it responds. Dropping the child kills it.
-pub(crate) async fn serve(settings: &Path, url: &str) -> Child {
+pub(crate) async fn serve(settings: &Path, url: &str) -> Process {
     let log = settings.with_extension("log");
-    let mut command = Command::new(binary_path());
-    command.args(["serve", "--config"]).arg(settings).stderr(std::fs::File::create(&log).unwrap());
-    let mut child = command.stdin(Stdio::null()).kill_on_drop(true).spawn().unwrap();
-    poll_until("a node that answers", async || {
-        assert!(child.try_wait().unwrap().is_none(), "{}", read_log(&log));
-        Client::new(url).try_send(hyper::Method::GET, "/health", &[], None).await.ok()
-    })
-    .await;
-    child
-}
-
-fn read_log(log: &Path) -> String {
-    std::fs::read_to_string(log).unwrap_or_default()
+    let mut node = Process::serve("the node", &mut marquee(), settings, Some(&log)).unwrap();
+    node.wait_until_healthy(resolve_url(url).unwrap()).await.unwrap();
+    node
 }
 
 /// Polls `look` until it returns a value.
@@ -175,4 +157,20 @@ pub(crate) async fn poll_until<T>(what: &str, mut look: impl AsyncFnMut() -> Opt
         assert!(Instant::now() < deadline, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(30)).await;
     }
+}
+
+#[test]
+fn a_failed_test_keeps_the_logs_of_its_processes() {
+    let name = format!("deliberate-failure-{}", std::process::id());
+    let failing = std::thread::Builder::new().name(name.clone()).spawn(|| {
+        let folder = create_temp_dir();
+        std::fs::create_dir(folder.path().join("nested")).unwrap();
+        let _gateway = start_gateway(&folder.path().join("nested"));
+        panic!("deliberate failure");
+    });
+    failing.unwrap().join().unwrap_err();
+    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("output/failed").join(name);
+    let run = kept.read_dir().unwrap().next().unwrap().unwrap().path();
+    assert!(std::fs::read_to_string(run.join("nested/gateway.log")).unwrap().contains("is listening"));
+    std::fs::remove_dir_all(kept).unwrap();
 }

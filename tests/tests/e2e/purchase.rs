@@ -1,8 +1,8 @@
 //! Purchases with each test card.
 
 use hyper::Method;
+use marquee_simulations::test_directory::TestDirectory;
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::client::Client;
 use crate::process::{DemoProcess, create_temp_dir, poll_until};
@@ -12,7 +12,7 @@ struct PurchaseFixture {
     demo: DemoProcess,
     stage: TestVenue,
     guest: Client,
-    _folder: TempDir,
+    _folder: TestDirectory,
 }
 
 impl PurchaseFixture {

@@ -1,24 +1,20 @@
 //! A request id and a trace id follow a booking through the JSON logs of two nodes.
 
-use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
-use std::process::Stdio;
 
 use hyper::Method;
 use marquee_mail::mock_smtp::MockSmtpServer;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::process::{binary_path, create_temp_dir, decode_utf8, poll_until, run_with_input, serve};
+use crate::process::{
+    create_temp_dir, decode_utf8, poll_until, reserve_address, run_with_input, serve, start_gateway,
+};
 use crate::venue::{TestVenue, order_body, resource_id};
 
 const TRACE_ID: &str = "5e1f0c2d9a7b48368c41d07e92ab63f5";
 const EMAIL: &str = "staff@example.org";
 const PASSWORD: &str = "correct horse battery";
-
-fn free_address(ip: &str) -> SocketAddr {
-    TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap()
-}
 
 async fn run_successfully(arguments: &[&str], input: &str) {
     let output = run_with_input(arguments, input).await;
@@ -38,15 +34,8 @@ async fn find_line(logs: &[PathBuf], request_id: &str, message: &str) -> Value {
 #[tokio::test]
 async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background_work() {
     let (folder, smtp) = (create_temp_dir(), MockSmtpServer::start(usize::MAX).await);
-    let gateway = free_address("127.0.0.3").to_string();
-    let _gateway = tokio::process::Command::new(binary_path())
-        .args(["gateway", "--listen", &gateway])
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .unwrap();
-    let addresses = ["127.0.0.4", "127.0.0.5"].map(free_address);
+    let (_gateway, gateway) = start_gateway(folder.path());
+    let addresses = [reserve_address(), reserve_address()];
     let files = [0, 1].map(|nth| {
         let (address, data, smtp) = (addresses[nth], folder.path().join(format!("data-{nth}")), &smtp.url);
         let settings = format!(
@@ -54,7 +43,7 @@ async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background
              storage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
              [logging]\nformat = 'json'\n\
              filter = 'info,marquee_booking=debug,marquee_http::web::request_pipeline=debug'\n\
-             [cluster.payments]\ngateway = 'sandbox'\nurl = 'http://{gateway}'\n\
+             [cluster.payments]\ngateway = 'sandbox'\nurl = '{gateway}'\n\
              [cluster.webhooks]\nreceivers = 'any'\n\
              [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{smtp}' }}]"
         );
@@ -74,7 +63,7 @@ async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background
     let staff = Client::new(&urls[0]).sign_in(EMAIL, PASSWORD).await;
     let venue = TestVenue::open(&staff).await;
     // The gateway serves as a webhook receiver. It rejects the delivery, which is logged all the same.
-    let endpoint = json!({"url": format!("http://{gateway}/receiver"), "kinds": ["booking.paid"]});
+    let endpoint = json!({"url": format!("{gateway}/receiver"), "kinds": ["booking.paid"]});
     staff.post("/v1/webhook-endpoints", &endpoint).await.expect_status(201);
     let token = staff.post("/v1/cluster/tokens", &json!({"lifetime_seconds": 600})).await.body;
     let (seed, token) = (addresses[0].to_string(), token["token"].as_str().unwrap());

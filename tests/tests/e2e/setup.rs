@@ -1,7 +1,6 @@
 //! Setting up nodes with `marquee init` and `marquee join`, encrypting an existing node, and rotating its key.
 
 use std::fs;
-use std::net::{TcpListener, UdpSocket};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
@@ -10,7 +9,8 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::process::{
-    DemoProcess, TEST_TIMEOUT, binary_path, create_temp_dir, decode_utf8, poll_until, run, serve,
+    DemoProcess, TEST_TIMEOUT, binary_path, create_temp_dir, decode_utf8, poll_until, reserve_address, run,
+    serve,
 };
 
 const OPERATOR: &str = "ops@example.org";
@@ -26,8 +26,7 @@ struct NewNode {
 
 impl NewNode {
     fn new(folder: &Path, name: &'static str) -> Self {
-        let http = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        let quic = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let (http, quic) = (reserve_address(), reserve_address());
         Self {
             name,
             root: folder.join(name),
@@ -144,23 +143,23 @@ async fn unencrypted_node_warns_and_can_be_converted() {
     let account = demo.startup_info()["accounts"][0].clone();
     demo.stop().await;
     let plain = format!("http.listen = {:?}\nstorage.data_dir = {data:?}\n", node.url);
-    let is_warned =
-        || fs::read_to_string(config.with_extension("log")).unwrap().contains("not encrypted at rest");
+    let warnings =
+        || fs::read_to_string(config.with_extension("log")).unwrap().matches("not encrypted at rest").count();
     let encrypt = ["storage", "encrypt", "--config", config.to_str().unwrap()];
 
     fs::write(&config, &plain).unwrap();
-    let mut running = serve(&config, &node.url).await;
-    assert!(is_warned());
+    let running = serve(&config, &node.url).await;
+    assert_eq!(warnings(), 1);
     expect_failure(&run(&encrypt).await, "names no storage key");
     fs::write(&config, format!("{plain}storage.encryption = {{ key_file = {key:?} }}\n")).unwrap();
     expect_failure(&run(&encrypt).await, "in use");
-    running.kill().await.unwrap();
+    running.kill();
 
     expect_success(&run(&encrypt).await);
     expect_success(&run(&["storage", "compact", "--config", config.to_str().unwrap()]).await);
     assert!(is_encrypted(&data) && mode(&key) == 0o600);
     let _running = serve(&config, &node.url).await;
-    assert!(!is_warned());
+    assert_eq!(warnings(), 1, "the second start adds no warning");
     let (email, password) = (account["email"].as_str().unwrap(), account["password"].as_str().unwrap());
     Client::new(&node.url).sign_in(email, password).await;
 }

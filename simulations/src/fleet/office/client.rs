@@ -16,7 +16,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// An HTTP client. Cancelling a request closes its connection, so the next request can start immediately.
 #[derive(Debug)]
-pub(super) struct Client {
+pub(crate) struct Client {
     address: SocketAddr,
     connection: Option<Connection>,
     /// The bearer token of a clerk or scanner.
@@ -26,7 +26,7 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) const fn new(address: SocketAddr) -> Self {
+    pub(crate) const fn new(address: SocketAddr) -> Self {
         Self { address, connection: None, bearer: None, token: None }
     }
 
@@ -40,7 +40,7 @@ impl Client {
         Self::new(self.address)
     }
 
-    pub(super) async fn get(&mut self, path: &str) -> anyhow::Result<Value> {
+    pub(crate) async fn get(&mut self, path: &str) -> anyhow::Result<Value> {
         self.send_with_retries("GET", path, "").await
     }
 

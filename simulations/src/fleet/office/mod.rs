@@ -3,7 +3,7 @@
 //!
 //! Operators and organizers use a regional node. Only clerks and scanners use the box office.
 
-mod client;
+pub(super) mod client;
 pub mod partition;
 pub mod resources;
 mod venue;

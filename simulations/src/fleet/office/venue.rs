@@ -51,18 +51,14 @@ impl TestVenue {
         let mut operator = fleet.operator(REGIONAL_NODE).await?;
         let (path, group) = (format!("/v1/cluster/venues/{venue}/move"), format!("g{home}"));
         if fleet.group_of(REGIONAL_NODE, &venue).await? != group {
-            operator.call::<Value>("POST", &path, Some(&json!({"to": format!("n{home}")}))).await?;
+            operator.create(&path, &json!({"to": format!("n{home}")})).await?;
         }
         let has_moved = async || {
             let look: Value = operator.call("GET", &path, None).await.ok()?;
             (look["group"] == group.as_str() && look["moving_to"].is_null()).then_some(())
         };
         poll_until("the venue's move", has_moved).await?;
-        let path = format!("/v1/performances/{}", house.performance);
-        for member in fleet.running() {
-            let mut guest = Client::new(fleet.address(member));
-            poll_until("the performance in every catalog", async || guest.get(&path).await.ok()).await?;
-        }
+        fleet.wait_for_performance(&house.performance).await?;
         Ok(house)
     }
 
@@ -71,12 +67,11 @@ impl TestVenue {
     pub(super) async fn allot_half(&mut self, fleet: &Fleet, member: u8) -> anyhow::Result<(String, u32)> {
         let form = json!({"name": "Branch", "node": format!("node-{member}")});
         let path = format!("/v1/venues/{}/branches", self.venue);
-        let branch =
-            string_at(&fleet.operator(REGIONAL_NODE).await?.call("POST", &path, Some(&form)).await?, "/id")?;
+        let branch = string_at(&fleet.operator(REGIONAL_NODE).await?.create(&path, &form).await?, "/id")?;
         self.add_clerk(&branch).await?;
         let form = json!({"branch_id": branch, "share": {"percent": 50}});
         let path = format!("/v1/performances/{}/allotments", self.performance);
-        self.organizer.call::<Value>("POST", &path, Some(&form)).await?;
+        self.organizer.create(&path, &form).await?;
         let path = format!("/v1/offices/{branch}/stock");
         let stock = async || {
             self.organizer.call::<Value>("GET", &path, None).await.ok()?["items"][0]["free"].as_u64()
@@ -88,7 +83,7 @@ impl TestVenue {
     pub(super) async fn set_up_scanner(&mut self, gate: &str, address: SocketAddr) -> anyhow::Result<Client> {
         let (office, form) =
             (format!("/v1/offices/{}", self.venue), json!({"name": gate, "duty": "scanner"}));
-        let member = self.organizer.call("POST", &format!("{office}/members"), Some(&form)).await?;
+        let member = self.organizer.create(&format!("{office}/members"), &form).await?;
         let mut scanner = Client::new(address);
         let given = scanner
             .post(&format!("{office}/keys"), &json!({"code": string_at(&member, "/setup/code")?}))
@@ -110,7 +105,7 @@ impl TestVenue {
 
     async fn add_clerk(&mut self, office: &str) -> anyhow::Result<Value> {
         let form = json!({"name": CLERK_NAME, "duty": "clerk", "password": PASSWORD});
-        self.organizer.call("POST", &format!("/v1/offices/{office}/members"), Some(&form)).await
+        self.organizer.create(&format!("/v1/offices/{office}/members"), &form).await
     }
 }
 
