@@ -26,6 +26,8 @@ async fn guests_share_a_page_until_the_catalog_changes() {
     assert!(body_text(&first).contains("<meta name=\"csrf-token\" content=\"\">"));
     assert!(body_text(&first).contains("name=\"csrf\" value=\"\""));
 
+    let tracked = show.get(&path, &[("cookie", "_ga=1; city=München")]).await;
+    assert_eq!(tracked.header("cache-control"), first.header("cache-control"));
     let returning = [("cookie", "marquee_guest=x; marquee_lang=en"), ("sec-fetch-site", "none")];
     let returning = show.get(&path, &returning).await;
     assert_eq!((&returning.body, returning.header("cache-control")), (&first.body, "private, no-cache"));
@@ -42,7 +44,7 @@ async fn guests_share_a_page_until_the_catalog_changes() {
     show.house.app.replica.context().load.shed_up_to(None);
     let session =
         format!("marquee_access={}", create_and_sign_in(&show.house, "ann@example.com", None).await);
-    let personal = show.get(&path, &[("cookie", &session)]).await;
+    let personal = show.get(&path, &[("cookie", &format!("city=München; {session}"))]).await;
     assert_eq!(personal.header("cache-control"), "private, no-cache");
     assert!(body_text(&personal).contains("data-testid=\"account-link\""));
     show.close().await;

@@ -23,6 +23,7 @@ use tokio::time::Instant;
 use super::{has_credentials, is_event_stream};
 use crate::kinds;
 use crate::problem::Problem;
+use crate::web::cookies;
 
 /// Larger responses are streamed to the client and not stored.
 const BODY_BYTES_MAX: usize = 8 << 20;
@@ -277,17 +278,20 @@ fn url_key(request: &Request) -> Key {
 }
 
 /// Returns the key of the response that `vary` selects for a request, or `None` if that response depends on the
-/// user's cookies.
+/// user's cookies. No response depends on the cookies of other sites.
 fn variant_key(url: Key, vary: &[HeaderName], request: &HeaderMap) -> Option<Key> {
     let mut hasher = blake3::Hasher::new();
     hasher.update(url.as_bytes());
     for name in vary {
         // Header values contain neither of the separators.
         hasher.update(b"\n").update(name.as_str().as_bytes());
-        for value in request.get_all(name) {
-            if *name == header::COOKIE {
+        if *name == header::COOKIE {
+            if cookies::has_own_except(request, &[]) {
                 return None;
             }
+            continue;
+        }
+        for value in request.get_all(name) {
             hasher.update(b"\r").update(value.as_bytes());
         }
     }
@@ -351,12 +355,13 @@ mod tests {
         let bodies: Vec<Bytes> = responses.into_iter().map(|(_status, body)| body).collect();
         assert_eq!(bodies, ["de", "fr", "de", "fr"]);
         assert_eq!(edge.get(&[("accept-language", "de"), ("if-none-match", "W/\"1\"")]).await.0, 304);
+        assert_eq!(edge.get(&[("accept-language", "de"), ("cookie", "_ga=1")]).await.1, "de");
         assert_eq!(*edge.fetched.lock(), [200, 200]);
 
         tokio::time::sleep(Duration::from_secs(5)).await;
         for _again in 0..2 {
             assert_eq!(edge.get(german).await, (200, Bytes::from("de")));
-            edge.get(&[("accept-language", "de"), ("cookie", "a=b")]).await;
+            edge.get(&[("accept-language", "de"), ("cookie", "a=b; marquee_guest=c")]).await;
         }
         assert_eq!(*edge.fetched.lock(), [200, 200, 304, 200, 200]);
         assert!(edge.cache.fetches.lock().is_empty());
@@ -398,8 +403,8 @@ mod tests {
         ];
         for (headers, fetches) in cases {
             let edge = Fixture::new(headers);
-            edge.get(&[("cookie", "a=b")]).await;
-            edge.get(&[("cookie", "a=b")]).await;
+            edge.get(&[("cookie", "a=b; marquee_guest=c")]).await;
+            edge.get(&[("cookie", "a=b; marquee_guest=c")]).await;
             assert_eq!(edge.fetched.lock().len(), fetches, "{headers:?}");
         }
     }

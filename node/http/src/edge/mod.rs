@@ -178,7 +178,7 @@ fn build_service(edge: Arc<Edge>) -> impl HttpService {
 }
 
 fn has_credentials(request: &HeaderMap) -> bool {
-    request.contains_key(header::COOKIE) || request.contains_key(header::AUTHORIZATION)
+    crate::web::cookies::has_own_except(request, &[]) || request.contains_key(header::AUTHORIZATION)
 }
 
 fn is_event_stream(headers: &HeaderMap) -> bool {

@@ -6,6 +6,8 @@ use marquee_services::accounts::SessionTokens;
 
 use crate::App;
 
+/// Starts the name of every cookie that affects a guest's requests. Other sites under the same domain can add others.
+const OWN_PREFIX: &str = "marquee_";
 /// Cookie that identifies a browser, signed in or not. A guest's holds belong to this identity.
 pub(crate) const GUEST_COOKIE: &str = "marquee_guest";
 /// Starts the value of a guest cookie that was issued to a client that is not a browser. The dot is not Base64.
@@ -72,15 +74,18 @@ pub(crate) fn is_non_browser_guest(headers: &HeaderMap) -> bool {
     get(headers, GUEST_COOKIE).is_some_and(|cookie| cookie.starts_with(NON_BROWSER_PREFIX))
 }
 
-/// Returns whether the request has a cookie whose name is not in `ignored`.
-pub(crate) fn has_any_except(headers: &HeaderMap, ignored: &[&str]) -> bool {
-    parse(headers).any(|(name, _value)| !ignored.contains(&name))
+/// Returns whether the request has one of Marquee's cookies, apart from those in `ignored`.
+pub(crate) fn has_own_except(headers: &HeaderMap, ignored: &[&str]) -> bool {
+    parse(headers).any(|(name, _value)| name.starts_with(OWN_PREFIX) && !ignored.contains(&name))
 }
 
-/// Returns the names and values of a request's cookies.
+/// Returns the names and values of a request's cookies. Skips non-ASCII cookies, which only other sites set.
 fn parse(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
-    let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
-    lists.flat_map(|list| list.split(';')).filter_map(|cookie| cookie.trim().split_once('='))
+    let lists = headers.get_all(header::COOKIE).iter();
+    let cookies = lists.flat_map(|list| list.as_bytes().split(|byte| *byte == b';'));
+    cookies
+        .filter(|cookie| cookie.is_ascii())
+        .filter_map(|cookie| str::from_utf8(cookie).ok()?.trim().split_once('='))
 }
 
 /// Returns the guest's identity, if the request has the guest cookie.
@@ -168,9 +173,8 @@ pub fn set_path_cookie_header(
 
 /// Removes a cookie from a request.
 pub(crate) fn remove(headers: &mut HeaderMap, name: &str) {
-    let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
-    let cookies = lists.flat_map(|list| list.split(';')).map(str::trim);
-    let others: Vec<_> = cookies.filter(|cookie| cookie.split('=').next() != Some(name)).collect();
+    let others = parse(headers).filter(|cookie| cookie.0 != name);
+    let others: Vec<_> = others.map(|(name, value)| format!("{name}={value}")).collect();
     match HeaderValue::try_from(others.join("; ")) {
         Ok(others) if !others.is_empty() => headers.insert(header::COOKIE, others),
         Ok(_) | Err(_) => headers.remove(header::COOKIE),
@@ -200,6 +204,16 @@ mod tests {
         headers.append(header::COOKIE, HeaderValue::from_static("marquee_refresh=y; b=2"));
         remove(&mut headers, REFRESH_TOKEN_COOKIE);
         assert!(headers.get_all(header::COOKIE).iter().eq(["a=1; b=2"]));
+    }
+
+    #[test]
+    fn unreadable_cookie_hides_no_other() {
+        let list = b"city=M\xc3\xbcnchen; marquee_access=a; latin=\xfc; flag; marquee_refresh=r";
+        let mut headers = HeaderMap::new();
+        headers.append(header::COOKIE, HeaderValue::from_bytes(list).unwrap());
+        assert_eq!(get(&headers, REFRESH_TOKEN_COOKIE), Some("r"));
+        remove(&mut headers, REFRESH_TOKEN_COOKIE);
+        assert_eq!(headers[header::COOKIE], "marquee_access=a");
     }
 
     #[test]

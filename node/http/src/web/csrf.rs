@@ -107,7 +107,7 @@ fn check_token_or_origin(
         // The forms of public pages do nothing that a guest's cookies authorize.
         // A client that got its cookie without a browser may reuse a public page's empty token for every form.
         None if is_public_form || cookies::is_non_browser_guest(headers) => !cookies::has_session(headers),
-        None => !cookies::has_any_except(headers, &[cookies::LANGUAGE, cookies::LOCATION]),
+        None => !cookies::has_own_except(headers, &[cookies::LANGUAGE, cookies::LOCATION]),
     };
     // A script without cookies would create holds that its browser cannot check out.
     if is_trusted && !caller.is_anonymous() { Ok(()) } else { Err(Problem::new(kinds::CSRF_TOKEN_WRONG)) }

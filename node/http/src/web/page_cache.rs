@@ -168,7 +168,7 @@ pub(crate) fn can_render_seat_map(app: &App, id: PerformanceId) -> bool {
 
 async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<Response> {
     let (app, language) = (&front.app, key.language);
-    let is_shared = key.region.is_none() && !cookies::has_any_except(&request.headers, &[]);
+    let is_shared = key.region.is_none() && !cookies::has_own_except(&request.headers, &[]);
     let is_overloaded = app.replica.context().load.is_shedding(WorkClass::Browsing);
     let ttl = if is_overloaded { OVERLOAD_PAGE_TTL } else { PAGE_TTL };
     let page = match app.pages.0.get(&key).await {
