@@ -188,8 +188,15 @@ async fn cors_allows_only_the_clusters_own_nodes() {
         for method in ["OPTIONS", "GET"] {
             let answer = house.send(asks(method, stranger)).await;
             assert_eq!(answer.header("access-control-allow-origin"), "", "{stranger}");
-            assert!(answer.headers.get_all("vary").iter().any(|vary| vary == "origin"), "{answer:?}");
+            assert!(answer.header("vary").contains("origin"), "{answer:?}");
         }
+    }
+
+    for path in ["/help", "/sign-in", "/v1/events"] {
+        let request = build_request("GET", path).header("accept-encoding", "br, gzip");
+        let answer = house.send(request.body(Full::default()).unwrap()).await;
+        assert_eq!(answer.headers.get_all("vary").iter().count(), 1, "{path}: {:?}", answer.headers);
+        assert!(["origin", "accept-encoding"].iter().all(|name| answer.header("vary").contains(name)));
     }
 
     let policy = house.get("/help").await.header("content-security-policy").to_owned();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
+use axum::http::{HeaderMap, HeaderValue, header};
 use futures_util::TryFutureExt;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -195,7 +196,8 @@ async fn serve_requests<I, S>(
         let in_flight = requests.begin_request();
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(PeerIp(peer));
-        service.clone().call(request).map_ok(move |response: hyper::Response<ResponseBody>| {
+        service.clone().call(request).map_ok(move |mut response: hyper::Response<ResponseBody>| {
+            join_vary_lines(response.headers_mut());
             response.map(|body| in_flight.attach_to(body))
         })
     });
@@ -233,5 +235,17 @@ async fn serve_requests<I, S>(
     if let Err(error) = ended {
         // Clients disconnect in many ways, and none of them is a server fault.
         tracing::debug!(%error, "connection closed with an error");
+    }
+}
+
+/// Joins the `Vary` lines of the handler and the layers around it. nginx before 1.23 caches by the last line only.
+fn join_vary_lines(headers: &mut HeaderMap) {
+    let lines = headers.get_all(header::VARY);
+    if lines.iter().nth(1).is_none() {
+        return;
+    }
+    let lines: Vec<_> = lines.iter().map(HeaderValue::as_bytes).collect();
+    if let Ok(joined) = HeaderValue::from_bytes(&lines.join(&b", "[..])) {
+        headers.insert(header::VARY, joined);
     }
 }
