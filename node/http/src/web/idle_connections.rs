@@ -1,6 +1,6 @@
 //! Closes idle connections when the node is near `limits.connections`, so that new clients get in.
 //!
-//! A connection is *idle* from the end of its last response. A request only updates two atomics; the connections
+//! A connection is *idle* from the end of its last response. A request only updates a few atomics; the connections
 //! are scanned only near the limit. Closing is always graceful, so a request that races with it is still answered
 //! on HTTP/2, and a response that is still being written is completed.
 
@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use axum::http::Version;
 use bytes::Bytes;
 use http_body::{Body, Frame, SizeHint};
 use parking_lot::Mutex;
@@ -51,6 +52,7 @@ pub(super) struct TrackedConnection {
 struct Activity {
     epoch: Instant,
     requests_in_flight: AtomicU32,
+    http1_requests: AtomicU64,
     last_response_ms: AtomicU64,
     close_requested_ms: AtomicU64,
     close: Notify,
@@ -75,6 +77,7 @@ impl ConnectionTracker {
         let activity = Arc::new(Activity {
             epoch: self.epoch,
             requests_in_flight: AtomicU32::new(0),
+            http1_requests: AtomicU64::new(0),
             last_response_ms: AtomicU64::new(NEVER),
             close_requested_ms: AtomicU64::new(NEVER),
             close: Notify::new(),
@@ -116,9 +119,18 @@ impl ConnectionTracker {
 }
 
 impl TrackedConnection {
-    pub(super) fn begin_request(&self) -> RequestInFlight {
+    pub(super) fn begin_request(&self, version: Version) -> RequestInFlight {
+        if version < Version::HTTP_2 {
+            self.activity.http1_requests.fetch_add(1, Ordering::Relaxed);
+        }
         self.activity.requests_in_flight.fetch_add(1, Ordering::Relaxed);
         RequestInFlight(Arc::clone(&self.activity))
+    }
+
+    /// Returns the number of the next request, if this is an HTTP/1 connection between two requests.
+    pub(super) fn awaited_http1_request(&self) -> Option<u64> {
+        let count = self.activity.http1_requests.load(Ordering::Relaxed);
+        (count > 0 && self.activity.requests_in_flight.load(Ordering::Acquire) == 0).then_some(count + 1)
     }
 
     /// Returns whether the client has sent a request.
@@ -194,11 +206,11 @@ mod tests {
         let mut tracker = ConnectionTracker::new(4);
         let mut all: Vec<_> = (0..4).map(|_| tracker.track()).collect();
         // Connection 0 has sent no request yet, and connection 1 has an open stream.
-        drop(all[1].begin_request());
-        let stream = all[1].begin_request();
+        drop(all[1].begin_request(Version::HTTP_2));
+        let stream = all[1].begin_request(Version::HTTP_2);
         for nth in [3, 2] {
             tokio::time::advance(Duration::from_millis(10)).await;
-            drop(all[nth].begin_request());
+            drop(all[nth].begin_request(Version::HTTP_2));
         }
         assert!(scan_after(500, &mut tracker, &all).await.is_empty(), "all were used a moment ago");
         assert_eq!(scan_after(600, &mut tracker, &all).await, [3]);

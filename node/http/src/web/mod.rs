@@ -8,6 +8,7 @@ pub mod cookies;
 pub mod csrf;
 pub(crate) mod dispatch;
 pub mod group_servers;
+mod header_timeout;
 mod idle_connections;
 mod json_compression;
 pub(crate) mod large_bodies;

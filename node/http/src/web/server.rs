@@ -20,12 +20,16 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
 use crate::web::group_servers::{GroupServer, GroupServers};
+use crate::web::header_timeout::HeaderTimeout;
 use crate::web::idle_connections::{ConnectionTracker, SCAN_INTERVAL, TrackedConnection};
 use crate::web::rate_limits::RateLimiter;
 use crate::web::request_pipeline::{self, HttpService, PeerIp, ResponseBody};
 
 /// Timeout for the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an idle HTTP/1 connection stays open, at least. Load balancers commonly reuse one for 60 seconds, and
+/// return 502 if the node closes it just then.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// Maximum number of concurrent requests on one HTTP/2 connection.
 const HTTP2_STREAMS_MAX: u32 = 200;
 /// Maximum number of connections that wait to be accepted. Linux caps it at `net.core.somaxconn`.
@@ -193,7 +197,7 @@ async fn serve_requests<I, S>(
 {
     let requests = Arc::clone(tracked);
     let handler = hyper::service::service_fn(move |request: hyper::Request<Incoming>| {
-        let in_flight = requests.begin_request();
+        let in_flight = requests.begin_request(request.version());
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(PeerIp(peer));
         service.clone().call(request).map_ok(move |mut response: hyper::Response<ResponseBody>| {
@@ -202,15 +206,16 @@ async fn serve_requests<I, S>(
         })
     });
     let mut builder = auto::Builder::new(TokioExecutor::new());
-    builder.http1().timer(TokioTimer::new()).header_read_timeout(head_timeout);
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT + head_timeout);
     builder
         .http2()
         .timer(TokioTimer::new())
         .max_concurrent_streams(HTTP2_STREAMS_MAX)
         .keep_alive_interval(head_timeout)
         .keep_alive_timeout(head_timeout);
+    let stream = HeaderTimeout::new(stream, Arc::clone(tracked), head_timeout);
     let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), handler));
-    // hyper has no timeout until it has read enough to distinguish HTTP/1.1 from HTTP/2.
+    // The headers of the first request are due from the start, in either protocol.
     let mut silence = std::pin::pin!(tokio::time::sleep(head_timeout));
     let (mut is_silent, mut is_stopping) = (true, false);
     let ended = loop {
@@ -247,5 +252,54 @@ fn join_vary_lines(headers: &mut HeaderMap) {
     let lines: Vec<_> = lines.iter().map(HeaderValue::as_bytes).collect();
     if let Ok(joined) = HeaderValue::from_bytes(&lines.join(&b", "[..])) {
         headers.insert(header::VARY, joined);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+    use tokio::time::{Instant, sleep};
+    use tower_http::compression::Compression;
+
+    use super::*;
+
+    const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
+
+    /// Returns a connection that has served three slow requests, with a minute between them.
+    async fn reused_connection() -> DuplexStream {
+        let (mut client, server) = tokio::io::duplex(1_024);
+        tokio::spawn(async {
+            let handler = axum::routing::get(|| sleep(2 * HEADER_TIMEOUT));
+            let service = Compression::new(axum::Router::new().route("/", handler));
+            let (peer, tracked) = ([127, 0, 0, 1].into(), Arc::new(ConnectionTracker::new(1).track()));
+            serve_requests(server, peer, service, HEADER_TIMEOUT, &CancellationToken::new(), &tracked).await;
+        });
+        for idle_s in [0, 61, 61] {
+            sleep(Duration::from_secs(idle_s)).await;
+            client.write_all(b"GET / HTTP/1.1\r\n").await.unwrap();
+            sleep(HEADER_TIMEOUT / 2).await;
+            client.write_all(b"host: x\r\n\r\n").await.unwrap();
+            let mut response = [0; 1_024];
+            let length = client.read(&mut response).await.unwrap();
+            assert!(response[..length].starts_with(b"HTTP/1.1 200"));
+        }
+        client
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn idle_connection_outlasts_a_load_balancer() {
+        let (mut client, since) = (reused_connection().await, Instant::now());
+        client.read_to_end(&mut Vec::new()).await.unwrap();
+        assert_eq!(since.elapsed().as_secs(), 85);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_headers_are_cut_off_on_a_reused_connection() {
+        let (mut client, since) = (reused_connection().await, Instant::now());
+        client.write_all(b"GET / HTTP/1.1\r\nhost: ").await.unwrap();
+        while client.write_all(b"x").await.is_ok() {
+            sleep(Duration::from_secs(3)).await;
+        }
+        assert_eq!(since.elapsed().as_secs(), 12);
     }
 }
