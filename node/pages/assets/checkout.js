@@ -25,7 +25,8 @@ async function extendHold(button) {
   const form = /** @type {HTMLFormElement} */ (button.form);
   const notices = document.querySelector("#checkout-notices");
   try {
-    const body = new URLSearchParams({ csrf: String(new FormData(form).get("csrf")) });
+    // With a checkout field, the response is the page instead of a redirect.
+    const body = new URLSearchParams({ csrf: String(new FormData(form).get("csrf")), method: "hosted" });
     const response = await fetch(button.formAction, { method: "POST", body, headers: { accept: "text/html" }, signal: AbortSignal.timeout(TIMEOUT_MS) });
     // The hold has expired or was ordered in another tab.
     if (response.redirected || response.status === 410) return location.assign(form.action);

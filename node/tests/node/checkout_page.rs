@@ -156,3 +156,16 @@ async fn a_code_is_carried_through_the_waiting_room() {
     }
     show.close().await;
 }
+
+#[tokio::test]
+async fn extension_without_checkout_fields_redirects() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let (mut browser, seats) = (Browser::new(&show.house), add_performance(&show, &json!({})).await);
+    let page = browser.get(&seats).await;
+    let held = browser.submit(&page, &format!("{seats}/hold"), &[("quantity", "1")]).await;
+    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let extended = browser.submit(&page, &format!("{checkout}/extension"), &[]).await;
+    assert_eq!(extended.header("location"), checkout);
+    assert!(!body_text(&browser.follow(&extended).await).contains("data-testid=\"extend\""));
+    show.close().await;
+}

@@ -494,7 +494,7 @@ pub(crate) fn parse_guest_buyer(email: &str, name: &str) -> Result<Buyer, Proble
     })
 }
 
-/// Extends the hold and saves the form's choices.
+/// Extends the hold and saves the form's choices. A request without checkout fields is redirected to the checkout.
 pub(crate) async fn extend_hold(
     visit: PageContext,
     Id(id): Id<HoldId>,
@@ -505,8 +505,10 @@ pub(crate) async fn extend_hold(
         HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    // The form's idempotency key belongs to the order. A hold can be extended only once, so this needs none.
-    match visit.app.selling.extend_hold(None, id, hold.secret).await.map_err(Problem::from) {
+    // The form's plain idempotency key belongs to the order.
+    let key = posted.content_idempotency_key();
+    match visit.app.selling.extend_hold(key, id, hold.secret).await.map_err(Problem::from) {
+        Ok(_until_ms) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
         Ok(_until_ms) => Box::pin(save_choices(&visit, id, &hold, &posted.form)).await,
         Err(problem) => show_rejection(&visit, (id, &hold), &posted.form, problem, identity).await,
     }

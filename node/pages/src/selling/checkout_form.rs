@@ -70,6 +70,12 @@ impl CheckoutForm {
         self.optional_field(name).unwrap_or_default()
     }
 
+    /// Returns whether the form has any input that a redirect would lose.
+    pub(super) fn has_input(&self) -> bool {
+        [&self.email, &self.name, &self.method, &self.marketing_consent].iter().any(|value| !value.is_empty())
+            || self.fields.keys().any(|name| name != "csrf" && name != "request")
+    }
+
     /// Returns whether the buyer chose to pay by bank transfer.
     pub(super) fn is_paid_later(&self) -> bool {
         self.field("pay_later") == "yes"
