@@ -112,3 +112,32 @@ test("without JavaScript, a link's code reaches the hold, and an unsaved change 
   assert.equal(await page.getByLabel("Name").inputValue(), "Noa Script");
   await context.close();
 });
+
+test("standing room has one quantity control, with and without JavaScript", async () => {
+  const organizer = await signedIn(node, "organizer");
+  const { venue } = await putOnSale(organizer);
+  const areas = [{ key: "floor", name: "Floor", capacity: 200, outline: [[0, 0], [20, 0], [20, 10], [0, 10]] }];
+  const hall = await organizer("POST", `/v1/venues/${venue}/halls`, {
+    name: "Club",
+    seat_map: {
+      price_categories: [{ key: "standing", name: "Standing", color: "#2f7d4f" }],
+      sections: [{ key: "room", name: "Room", price_category: "standing", areas }],
+    },
+  });
+  const { id } = await organizer("POST", "/v1/performances", {
+    event_id: event, hall_id: hall.id, starts_at: "2099-06-02T22:00", currency: "USD", prices: [{ category: "standing", amount: 1500 }],
+  });
+  for (const javaScriptEnabled of [true, false]) {
+    const { context, page, wrong } = await newPerson(browser, node.url, { viewport: PHONE, javaScriptEnabled });
+    await page.goto(`/performances/${id}`);
+    if (javaScriptEnabled) await page.locator("[data-testid=seat-page][data-ready=true]").waitFor();
+    // These locators fail if they match more than one element.
+    await page.getByRole("spinbutton").fill("4");
+    await page.getByRole("spinbutton").blur();
+    if (javaScriptEnabled) await page.screenshot({ path: join(SCREENSHOTS, "standing-room.png") });
+    await page.getByRole("button", { name: "Continue" }).click();
+    assert.match(await page.getByTestId("pay").innerText(), /\$60/);
+    assert.deepEqual(wrong, []);
+    await context.close();
+  }
+});

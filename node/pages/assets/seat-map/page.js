@@ -86,7 +86,9 @@ async function start() {
   await nextTask();
   new SeatList(part("seat-list"), part("seat-search"), hall, choice, filter, pick);
   choice.onChange(() => choice.seats.size > 0 && hint(hall, neighbours, choice, find));
-  bindBest(part("best-available"), find);
+  // Without seats, the form only stands in for the basket's steppers, and its own quantity would compete with theirs.
+  if (hall.ids.length === 0) root.querySelector("#best").remove();
+  else bindBest(part("best-available"), find);
   for (const legend of root.querySelectorAll(".legend")) bindLegend(legend, filter);
   if (part("filter")) bindFilter(part("filter"), filter, say);
   bindSheet(root);
@@ -198,7 +200,7 @@ function bindTools(chart, hall, sight) {
 function watch(hall, neighbours, choice, basket, find) {
   hall.onChange((seats, areas) => {
     root.dataset.seq = hall.seq;
-    if (seats.some((seat) => hall.isFree(seat)) || hall.areas.some((area) => area.free > 0)) root.querySelector("#best").hidden = false;
+    if (seats.some((seat) => hall.isFree(seat)) || hall.areas.some((area) => area.free > 0)) root.querySelector("#best")?.removeAttribute("hidden");
     // What we are holding ourselves just now changes too.
     if (basket.isBusy) return;
     const lost = choice.dropTaken(seats);
