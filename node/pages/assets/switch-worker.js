@@ -12,6 +12,9 @@ const KEY = "/switch-worker.json";
 /** Pages with tickets, each until its show is over. */
 const TICKETS = "marquee-tickets";
 const TICKETS_MAX = 50;
+/** Forms after which no ticket may stay on the device, and the entry in `CACHE` with the time of the last one. */
+const FORGETTING_FORMS = ["/sign-out", "/bookings", "/account/deletion"];
+const FORGOTTEN_AT = "/tickets-forgotten-at.json";
 const UNTIL = "x-kept-until";
 const WORDS = "x-kept-words";
 
@@ -20,11 +23,8 @@ addEventListener("activate", (event) => event.waitUntil(begin()));
 addEventListener("message", (event) => event.waitUntil(event.data.ticket ? keep(event.data.ticket) : remember(event.data)));
 addEventListener("fetch", (event) => {
   if (event.request.mode !== "navigate") return;
-  // What was somebody's own does not stay for whoever comes next.
-  const { pathname } = new URL(event.request.url);
-  const forgetsBookings = pathname === "/bookings" && event.request.method === "POST";
-  if (pathname === "/sign-out" || forgetsBookings) event.waitUntil(caches.delete(TICKETS));
-  event.respondWith(open(event));
+  const forgets = event.request.method === "POST" && FORGETTING_FORMS.includes(new URL(event.request.url).pathname);
+  event.respondWith(forgets ? openAndForget(event) : open(event));
 });
 
 async function begin() {
@@ -42,16 +42,50 @@ async function remembered() {
   return (await (await caches.open(CACHE)).match(KEY))?.json();
 }
 
+/** Deletes the tickets at once, and again after the response: until then, another tab can still open one. */
+async function openAndForget(event) {
+  await forget();
+  return open(event).finally(forget);
+}
+
+/** Never rejects, because a storage error must not prevent signing out. */
+function forget() {
+  return inTurn(async () => {
+    await caches.delete(TICKETS);
+    await (await caches.open(CACHE)).put(FORGOTTEN_AT, new Response(String(Date.now())));
+  }).catch(console.error);
+}
+
+/** Runs the changes to the stored tickets one at a time. */
+let lastChange = Promise.resolve();
+function inTurn(change) {
+  return (lastChange = lastChange.then(change, change));
+}
+
 /** Keeps a page with tickets as it is at its node, or lets it go. */
-async function keep({ path, until, words }) {
-  const cache = await caches.open(TICKETS);
-  if (until <= Date.now()) return cache.delete(path, { ignoreVary: true });
+async function keep({ path, until, openedAt = 0, words }) {
+  if (until <= Date.now()) return changeTickets(openedAt, (cache) => cache.delete(path, { ignoreVary: true }));
   const response = await fetch(path, { credentials: "same-origin" });
   if (!response.ok || response.redirected) return;
   const headers = new Headers(response.headers);
   headers.set(UNTIL, String(until));
   headers.set(WORDS, encodeURIComponent(words));
-  await cache.put(path, new Response(await response.text(), { headers }));
+  const copy = new Response(await response.text(), { headers });
+  await changeTickets(openedAt, (cache) => store(cache, path, copy));
+}
+
+/** Ignores a page that was opened before the last sign-out. Pages send their message when idle, so it can arrive after that. */
+function changeTickets(openedAt, change) {
+  return inTurn(async () => {
+    const forgottenAt = await (await caches.match(FORGOTTEN_AT, { cacheName: CACHE }))?.json();
+    // A time in the future means that the clock was set back.
+    if (openedAt <= forgottenAt && forgottenAt <= Date.now()) return;
+    await change(await caches.open(TICKETS));
+  });
+}
+
+async function store(cache, path, copy) {
+  await cache.put(path, copy);
   const kept = await cache.keys();
   await Promise.all(kept.slice(0, Math.max(0, kept.length - TICKETS_MAX)).map((request) => cache.delete(request, { ignoreVary: true })));
 }
@@ -59,7 +93,7 @@ async function keep({ path, until, words }) {
 /** The page with tickets that was kept, as long as its show is not over. */
 async function kept(request) {
   const { pathname } = new URL(request.url);
-  const response = request.method === "GET" ? await (await caches.open(TICKETS)).match(pathname, { ignoreVary: true }) : undefined;
+  const response = request.method === "GET" ? await caches.match(pathname, { cacheName: TICKETS, ignoreVary: true }) : undefined;
   if (!response || Number(response.headers.get(UNTIL)) <= Date.now()) return undefined;
   const words = `<p class="notice warn" role="status" data-testid="kept">${escaped(decodeURIComponent(response.headers.get(WORDS)))}</p>`;
   const page = (await response.text()).replace(/<main[^>]*>/, (main) => main + words);

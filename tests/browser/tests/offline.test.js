@@ -36,11 +36,32 @@ test("a ticket that was opened once is there without a network, until somebody s
   await context.setOffline(false);
   await page.goto(`/bookings/${order.id}`);
   assert.equal(await page.getByTestId("kept").count(), 0);
+  // This tab becomes idle, and asks for its ticket to be stored, only after the sign-out.
+  const late = await context.newPage();
+  await late.addInitScript(() => {
+    window.idleCallbacks = [];
+    window.requestIdleCallback = (callback) => window.idleCallbacks.push(callback);
+  });
+  await late.goto(`/bookings/${order.id}`);
   await page.evaluate(() => {
     const form = Object.assign(document.createElement("form"), { method: "post", action: "/sign-out" });
     document.body.append(form);
     form.submit();
   });
-  await waitForAsync(page, async () => !(await caches.has("marquee-tickets")));
+  await page.waitForURL(`${node.url}/`);
+  const hasTickets = () => caches.has("marquee-tickets");
+  assert.equal(await page.evaluate(hasTickets), false);
+
+  const [worker] = context.serviceWorkers();
+  await worker.evaluate(() => {
+    self.handled = new Promise((resolve) => (ExtendableMessageEvent.prototype.waitUntil = resolve));
+  });
+  await late.evaluate(() => window.idleCallbacks.forEach((callback) => callback()));
+  await worker.evaluate(() => self.handled);
+  assert.equal(await page.evaluate(hasTickets), false, "a late message stores nothing");
+
+  await late.close();
+  await page.goto(`/bookings/${order.id}?key=${order.token}`);
+  await waitForAsync(page, hasTickets);
   await context.close();
 });
