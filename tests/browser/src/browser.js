@@ -1,6 +1,7 @@
 /** Chromium, headless, and people with a browser of their own. */
 
 import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { chromium } from "playwright-core";
 
@@ -43,6 +44,20 @@ export async function newPerson(browser, url, options = {}) {
   });
   page.on("response", (response) => response.status() >= 500 && wrong.push(`${response.status()} ${response.url()}`));
   return { context, page, wrong };
+}
+
+/**
+ * Calls `probe` until it returns a truthy value, and returns that value. The timeout only ends a test that hangs.
+ * @template T
+ * @param {string} what
+ * @param {() => Promise<T>} probe
+ */
+export async function eventually(what, probe) {
+  for (const deadline = Date.now() + TIMEOUT_MS; Date.now() < deadline; await sleep(100)) {
+    const found = await probe();
+    if (found) return found;
+  }
+  throw new Error(`timed out waiting for ${what}`);
 }
 
 /**

@@ -1,13 +1,23 @@
 /** A node for the pages to come from: the binary, in a process of its own, over a folder that is removed afterwards. */
 
 import { spawn } from "node:child_process";
-import { createWriteStream, existsSync, readFileSync } from "node:fs";
+import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 
 const HOUSE = resolve(import.meta.dirname, "../../..");
+const LOGS = join(HOUSE, "tests/output/browser");
+
+/** The logs of this process's nodes. They are deleted only if all of its tests pass. */
+const logs = [];
+process.on("exit", () => {
+  for (const log of logs) {
+    if (process.exitCode) console.error(`the node's log is in ${log}`);
+    else rmSync(log, { force: true });
+  }
+});
 
 /** The binary: MARQUEE_BIN, or the debug build. */
 function binary() {
@@ -20,7 +30,9 @@ function binary() {
 /** Starts a demo node; resolves when it is ready. `empty` leaves its catalog empty. */
 export async function startMarquee({ empty = false } = {}) {
   const folder = await mkdtemp(join(tmpdir(), "marquee-browser-"));
-  const log = join(folder, "node.log");
+  const log = join(LOGS, `${basename(process.argv[1] ?? "node", ".js")}-${process.pid}-${logs.length + 1}.log`);
+  mkdirSync(LOGS, { recursive: true });
+  logs.push(log);
   const options = ["demo", "--single", ...(empty ? ["--empty"] : ["--no-history"]), "--json", "--listen", "127.0.0.1:0", "--data", join(folder, "data")];
   const child = spawn(binary(), options, { stdio: ["ignore", "pipe", "pipe"] });
   child.stderr.pipe(createWriteStream(log));

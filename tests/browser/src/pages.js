@@ -5,6 +5,7 @@
  * `unlisted` if search engines are told to leave it alone, `status` if it is not 200, and `ready`, a selector to wait for.
  */
 
+import { eventually } from "./browser.js";
 import { api, signedIn } from "./marquee.js";
 import { addStills } from "./stills.js";
 
@@ -197,13 +198,10 @@ export async function furnish(node) {
 
 /** The latest letter to somebody that has something under a name, as soon as it was sent. */
 export async function letterTo(node, address, name) {
-  for (const deadline = Date.now() + 20_000; ; ) {
+  return eventually(`an e-mail to ${address} with ${name}`, async () => {
     const messages = await (await fetch(`${node.mail}/messages`)).json();
-    const letter = messages.find((message) => message.to.includes(address) && message[name]);
-    if (letter) return letter;
-    if (Date.now() > deadline) throw new Error(`nothing with ${name} was written to ${address}`);
-    await new Promise((settle) => setTimeout(settle, 50));
-  }
+    return messages.find((message) => message.to.includes(address) && message[name]);
+  });
 }
 
 /** Offers a ticket to somebody; gives the ticket after it. */
@@ -217,12 +215,10 @@ async function book(customer, performance, choice, person = {}) {
   const order = { hold_id: hold.id, hold_token: hold.token, payment: { method: "card_ok" }, ...person };
   const placed = await customer("POST", "/v1/bookings", order);
   const mine = placed.token ? { "x-order-token": placed.token } : {};
-  for (const deadline = Date.now() + 20_000; ; ) {
+  return eventually(`${placed.id} to be booked`, async () => {
     const booking = await customer("GET", `/v1/bookings/${placed.id}`, undefined, mine);
-    if (booking.status === "booked") return { ...booking, token: placed.token };
-    if (Date.now() > deadline) throw new Error(`the booking stayed ${booking.status}`);
-    await new Promise((settle) => setTimeout(settle, 50));
-  }
+    return booking.status === "booked" && { ...booking, token: placed.token };
+  });
 }
 
 /** So long before a performance of the demo's catalog its tickets can be cancelled. */

@@ -16,6 +16,7 @@ export async function newPhone(t, browser, node, options = {}) {
     wifi.close();
     assert.deepEqual(wrong.filter((words) => !words.includes("net::ERR_")), []);
   });
+  await context.exposeFunction("isResponseLost", () => wifi.lost.size > 0);
   await context.addInitScript(fitOut);
   const phone = {
     context, page, wifi,
@@ -72,10 +73,21 @@ export async function newPhone(t, browser, node, options = {}) {
 /** Runs in the page, before its scripts. */
 function fitOut() {
   if (!isSecureContext || location.pathname !== "/door") return;
-  Object.assign(window, { answers: [], skippedMs: 0, vibrations: [] });
+  Object.assign(window, { answers: [], expiredTimeoutsMs: [], skippedMs: 0, vibrations: [] });
   const [timer, clock] = [performance.now.bind(performance), Date.now];
   performance.now = () => timer() + window.skippedMs;
   Date.now = () => clock() + Number(localStorage.clockWrongByMs ?? 0);
+  // A request times out only while the Wi-Fi is losing a response, never because the machine is busy.
+  AbortSignal.timeout = (ms) => {
+    const controller = new AbortController();
+    const expire = async () => {
+      if (!(await window.isResponseLost())) return void setTimeout(expire, ms);
+      window.expiredTimeoutsMs.push(ms);
+      controller.abort(new DOMException("signal timed out", "TimeoutError"));
+    };
+    setTimeout(expire, ms);
+    return controller.signal;
+  };
   navigator.vibrate = (pattern) => window.vibrations.push(pattern);
   const { showModal } = HTMLDialogElement.prototype;
   HTMLDialogElement.prototype.showModal = function () {
@@ -92,11 +104,12 @@ function fitOut() {
 
 /** Stands between a phone and its node. Its `state` is `up`, `down`, or `deaf`: requests arrive, and their answers never do. */
 async function openWifi(nodeUrl) {
-  const wifi = { state: "up", paths: [] };
+  const wifi = { state: "up", paths: [], lost: new Set() };
   const server = createServer((asked, answer) => {
     const { state } = wifi;
     if (state === "down") return asked.socket.destroy();
     wifi.paths.push(asked.url);
+    if (state === "deaf") wifi.lost.add(answer.on("close", () => wifi.lost.delete(answer)));
     const onward = request(nodeUrl, { path: asked.url, method: asked.method, headers: asked.headers }, (told) => {
       if (state === "deaf") told.resume();
       else told.pipe(answer.writeHead(told.statusCode, told.headers));

@@ -171,9 +171,9 @@ test("a phone loses its node in the middle of a scan, is reloaded, and reports a
   const { page, wifi } = phone;
 
   wifi.state = "deaf";
-  const [arrived, began] = [wifi.answered("checkins"), performance.now()];
+  const arrived = wifi.answered("checkins");
   assert.equal(await phone.scan(unanswered), "admitted, alone");
-  assert.ok(performance.now() - began < 2000, `${performance.now() - began} ms`);
+  assert.ok(await page.evaluate(() => window.expiredTimeoutsMs.some((ms) => ms < 2000)), "the scan has a short timeout");
   assert.match(await said(page), /Greta Guest.*Checked offline on this phone/s);
   await arrived;
   wifi.cut();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { newPerson } from "../src/browser.js";
+import { eventually, newPerson } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { api } from "../src/marquee.js";
 
@@ -16,13 +16,10 @@ before(async () => {
 
 after(closeHouse);
 
-/** Waits until the node's index has something; it is asked again as soon as it has answered. */
+/** Waits until the node's index has something. */
 async function findable(words) {
   const ask = api(node.url);
-  const deadline = Date.now() + 30_000;
-  while ((await ask("GET", `/v1/search?q=${words}`)).items.length === 0) {
-    if (Date.now() > deadline) throw new Error(`"${words}" is not found`);
-  }
+  await eventually(`"${words}" to be found`, async () => (await ask("GET", `/v1/search?q=${words}`)).items.length > 0);
 }
 
 test("suggestions come as one types, and the keyboard alone chooses one", async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { newPerson, openBrowser } from "../src/browser.js";
+import { eventually, newPerson, openBrowser } from "../src/browser.js";
 import { api, putOnSale, signedIn, startMarquee } from "../src/marquee.js";
 
 let node, browser, stage;
@@ -104,11 +104,10 @@ test("what was offered is taken back, and what was accepted into an account is i
   await dana.page.getByTestId("qr").waitFor();
   // The account's home is told of the ticket in a moment.
   const card = dana.page.getByTestId("booking-card");
-  for (const deadline = Date.now() + 20_000; ; ) {
+  await eventually("the ticket in the bookings", async () => {
     await dana.page.goto("/bookings");
-    if ((await card.count()) > 0) break;
-    assert.ok(Date.now() < deadline, "the ticket is not in the bookings");
-  }
+    return card.count();
+  });
   await card.getByText("Transferred to you by Ada").waitFor();
   await card.getByRole("link").click();
   await dana.page.getByTestId("qr").waitFor();

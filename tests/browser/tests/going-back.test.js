@@ -41,7 +41,7 @@ async function has(page, values, when) {
   const selector = (name) => `form[data-once] [name="${name}"]`;
   const wanted = Object.entries(values).map(([name, value]) => [selector(name), value]);
   const isFilled = (wanted) => wanted.every(([selector, value]) => document.querySelector(selector)?.value === value);
-  await page.waitForFunction(isFilled, wanted, { timeout: 10_000 }).catch(async () => {
+  await page.waitForFunction(isFilled, wanted).catch(async () => {
     const found = {};
     for (const name of Object.keys(values)) found[name] = await field(page, name).inputValue();
     assert.deepEqual(found, values, when);

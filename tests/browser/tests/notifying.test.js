@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { newPerson, openBrowser } from "../src/browser.js";
+import { eventually, newPerson, openBrowser } from "../src/browser.js";
 import { api, putOnSale, signedIn, startMarquee } from "../src/marquee.js";
 import { letterTo, signInAs } from "../src/pages.js";
 
@@ -32,19 +32,17 @@ test("what is new is counted beside the bell until it was seen", async () => {
   await signInAs(dana.page, node, "customer");
   const badge = dana.page.getByTestId("notifications-unread");
   // The tickets, and that somebody signed in with a browser that was not known.
-  for (const deadline = Date.now() + 20_000; ; await dana.page.reload()) {
-    await badge.waitFor();
-    if ((await badge.textContent()) === "2") break;
-    assert.ok(Date.now() < deadline, "two things are new");
-  }
-  const read = dana.page.waitForResponse((response) => response.url().endsWith("/account/notifications/read"));
+  await eventually("two unread notifications", async () => {
+    await dana.page.reload();
+    return (await badge.textContent()) === "2";
+  });
   await dana.page.getByRole("link", { name: "Notifications" }).click();
   await dana.page.getByRole("link", { name: "Your tickets: The Understudy" }).waitFor();
-  await read;
-  await dana.page.goBack();
+  // The script does not follow the form's redirect, so the browser may report no response for it.
+  await dana.page.locator("[data-read-at-sight] button").waitFor({ state: "hidden" });
   const counted = dana.page.waitForResponse((response) => response.url().includes("/v1/notifications"));
-  await dana.page.reload();
-  await counted;
+  await dana.page.goto("/");
+  assert.equal((await (await counted).json()).unread, 0);
   assert.equal(await badge.count(), 0);
   assert.deepEqual(dana.wrong, []);
 });

@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 import { violations } from "../src/axe.js";
-import { newPerson } from "../src/browser.js";
+import { eventually, newPerson } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { signInAs } from "../src/pages.js";
 import { checkOut, chooseCard } from "../src/paying.js";
@@ -159,11 +159,9 @@ test("a visitor applies, is approved, connects payouts and sells a ticket", asyn
  * @param {string} subject
  */
 async function waitForEmail(subject) {
-  for (const deadline = Date.now() + 10_000; Date.now() < deadline; ) {
+  await eventually(`an e-mail to ${OWNER} with the subject "${subject}"`, async () => {
     /** @type {{to: string[], subject: string}[]} */
     const messages = await (await fetch(`${node.mail}/messages`)).json();
-    if (messages.some((message) => message.to.includes(OWNER) && message.subject.includes(subject))) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  assert.fail(`${OWNER} received no e-mail with the subject "${subject}"`);
+    return messages.some((message) => message.to.includes(OWNER) && message.subject.includes(subject));
+  });
 }

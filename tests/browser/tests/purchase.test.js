@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { newPerson, openSeats, seatBox } from "../src/browser.js";
+import { eventually, newPerson, openSeats, seatBox } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { chooseCard } from "../src/paying.js";
 
@@ -125,12 +125,11 @@ test("whoever has paid and goes back, reloads or opens another tab comes to the 
 /** Reloads the booking until so many refunds have been paid. */
 async function settledRefunds(page, count) {
   const settled = page.locator("[data-testid=refund][data-status=settled]");
-  const deadline = Date.now() + 30_000;
-  while ((await settled.count()) < count) {
-    assert.ok(Date.now() < deadline, "the refund is settled");
-    await page.waitForTimeout(100);
+  await eventually("the refund to be settled", async () => {
+    if ((await settled.count()) >= count) return true;
     await page.reload();
-  }
+    return false;
+  });
 }
 
 test("a guest picks seats with the keyboard on the map, is declined, pays in two steps at the bank, and keeps the link", async () => {

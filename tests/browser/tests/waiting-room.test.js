@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
 import { violations } from "../src/axe.js";
-import { newPerson, seatBox } from "../src/browser.js";
+import { eventually, newPerson, seatBox } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { api, putOnSale, signedIn } from "../src/marquee.js";
 import { chooseCard } from "../src/paying.js";
@@ -63,10 +63,10 @@ test("without JavaScript, reloading can be stopped and the pass still arrives", 
   const manual = await page.goto(await page.locator("a[href$='manual=yes']").getAttribute("href"));
   assert.doesNotMatch(await manual.text(), refresh);
   await organizer("PATCH", room, { paused: false });
-  for (let attempt = 0; attempt < 60 && page.url().includes("/queue"); attempt++) {
-    await new Promise((resolve) => setTimeout(resolve, 500));
+  await eventually("admission", async () => {
     await page.reload();
-  }
+    return !page.url().includes("/queue");
+  });
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.waitForURL("**/checkout/**");
   await context.close();
