@@ -14,7 +14,8 @@
 //! `marquee_http::web::request_pipeline`). Forms send a CSRF token in the `csrf` field. Scripts read it from
 //! `<meta name="csrf-token">` and send it in the `X-CSRF-Token` header. Cached public pages have no
 //! token, and their requests are checked by origin (`marquee_http::web::csrf`). A form that changes state also sends
-//! a random `request` value, which makes it idempotent. A guest is identified by the visitor cookie, which
+//! a random `request` value, which makes it idempotent. A handler whose own checks would reject the second
+//! submission first asks `SalesService::recorded_outcome`. A guest is identified by the visitor cookie, which
 //! owns the guest's holds. Access to a guest's booking comes from a cookie scoped to the booking's path,
 //! which is set when the order is placed or when its `?key=` link is opened.
 //!

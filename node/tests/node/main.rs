@@ -67,6 +67,7 @@ mod rebalance;
 mod recorded_data;
 mod redirect_reads;
 mod repeated_checkout;
+mod repeated_forms;
 mod response_log;
 mod reviews_and_follows;
 mod routes;

@@ -236,6 +236,7 @@ async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role()
         owner.submit(&settings, "/organizer/settings", &[own, ("name", "Riverside")]).await.status,
         303
     );
+    assert_eq!(owner.submit(&settings, "/organizer/settings/policy", &[own]).await.status, 303);
     let team = owner.get("/organizer/team").await;
     let invited = owner
         .submit(&team, "/organizer/team", &[own, ("email", "bob@example.com"), ("role", "finance")])

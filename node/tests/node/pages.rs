@@ -14,6 +14,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use crate::cluster::create_and_sign_in;
+use crate::repeated_forms;
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::{TestNode, TestResponse, build_request};
 
@@ -39,8 +40,26 @@ impl<'h> Browser<'h> {
         self.send_request(build_request("GET", path).header("sec-fetch-site", "same-origin"), path, "").await
     }
 
-    /// Submits a form with the CSRF token and request id found on `page`, as a page of the node does.
+    /// Submits a form with the CSRF token and request id found on `page`, as a page of the node does. An accepted form
+    /// is then sent again as if the response had been lost; see [`repeated_forms`].
     pub(crate) async fn submit(
+        &mut self,
+        page: &TestResponse,
+        path: &str,
+        fields: &[(&str, &str)],
+    ) -> TestResponse {
+        let mut unanswered = Self { cookies: self.cookies.clone(), ..*self };
+        let first = self.submit_once(page, path, fields).await;
+        // A guest without a cookie has no identity that a second request could share.
+        if !unanswered.cookies.is_empty() && repeated_forms::must_replay(path, &first) {
+            let second = unanswered.submit_once(page, path, fields).await;
+            repeated_forms::assert_same_outcome(path, &first, &second);
+        }
+        first
+    }
+
+    /// Like [`submit`](Self::submit), for a test that counts requests.
+    pub(crate) async fn submit_once(
         &mut self,
         page: &TestResponse,
         path: &str,
@@ -48,9 +67,9 @@ impl<'h> Browser<'h> {
     ) -> TestResponse {
         let mut body = form_urlencoded::Serializer::new(String::new());
         body.append_pair("csrf", &field_value(page, "csrf"));
-        let request = field_value(page, "request");
+        let request = request_id(page, path);
         if !request.is_empty() {
-            body.append_pair("request", &request);
+            body.append_pair("request", request);
         }
         body.extend_pairs(fields);
         self.send_request(
@@ -111,6 +130,16 @@ pub(crate) fn field_value(page: &TestResponse, name: &str) -> String {
     let mark = format!("name=\"{name}\" value=\"");
     let rest = body_text(page).split_once(mark.as_str()).map_or("", |(_before, rest)| rest);
     rest.split('"').next().unwrap().to_owned()
+}
+
+/// Returns the `request` field of the forms that post to `path`, or of any form if the page has no such form.
+fn request_id<'p>(page: &'p TestResponse, path: &str) -> &'p str {
+    let action = format!(" action=\"{path}\"");
+    let has_form = body_text(page).contains(&action);
+    let mut forms = body_text(page).split("</form>").filter(|form| !has_form || form.contains(&action));
+    forms
+        .find_map(|form| form.split_once("name=\"request\" value=\"")?.1.split('"').next())
+        .unwrap_or_default()
 }
 
 /// Asserts the status, the heading, and the headers and markup that every page must have.

@@ -10,6 +10,7 @@ use marquee_http::extract::{ClientIp, Query};
 use marquee_http::messaging::quotas::Quotas;
 use marquee_http::web::cookies;
 use marquee_http::{App, Problem, accounts::account_emails, kinds};
+use marquee_ledger::RequestKey;
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::accounts::{Error, NewAccount, SessionTokens};
@@ -192,11 +193,11 @@ pub(crate) async fn finish_sign_in(
     headers: HeaderMap,
     posted: PostedForm<CodeForm>,
 ) -> Result<Response, Problem> {
-    let secret = posted.derive_secret();
+    let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
     let CodeForm { token, code, then } = posted.form;
     let link = AccountLink::parse_sign_in_token(&token, &visit.app.request_secret, visit.app.now_ms());
     let code = OneTimeCode::parse(&code);
-    let request = SessionRequest { key: None, secret, agent: user_agent(&headers), code };
+    let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
     match visit.app.accounts().finish_sign_in(request, link).await.map_err(Problem::from) {
         Ok((signed_in, email)) => {
             account_emails::queue_recovery_code_alert(&visit.app, &signed_in, code, visit.texts().language());
@@ -303,18 +304,21 @@ pub(crate) async fn sign_up(
     headers: HeaderMap,
     posted: PostedForm<SignUpForm>,
 ) -> Result<Response, Problem> {
-    let secret = posted.derive_secret();
+    let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
+    // The account and its session share a journal, so their commands need different keys.
+    let session_key = key.map(|key| RequestKey { id: !key.id, ..key });
     let made = async {
         let account = posted.form.to_new_account(&visit)?;
         let (email, password) = (account.email.clone(), account.password.clone());
         visit.app.limits.count_sign_up(address)?;
         let accounts = visit.app.accounts();
         let quotas = Quotas::for_email(&visit.app, visit.app.limits.limited_network(address));
-        let create = async { accounts.sign_up(None, account).await.map_err(Problem::from) };
-        let account = quotas.enforce(None, create).await?;
+        let create = async { accounts.sign_up(key, account).await.map_err(Problem::from) };
+        let account = quotas.enforce(key, create).await?;
         account_emails::queue_confirmation_email(&visit.app, account, visit.texts().language());
         let folded = email.folded();
-        let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(&headers)).await?;
+        let signed_in =
+            accounts.sign_in(session_key, secret, &[email], password, user_agent(&headers)).await?;
         Ok::<_, Problem>((signed_in, folded))
     };
     match made.await {

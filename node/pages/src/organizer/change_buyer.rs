@@ -64,6 +64,9 @@ pub(super) async fn submit_buyer_change(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
     let (proved, showing) = desk.load_order(id)?;
+    if desk.visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
+        return Ok(redirect_to(&desk.order_path(id)));
+    }
     let mut filled = FormState::from_submission(&posted);
     let wish = BuyerChangeForm {
         name: Some(filled.fields.get("name")),

@@ -7,7 +7,7 @@ use marquee_http::Problem;
 use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::history::Actor;
-use marquee_ledger::{Hold, HoldId, Order, OrderId};
+use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
@@ -83,8 +83,14 @@ pub(super) async fn submit_exchange(
         return Box::pin(steps.submit(&uri, (address, &headers), &posted)).await;
     };
     let (selling, back) = (&desk.visit.app.selling, desk.order_path(id));
-    let Some((hold_id, hold)) = find_open_hold(&desk, id, named)? else { return Ok(redirect_to(&back)) };
     let key = posted.content_idempotency_key();
+    let Some((hold_id, hold)) = find_open_hold(&desk, id, named)? else {
+        return Ok(redirect_to(&match selling.recorded_outcome(id.partition(), key).await? {
+            Some(Outcome::Ordered { order, .. }) => desk.order_path(order),
+            Some(_released) => format!("{back}/exchange"),
+            None => back,
+        }));
+    };
     if find_field(&posted.form, "release").is_some() {
         selling.release_hold(key, hold_id, hold.secret).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));

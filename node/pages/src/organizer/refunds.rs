@@ -120,6 +120,9 @@ pub(super) async fn issue_refund(
     let desk = OrganizerContext::authorize_for_orders(visit)?;
     let (proved, showing) = desk.load_order(id)?;
     let order = &proved.order;
+    if desk.visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
+        return Ok(redirect_to(&desk.order_path(id)));
+    }
     let mut filled = FormState::from_submission(&posted);
     for ticket in posted.form.get("tickets").split_whitespace() {
         filled.fields.push("ticket", ticket);

@@ -107,7 +107,7 @@ pub(crate) async fn request_document(
     let (found, role) = load_visible_order(&visit, id)?;
     visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &found.order, role)?;
     let address = validate_recipient(&posted.form.billing_address)?;
-    let (key, language) = (posted.idempotency_key(), visit.texts().language().tag());
+    let (key, language) = (posted.content_idempotency_key(), visit.texts().language().tag());
     visit.app.selling.request_document(key, &found.order, address, language).await?;
     let back = match safe_redirect_path(&posted.form.back) {
         "/" => format!("/bookings/{id}"),

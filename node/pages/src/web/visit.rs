@@ -641,6 +641,12 @@ impl<T: DeserializeOwned> FromRequest<App> for PostedForm<T> {
                 _other => _ = content.append_pair(&name, &value),
             }
         }
+        // A node that forwards a form adds this header, and may send the form again after a failover.
+        if common.request.is_empty()
+            && let Some(key) = parts.headers.get("idempotency-key")
+        {
+            common.request = String::from_utf8_lossy(key.as_bytes()).into_owned();
+        }
         csrf::check_form(app, &caller, &parts, &common.csrf)?;
         let form = serde_urlencoded::from_bytes(&bytes)
             .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
