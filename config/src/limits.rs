@@ -30,8 +30,8 @@ pub struct Limits {
     /// Whether an overloaded node postpones background work and rejects browsing, sign-ups and new holds.
     /// Default: on.
     pub load_shedding: bool,
-    /// Number of holds and checkouts in flight at which new holds get 503; 0 means no limit. Applies only with
-    /// `load_shedding`. Default: 1,536.
+    /// Number of holds and checkouts in flight above which new buyers enter a waiting room; 0 means no limit.
+    /// Applies only with `load_shedding`. Default: 1,536.
     pub purchases_in_flight: u32,
     /// Maximum passwords queued for hashing. Further requests get 503. Default: 64.
     pub passwords_waiting: u32,

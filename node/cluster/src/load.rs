@@ -7,7 +7,7 @@ mod controller;
 mod monitor;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -37,8 +37,10 @@ pub struct LoadShedder {
     shed_classes: AtomicU8,
     /// Open client connections.
     pub connections: Gauge,
-    /// Holds and checkouts that this node has received from clients and not yet answered.
+    /// Holds and checkouts that this node has received from clients or other nodes, and not yet answered.
     pub purchases: Gauge,
+    /// 0 means no limit.
+    purchases_max: AtomicU32,
     requests: Gauge,
     requests_started: AtomicU64,
     /// Rejected requests, indexed by [`WorkClass`].
@@ -91,6 +93,18 @@ impl LoadShedder {
     /// Sheds `class` and all cheaper classes, or nothing.
     pub fn shed_up_to(&self, class: Option<WorkClass>) {
         self.shed_classes.store(class.map_or(0, |class| class as u8 + 1), Ordering::Relaxed);
+    }
+
+    /// Sets the number of [`purchases`](Self::purchases) above which new buyers must wait; 0 means no limit.
+    pub fn set_purchase_limit(&self, max: u32) {
+        self.purchases_max.store(max, Ordering::Relaxed);
+    }
+
+    /// Returns whether too many purchases are in flight. Unlike the shedding level, this reacts to a surge at once.
+    #[must_use]
+    pub fn is_over_purchase_limit(&self) -> bool {
+        let max = self.purchases_max.load(Ordering::Relaxed) as usize;
+        max > 0 && self.purchases.count() > max
     }
 
     /// Returns the number of classes that are being shed.

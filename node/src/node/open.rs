@@ -315,6 +315,9 @@ impl Node {
         let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
         let (context, sheds) =
             (Arc::clone(front.app.replica.context()), shared.settings.limits.load_shedding);
+        if sheds {
+            context.load.set_purchase_limit(shared.settings.limits.purchases_in_flight);
+        }
         let load_monitor =
             run_supervised(&front.app, "load-monitor", move || run_load_monitor(Arc::clone(&context), sheds));
         let load_monitor = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(load_monitor));

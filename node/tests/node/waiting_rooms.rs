@@ -163,6 +163,33 @@ async fn under_overload_a_client_that_only_retries_gets_in() {
     show.close().await;
 }
 
+#[tokio::test]
+async fn buyer_above_the_purchase_limit_gets_a_place_that_leads_to_seats() {
+    let show = SalesFixture::open().await;
+    let [holds, queue] = ["holds", "queue"].map(|path| show.performance_path(path));
+    let app = &show.house.app;
+    let load = &app.replica.context().load;
+    let key = [("idempotency-key", "before-the-surge")];
+    let first = show.post(&holds, &key, &one_seat()).await.json();
+    let _surge: Vec<_> = (0..app.settings.limits.purchases_in_flight).map(|_| load.purchases.enter()).collect();
+
+    let place = show.post(&holds, &[], &one_seat()).await.assert_problem(429, "waiting-room");
+    assert_eq!(show.post(&holds, &key, &one_seat()).await.json(), first, "a retry gets the first response");
+    assert_eq!(load.rejections(WorkClass::NewHolds), 1);
+    let admission = async {
+        loop {
+            let polled = show.post(&queue, &[], &json!({"token": place["token"]})).await.json();
+            match polled["pass"].as_str() {
+                Some(pass) => return pass.to_owned(),
+                None => tokio::time::sleep(Duration::from_millis(100)).await,
+            }
+        }
+    };
+    let pass = with_timeout("admission", admission).await;
+    assert_eq!(show.post(&holds, &[("x-queue-pass", &pass)], &one_seat()).await.status, 201);
+    show.close().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_without_a_replica_issue_tokens_and_passes() {
     let town = TestCluster::open(2, 1).await;

@@ -5,12 +5,14 @@ use std::time::{Duration, Instant};
 
 use super::connection::{Connection, ExchangeError};
 use super::request::Request;
-use super::responses::{HoldResponse, Order, problem_code};
+use super::responses::{HoldResponse, Order, QueuePlace, problem_code};
 #[doc(hidden)]
 pub use crate::compat::load::customer::*;
 
 /// How long an order may await payment before it counts as unanswered.
 const PAYMENT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a customer may stay in a waiting room before it counts as unanswered.
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Polling interval for an order whose payment was still pending in the response.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -73,6 +75,8 @@ pub struct Customer<'a> {
     body: String,
     hold: String,
     token: String,
+    /// Whether the customer keeps a place in a waiting room, or leaves.
+    pub(super) is_patient: bool,
 }
 
 impl<'a> Customer<'a> {
@@ -80,7 +84,7 @@ impl<'a> Customer<'a> {
     #[must_use]
     pub fn new(wish: &'a PurchaseParams, connection: Connection) -> Self {
         let [path, key, body, hold, token] = [const { String::new() }; 5];
-        Self { wish, connection, path, key, body, hold, token }
+        Self { wish, connection, path, key, body, hold, token, is_patient: true }
     }
 
     /// Returns whether the connection can serve another customer.
@@ -114,14 +118,23 @@ impl<'a> Customer<'a> {
         overwrite(&mut self.path, format_args!("/v1/performances/{}/holds", performances[performance]));
         overwrite(&mut self.key, format_args!("{run}-{nth}-hold"));
         overwrite(&mut self.body, format_args!("{{\"best_available\":{{\"quantity\":{tickets}}}}}"));
-        let request = Request {
-            method: "POST",
-            path: &self.path,
-            key: Some(&self.key),
-            body: self.body.as_bytes(),
-            ..Request::default()
+        let (mut pass, deadline) = (None::<String>, Instant::now() + QUEUE_TIMEOUT);
+        let answer = loop {
+            let request = Request {
+                method: "POST",
+                path: &self.path,
+                key: Some(&self.key),
+                header: pass.as_deref().map(|pass| ("x-queue-pass", pass)),
+                body: self.body.as_bytes(),
+                ..Request::default()
+            };
+            let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
+            if !self.is_patient || answer.status != 429 || problem_code(429, answer.body) != "waiting-room" {
+                break answer;
+            }
+            let place = parse_body(answer.body)?;
+            pass = Some(self.await_admission(&performances[performance], place, deadline).await?);
         };
-        let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
         if answer.status != 201 {
             return Err(refusal_result(answer.status, answer.body));
         }
@@ -130,6 +143,30 @@ impl<'a> Customer<'a> {
         overwrite(&mut self.token, format_args!("{}", held.token));
         let seats = held.seats.iter().map(|seat| seat.id.to_owned()).collect();
         Ok(AcquiredSeats { performance, id: String::new(), seats })
+    }
+
+    /// Polls a place in the waiting room as often as the node suggests, and returns the pass.
+    async fn await_admission(
+        &mut self,
+        performance: &str,
+        mut place: QueuePlace,
+        deadline: Instant,
+    ) -> Result<String, CustomerResult> {
+        let path = format!("/v1/performances/{performance}/queue");
+        while Instant::now() < deadline {
+            tokio::time::sleep(Duration::from_secs(place.poll_after_seconds.unwrap_or(1))).await;
+            let body = serde_json::json!({"token": place.token}).to_string();
+            let request = Request { method: "POST", path: &path, body: body.as_bytes(), ..Request::default() };
+            let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
+            if answer.status != 200 {
+                return Err(refusal_result(answer.status, answer.body));
+            }
+            place = parse_body(answer.body)?;
+            if let Some(pass) = place.pass {
+                return Ok(pass);
+            }
+        }
+        Err(CustomerResult::Unanswered(format!("still in the waiting room after {} s", QUEUE_TIMEOUT.as_secs())))
     }
 
     /// Orders the held seats and returns the order's id once it is booked.

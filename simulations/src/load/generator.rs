@@ -143,6 +143,8 @@ impl LoadGenerator {
                     }
                 }
             }
+            // In an open loop, a waiting customer would occupy the connection that later arrivals need.
+            customer.is_patient = self.pace == ArrivalPattern::AsAnswered;
             match customer.run(nth, self.errand).await {
                 CustomerResult::Got(possession) => {
                     gate.meter.record_success(due);

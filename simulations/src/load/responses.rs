@@ -24,6 +24,15 @@ pub struct HeldSeat<'a> {
     pub id: &'a str,
 }
 
+/// A place in a waiting room, from a rejected hold or from the queue.
+#[derive(Debug, Deserialize)]
+pub(super) struct QueuePlace {
+    pub(super) token: Option<String>,
+    /// Present once the customer is admitted.
+    pub(super) pass: Option<String>,
+    pub(super) poll_after_seconds: Option<u64>,
+}
+
 /// An order.
 #[derive(Debug, Deserialize)]
 pub struct Order<'a> {

@@ -55,6 +55,16 @@ fn onsale_runs_its_default_scenarios() {
 }
 
 #[test]
+fn every_buyer_of_a_surge_gets_seats_or_learns_that_none_are_left() {
+    // More buyers than the default of `limits.purchases_in_flight`.
+    let flags = "--scenario rush --buyers 2500 --rush-seats 50 --json";
+    let rush = &run(env!("CARGO_BIN_EXE_onsale"), flags).reports()[0]["scenarios"][0];
+    let refused = |code: &str| rush["refusals"][code].as_u64().unwrap_or(0);
+    assert_eq!(rush["succeeded"], 50, "{rush}");
+    assert_eq!(refused("sold-out") + refused("none-side-by-side"), 2_450, "{rush}");
+}
+
+#[test]
 fn capacity_finds_every_ticket_after_reopening() {
     let printed = run(env!("CARGO_BIN_EXE_capacity"), "--tickets 10 --holds 10 --json");
     assert_eq!(printed.reports()[0]["tickets"], 10);

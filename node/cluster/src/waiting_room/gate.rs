@@ -12,7 +12,7 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::waiting_room::{Admissions, PASS_LIFETIME_MS, RoomPass, RoomSettings, WaitingRoom};
 use marquee_state::levels;
 
-use super::leader::{ActiveRoom, count_unscheduled, read_sale};
+use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_sale};
 use crate::load::WorkClass;
 use crate::queue::{Pressure, QueueKey, RoomMode, Token, arrival_place};
 use crate::replica::{Failure, Replica};
@@ -225,7 +225,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     }
     // Guests without a cookie can share an IP address, so each of their requests gets a place of its own.
     let known = first.map(|(_place, token)| token).filter(|token| token.owner == owner);
-    if !is_gateway_busy && unscheduled.spare.take() {
+    if !is_gateway_busy && !context.load.is_over_purchase_limit() && unscheduled.spare.take() {
         if let Some(token) = known {
             unscheduled.retries.remove(&(client, arrival_place(token.joined_ms, token.visitor)));
         }
@@ -261,12 +261,11 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
 /// Returns whether the measured load calls for an unscheduled room. An armed performance needs less load.
 pub(super) fn should_start_room(replica: &Replica, performance: PerformanceId) -> bool {
     let context = replica.context();
-    let backlog_ms = context.rooms.gateway.backlog_ms();
+    let Pressure { is_overloaded, gateway_backlog_ms: backlog_ms, .. } = measure_pressure(context);
     let is_busy = context.load.is_shedding(WorkClass::Browsing) || backlog_ms >= Pressure::GATEWAY_BUSY_MS;
-    is_busy
-        && (context.load.is_shedding(WorkClass::NewHolds)
-            || backlog_ms >= Pressure::GATEWAY_OVERLOADED_MS
-            || context.rooms.is_armed(performance, replica.now_ms()))
+    is_overloaded
+        || backlog_ms >= Pressure::GATEWAY_OVERLOADED_MS
+        || (is_busy && context.rooms.is_armed(performance, replica.now_ms()))
 }
 
 /// Returns the record of a room that is not scheduled and has admitted nobody.

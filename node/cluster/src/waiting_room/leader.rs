@@ -417,9 +417,9 @@ fn public_seed(room: &WaitingRoom) -> Option<u128> {
     room.is_drawn.then_some(room.seed.0)
 }
 
-fn measure_pressure(context: &NodeContext) -> Pressure {
+pub(super) fn measure_pressure(context: &NodeContext) -> Pressure {
     Pressure {
-        is_overloaded: context.load.is_shedding(WorkClass::NewHolds),
+        is_overloaded: context.load.is_shedding(WorkClass::NewHolds) || context.load.is_over_purchase_limit(),
         gateway_backlog_ms: context.rooms.gateway.backlog_ms(),
         gateway_per_second: context.rooms.gateway.per_second(),
     }

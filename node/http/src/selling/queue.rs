@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
+use marquee_cluster::load::WorkClass;
 use marquee_cluster::queue::{QueueAnswer, QueueError, QueueKey, RoomMode, RoomStatus, SaleState};
 use marquee_cluster::waiting_room::{self, GateRequest, Verdict};
 use marquee_ledger::command::Secret;
@@ -24,7 +25,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, RawBody, parse_json};
 use crate::problem::Problem;
 use crate::routing::Routes;
-use crate::web::cookies;
+use crate::web::{cookies, shedding};
 use crate::{App, kinds, routes};
 
 /// The request header that carries a pass.
@@ -284,7 +285,8 @@ pub fn has_scheduled_pass(app: &App, headers: &HeaderMap, id: PerformanceId) -> 
 /// [`PASS_HEADER`] or the room's [cookie](pass_cookie_name).
 ///
 /// # Errors
-/// `waiting-room` if the caller must wait. A retry whose idempotency key already has a response is never rejected.
+/// `waiting-room` if the caller must wait, or `overloaded` at a feature level without waiting rooms.
+/// A retry whose idempotency key already has a response is never rejected.
 pub async fn admit_hold(
     app: &App,
     (caller, address, headers): (&Caller, IpAddr, &HeaderMap),
@@ -306,8 +308,13 @@ pub async fn admit_hold(
         (Caller::Guest(Some(_)) | Caller::Account(_), _) => owner.0,
     };
     let request = GateRequest { performance, pass, owner, client };
+    let load = &app.replica.context().load;
+    let is_over_limit = load.is_over_purchase_limit();
     let problem =
         match waiting_room::check_gate(&app.replica, &QueueKey::derive(&app.request_secret), request)? {
+            Verdict::Allow(_) if is_over_limit && app.replica.group().level() < levels::WAITING_ROOMS => {
+                shedding::overload_problem()
+            }
             Verdict::Allow(pass) => return Ok(pass),
             Verdict::PassRequired if pass.is_some() => Problem::from(Refusal::PassRequired)
                 .detail("the pass is invalid, has expired or belongs to another waiting room"),
@@ -323,6 +330,9 @@ pub async fn admit_hold(
     {
         // The ledger returns the stored response, or enforces a scheduled room itself.
         return Ok(None);
+    }
+    if is_over_limit {
+        load.record_rejection(WorkClass::NewHolds);
     }
     Err(problem)
 }

@@ -75,9 +75,7 @@ pub(crate) async fn dispatch(
     route: Option<&'static Route>,
     request: Request,
 ) -> Response {
-    let (load, limits) = (&front.app.replica.context().load, &front.app.settings.limits);
-    let admitted = shedding::admit(load, limits, route);
-    let _purchase = match admitted {
+    let _purchase = match shedding::admit(&front.app.replica.context().load, route) {
         Ok(purchase) => purchase,
         Err(class) => return Box::pin(shedding::reject(&front.app, class, request)).await,
     };

@@ -85,11 +85,14 @@ impl GroupServers {
 
     async fn handle_forwarded(&self, group: GroupId, request: HttpRequest) -> RpcResponse {
         let Some(server) = self.server(group) else { return rpc_handlers::not_leader_reply(None).into() };
-        let _in_flight = server.app.replica.context().load.begin_request();
+        let load = &server.app.replica.context().load;
+        let _in_flight = load.begin_request();
         let venue = requested_venue(&server, &request);
         let Some(request) = decode_request(request) else {
             return Reply::Failed("malformed forwarded HTTP request".to_owned()).into();
         };
+        let _purchase = routing::find_route(request.method(), request.uri().path())
+            .and_then(|found| super::shedding::count_purchase(load, found.route));
         let is_post = request.method() == Method::POST;
         let trace = trace_headers::read(request.headers());
         match trace::scope(Some(trace), handle_as_leader(&server, venue, request)).await {

@@ -9,7 +9,6 @@ use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_cluster::load::{GaugeGuard, LoadShedder, WorkClass};
-use marquee_config::Limits;
 use marquee_texts::{Language, Texts};
 
 use crate::monitor::ProblemCode;
@@ -27,28 +26,27 @@ const DRAINED_BYTES_MAX: usize = 16 << 10;
 ///
 /// # Errors
 /// The class of a request to [`reject`].
-pub(crate) fn admit(
-    load: &LoadShedder,
-    limits: &Limits,
-    route: Option<&Route>,
-) -> Result<Option<GaugeGuard>, WorkClass> {
+pub(crate) fn admit(load: &LoadShedder, route: Option<&Route>) -> Result<Option<GaugeGuard>, WorkClass> {
     let Some(route) = route else { return Ok(None) };
     if route.method.is_safe() && !load.is_shedding(WorkClass::Browsing) {
         return Ok(None);
     }
     match route.work_class() {
-        // The waiting room meters holds at the leader; this is only a backstop. Checkouts count too, because every
-        // admitted hold becomes one, and they cannot be rejected later.
-        Some(WorkClass::NewHolds) => {
-            let max = limits.purchases_in_flight as usize;
-            if limits.load_shedding && max > 0 && load.purchases.count() >= max {
-                return Err(WorkClass::NewHolds);
-            }
-            Ok(Some(load.purchases.enter()))
-        }
-        Some(class) if load.is_shedding(class) => Err(class),
-        Some(_) | None => Ok(route.is_checkout().then(|| load.purchases.enter())),
+        // The venue's leader meters new holds, because only it can give a buyer a place in the waiting room.
+        Some(class) if class != WorkClass::NewHolds && load.is_shedding(class) => Err(class),
+        Some(_) | None => Ok(count_purchase(load, route)),
     }
+}
+
+/// Counts a hold or checkout as in flight until the guard is dropped. Checkouts count because every admitted hold
+/// becomes one, and they cannot be rejected later.
+pub(crate) fn count_purchase(load: &LoadShedder, route: &Route) -> Option<GaugeGuard> {
+    (route.is_checkout() || route.work_class() == Some(WorkClass::NewHolds)).then(|| load.purchases.enter())
+}
+
+/// The API's response to a request that was shed.
+pub(crate) fn overload_problem() -> Problem {
+    Problem::new(kinds::OVERLOADED).retry_after(Duration::from_secs(RETRY_AFTER_SECONDS))
 }
 
 /// Responds with 503: a problem document for the API, and otherwise a page that needs no session or template.
@@ -58,8 +56,7 @@ pub(crate) async fn reject(app: &App, class: WorkClass, request: Request) -> Res
     // If the body is larger or incomplete, the connection closes after the response.
     _ = axum::body::to_bytes(body, DRAINED_BYTES_MAX).await;
     if parts.uri.path().starts_with("/v1/") {
-        let retry_after = Duration::from_secs(RETRY_AFTER_SECONDS);
-        return Problem::new(kinds::OVERLOADED).retry_after(retry_after).into_response();
+        return overload_problem().into_response();
     }
     let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
     let mut response = (StatusCode::SERVICE_UNAVAILABLE, Html(overload_page(language))).into_response();
@@ -86,17 +83,15 @@ mod tests {
     use crate::routes;
 
     #[test]
-    fn purchase_limit_rejects_new_holds_but_no_checkout() {
+    fn holds_and_checkouts_are_counted_but_never_rejected_on_arrival() {
         let load = LoadShedder::default();
-        let limits = Limits { purchases_in_flight: 2, ..Limits::default() };
-        let hold = |limits: &Limits| admit(&load, limits, Some(&routes::PERFORMANCE_HOLDS));
-        let checkout = || admit(&load, &limits, Some(&routes::BOOKINGS));
+        load.set_purchase_limit(1);
         load.shed_up_to(Some(WorkClass::NewHolds));
-        let in_flight = (hold(&limits).unwrap(), checkout().unwrap());
-        assert_eq!(hold(&limits).unwrap_err(), WorkClass::NewHolds);
-        assert!(checkout().is_ok());
-        assert!(hold(&Limits { load_shedding: false, ..limits.clone() }).is_ok());
-        drop(in_flight);
-        assert!(hold(&limits).is_ok());
+        let checkout = admit(&load, Some(&routes::BOOKINGS)).unwrap();
+        assert!(!load.is_over_purchase_limit());
+        let _hold = admit(&load, Some(&routes::PERFORMANCE_HOLDS)).unwrap();
+        assert!(load.is_over_purchase_limit());
+        drop(checkout);
+        assert!(!load.is_over_purchase_limit());
     }
 }
