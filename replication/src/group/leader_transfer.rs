@@ -42,7 +42,7 @@ pub(super) async fn transfer_leadership<M: Machine>(
             replica_lags(&metrics).ok_or(LeaderTransferError::NotHome { home: metrics.current_leader })?;
         let entries = lags.get(&to).copied().unwrap_or(u64::MAX);
         // Transferring leadership to an unresponsive node would stall the group until the next election.
-        if entries > TRANSFER_LAG_MAX || is_unresponsive(&metrics, options, to) {
+        if entries > TRANSFER_LAG_MAX || is_unresponsive(&metrics, options.timeouts.election_max, to) {
             return Err(LeaderTransferError::Behind { to, entries });
         }
     }

@@ -227,7 +227,10 @@ impl RaftLogReader<Consensus> for GroupLog {
         start: u64,
         end: u64,
     ) -> Result<Vec<ConsensusEntry>, io::Error> {
-        self.read_entries(start, end, READ_BYTES_MAX)
+        let entries = self.read_entries(start, end, READ_BYTES_MAX);
+        // A former leader's replication tasks may still read while it purges as a follower. An error would stop
+        // Raft, and later entries would leave a gap. Raft treats an empty result as a heartbeat.
+        if start < self.first_index() { Ok(Vec::new()) } else { entries }
     }
 
     async fn read_vote(&mut self) -> Result<Option<ConsensusVote>, io::Error> {

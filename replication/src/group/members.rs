@@ -1,6 +1,7 @@
 //! Group membership and membership changes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
@@ -209,7 +210,9 @@ async fn wait_for_catch_up<M: Machine>(
                 return Err(MembershipChangeError::NotHome { home });
             };
             let is_near = |node: &NodeId| lags.get(node).is_some_and(|entries| *entries <= PROMOTION_LAG_MAX);
-            let answers = |node: &NodeId| *node == options.node || !is_unresponsive(&metrics, options, *node);
+            let answers = |node: &NodeId| {
+                *node == options.node || !is_unresponsive(&metrics, options.timeouts.election_max, *node)
+            };
             let answering = voters.iter().filter(|node| answers(node)).count();
             if joining.iter().all(|node| is_near(node) && answers(node)) && answering * 2 > voters.len() {
                 return Ok(());
@@ -222,14 +225,10 @@ async fn wait_for_catch_up<M: Machine>(
     }
 }
 
-/// Returns whether a replica has not responded to this leader within the maximum election timeout.
-pub(super) fn is_unresponsive(
-    metrics: &RaftMetrics<Consensus>,
-    options: &GroupOptions,
-    node: NodeId,
-) -> bool {
+/// Returns whether a replica has not responded to this leader within `timeout`.
+pub(super) fn is_unresponsive(metrics: &RaftMetrics<Consensus>, timeout: Duration, node: NodeId) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| heard.get(&node).copied().flatten());
-    heard.is_none_or(|heard| heard.elapsed() > options.timeouts.election_max)
+    heard.is_none_or(|heard| heard.elapsed() > timeout)
 }
 
 /// Returns each replica's lag in entries, or `None` if this node is not the leader.

@@ -133,6 +133,7 @@ impl PeerClient {
             | GroupResponse::HandOver { .. }
             | GroupResponse::Digest(_)
             | GroupResponse::Renewal { .. }
+            | GroupResponse::Quorum(_)
             | GroupResponse::Behind { .. }) => Ok(answer),
         }
     }
@@ -149,6 +150,7 @@ impl PeerClient {
             GroupResponse::HandOver { .. }
             | GroupResponse::Digest(_)
             | GroupResponse::Renewal { .. }
+            | GroupResponse::Quorum(_)
             | GroupResponse::Behind { .. }
             | GroupResponse::Refused(_) => Err(InvalidMessage::Contradiction.into()),
         });
@@ -325,6 +327,7 @@ impl RaftNetworkV2<Consensus> for PeerClient {
             GroupResponse::Vote { .. }
             | GroupResponse::Digest(_)
             | GroupResponse::Renewal { .. }
+            | GroupResponse::Quorum(_)
             | GroupResponse::Behind { .. }
             | GroupResponse::Refused(_) => Err(InvalidMessage::Contradiction.into()),
         });

@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::super::digest_majority::DigestReply;
+use super::super::quorum::Quorum;
 use super::wire::{
     CALL_STREAM_TAG, GroupRequest, GroupResponse, PeerRejection, RequestBody, decode_message,
     encode_first_frame,
@@ -12,6 +13,17 @@ use super::{GroupNetwork, PeerCallError};
 use crate::identity::{GroupId, NodeId};
 
 impl GroupNetwork {
+    /// Returns a group's quorum as the replica on `node` sees it. That may be this node. Returns `None` if the node
+    /// has no running replica, does not respond, or runs a version that does not know the request.
+    pub async fn request_quorum(&self, node: NodeId, group: GroupId, deadline: Duration) -> Option<Quorum> {
+        if self.transport().ok()?.node() == node {
+            return self.find_replica(group, node).ok()?.quorum().ok();
+        }
+        let response = self.send_request(node, group, RequestBody::Quorum, deadline).await;
+        let Ok(GroupResponse::Quorum(quorum)) = response else { return None };
+        Some(quorum)
+    }
+
     /// Requests a peer's state digest at a log index. Returns `None` if the peer has not applied that index
     /// or does not respond.
     pub(in crate::group) async fn request_digest(
@@ -29,6 +41,7 @@ impl GroupNetwork {
             Ok(
                 GroupResponse::Behind { .. }
                 | GroupResponse::Renewal { .. }
+                | GroupResponse::Quorum(_)
                 | GroupResponse::Vote { .. }
                 | GroupResponse::HandOver { .. }
                 | GroupResponse::Refused(PeerRejection::UnknownGroup | PeerRejection::Stopped),

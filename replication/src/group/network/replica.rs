@@ -14,6 +14,7 @@ use tokio::sync::Semaphore;
 
 use super::super::consensus::{Consensus, to_log_point};
 use super::super::digests::DigestReader;
+use super::super::quorum::Quorum;
 use super::super::snapshot::{SnapshotHeader, SnapshotReceiver, SnapshotResult};
 use super::super::state::{GroupState, GroupStatus};
 use super::super::state_replacement::find_divergence;
@@ -79,6 +80,8 @@ pub(in crate::group) trait Replica: Send + Sync {
         head: SnapshotHeader,
         stream: &'s mut DuplexStream,
     ) -> BoxFuture<'s, SnapshotResult>;
+
+    fn quorum(&self) -> Result<Quorum, PeerRejection>;
 
     /// Sends a heartbeat if this replica is the leader.
     fn beat(&self) -> BoxFuture<'static, ()>;
@@ -254,9 +257,13 @@ impl<M: Machine> Replica for ActiveReplica<M> {
                 return SnapshotResult::Refused(PeerRejection::Stopped);
             }
             let parted = find_divergence(network, &self.digests, &self.marks, from, self.lease * 4).await;
-            self.receiver.receive(&self.raft, from, head, stream, parted).await
+            self.receiver.receive(&self.raft, &self.marks, from, head, stream, parted).await
         }
         .boxed()
+    }
+
+    fn quorum(&self) -> Result<Quorum, PeerRejection> {
+        Ok(Quorum::from_metrics(&self.raft.metrics().borrow_watched(), self.lease * 4))
     }
 
     fn beat(&self) -> BoxFuture<'static, ()> {

@@ -127,6 +127,7 @@ async fn handle_request(network: &GroupNetwork, from: NodeId, question: &[u8]) -
             }
             Err(_alone) => Err(PeerRejection::Stopped),
         },
+        ValidatedRequest::Quorum => replica.quorum().map(GroupResponse::Quorum),
     };
     answered.unwrap_or_else(GroupResponse::Refused)
 }
@@ -137,6 +138,7 @@ enum ValidatedRequest {
     HandOver(TransferLeaderRequest<Consensus>),
     Digest(u64),
     Renewal(u64),
+    Quorum,
 }
 
 impl RequestBody {
@@ -159,6 +161,7 @@ impl RequestBody {
             }
             Self::Digest { index } => Ok(ValidatedRequest::Digest(index)),
             Self::Renewal { index } => Ok(ValidatedRequest::Renewal(index)),
+            Self::Quorum => Ok(ValidatedRequest::Quorum),
         }
     }
 }

@@ -10,6 +10,7 @@ use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest, V
 use tokio::sync::watch;
 
 use super::super::consensus::Consensus;
+use super::super::quorum::Quorum;
 use super::super::snapshot::{SnapshotHeader, SnapshotReceiver, SnapshotResult};
 use super::super::stateless::NoopStateMachine;
 use super::GroupNetwork;
@@ -97,6 +98,10 @@ impl<M: Machine> Replica for StatelessReplica<M> {
             return self.receiver.receive_replacement(from, head, stream).boxed();
         }
         std::future::ready(SnapshotResult::Refused(PeerRejection::Stopped)).boxed()
+    }
+
+    fn quorum(&self) -> Result<Quorum, PeerRejection> {
+        Err(PeerRejection::Stopped)
     }
 
     fn beat(&self) -> BoxFuture<'static, ()> {

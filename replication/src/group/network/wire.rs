@@ -28,6 +28,7 @@ use super::super::consensus::{
     Consensus, ConsensusEntry, ConsensusLeaderId, ConsensusLogId, ConsensusVote, entry_from_record,
     entry_to_record, to_log_id, to_log_point,
 };
+use super::super::quorum::Quorum;
 use crate::identity::{GroupId, NodeId};
 use crate::machine::Digest;
 use crate::store::record::{LogPoint, LogRecord, read_u32};
@@ -131,9 +132,11 @@ pub(super) enum RequestBody {
     Renewal {
         index: u64,
     },
+    /// Requests the replica's view of the quorum. Older versions reject it as unreadable.
+    Quorum,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum GroupResponse {
     Vote {
         vote: WireVote,
@@ -152,6 +155,7 @@ pub(super) enum GroupResponse {
     Behind {
         applied: u64,
     },
+    Quorum(Quorum),
     Refused(PeerRejection),
 }
 

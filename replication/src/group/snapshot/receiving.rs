@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use super::super::consensus::{Consensus, ConsensusVote, decode_membership, to_log_point};
 use super::super::network::wire::{InvalidMessage, PeerRejection, WireVote};
-use super::super::state::{GroupState, RunningMachine};
+use super::super::state::{GroupState, GroupStatus, RunningMachine};
 use super::sending::{SendError, SnapshotExport, send_snapshot};
 use super::tables::{SnapshotTable, SnapshotTables, next_row};
 use super::{CHUNK_TIMEOUT, END_CHUNK_TAG, GroupSnapshot, ROWS_CHUNK_TAG, SnapshotHeader, SnapshotResult};
@@ -62,6 +62,8 @@ enum ReceiveError {
     Incomplete { came: u64, announced: u64 },
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error("timed out waiting for the log to be synced up to the snapshot")]
+    NotDurable,
     #[error("Raft has stopped")]
     Stopped,
 }
@@ -130,13 +132,14 @@ impl<M: Machine> SnapshotReceiver<M> {
     pub(in crate::group) async fn receive(
         &self,
         raft: &Raft<Consensus, GroupState<M>>,
+        status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
         stream: &mut DuplexStream,
         parted: Option<u64>,
     ) -> SnapshotResult {
         let _busy = self.busy.lock().await;
-        let taken = self.stage_and_install(raft, from, head, stream.receiver.as_mut(), parted).await;
+        let taken = self.stage_and_install(raft, status, from, head, stream.receiver.as_mut(), parted).await;
         self.build_response(from, taken)
     }
 
@@ -146,7 +149,9 @@ impl<M: Machine> SnapshotReceiver<M> {
             Err(error) => {
                 tracing::warn!(group = %self.group, %from, %error, "failed to receive a snapshot; the local state is unchanged");
                 SnapshotResult::Refused(match error {
-                    ReceiveError::Store(_) | ReceiveError::Stopped => PeerRejection::Stopped,
+                    ReceiveError::Store(_) | ReceiveError::NotDurable | ReceiveError::Stopped => {
+                        PeerRejection::Stopped
+                    }
                     ReceiveError::Garbage(_)
                     | ReceiveError::Transport(_)
                     | ReceiveError::Table(_)
@@ -160,6 +165,7 @@ impl<M: Machine> SnapshotReceiver<M> {
     async fn stage_and_install(
         &self,
         raft: &Raft<Consensus, GroupState<M>>,
+        status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
         pieces: &mut dyn FrameReceiver,
@@ -172,16 +178,24 @@ impl<M: Machine> SnapshotReceiver<M> {
         if own_vote > vote {
             return Ok(own_vote);
         }
-        if meta.last_log_id <= committed {
-            return Ok(vote);
+        if meta.last_log_id > committed {
+            self.stage_tables(&head, pieces).await?;
+            let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
+            let installed = raft.install_full_snapshot(vote, snapshot).await;
+            let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
+            // Raft may have ignored the snapshot because it received the entries in the meantime.
+            self.run_import(ImportStep::Clear).await?;
+            if response.vote != vote {
+                return Ok(response.vote);
+            }
         }
-        self.stage_tables(&head, pieces).await?;
-        let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
-        let installed = raft.install_full_snapshot(vote, snapshot).await;
-        let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
-        // Raft may have ignored the snapshot because it received the entries in the meantime.
-        self.run_import(ImportStep::Clear).await?;
-        Ok(response.vote)
+        // The leader takes the response as proof that these entries are durable here. If the snapshot was skipped,
+        // they are committed, but possibly by other replicas alone. An entry is applied only once it is durable.
+        let (index, mut applied) = (head.at.to_log_id().index, status.applied.subscribe());
+        // `status` owns the sender, so the channel never closes.
+        let durable = async { _ = applied.wait_for(|applied| *applied >= index).await };
+        tokio::time::timeout(CHUNK_TIMEOUT, durable).await.map_err(|_elapsed| ReceiveError::NotDurable)?;
+        Ok(vote)
     }
 
     /// Writes the sender's tables to staging tables. Discards them all on failure.
