@@ -82,8 +82,8 @@ pub use self::group::{
     GroupError, GroupMetrics, GroupNetwork, GroupNetworkMetrics, GroupOptions, GroupRestoration,
     LeaderTransferError, LeaderView, LogContents, LoggedEntry, Members, MembershipChangeError, ObservedVote,
     OfflineEntry, ProposeError, Quorum, Restoration, RestoreError, RestoredGroup, StrandedGroup,
-    SurvivingNode, Timeouts, VoterCount, applied_index, delete_group, groups_with_voter, stored_groups,
-    timeouts_for_round_trip,
+    SurvivingNode, TableSet, Timeouts, VoterCount, applied_index, delete_group, groups_with_voter,
+    stored_groups, timeouts_for_round_trip,
 };
 pub use self::identity::{GroupId, Level, NodeId, NodeStart};
 pub use self::machine::{Digest, DigestLookup, EntryPosition, Machine, MachineError, TableVisitor};

@@ -9,6 +9,7 @@ use data_encoding::HEXLOWER;
 use redb::{Key, ReadTransaction, TableDefinition, Value, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
+use crate::group::TableSet;
 use crate::identity::Level;
 
 /// An entry's position in its group's log, with the time and feature level that the leader stamped on it.
@@ -74,6 +75,15 @@ pub trait Machine: Send + 'static {
     /// # Errors
     /// Returns the visitor's error.
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), MachineError>;
+
+    /// Returns [`TableSet::collect`]. Each crate that uses this default compiles a B-tree for every table, so a
+    /// machine with many tables should repeat it in its own implementation.
+    ///
+    /// # Errors
+    /// Those of [`visit_tables`](Self::visit_tables).
+    fn table_set(&self) -> Result<TableSet, MachineError> {
+        TableSet::collect(self)
+    }
 
     /// Returns the function that reads the digests used to compare this state with other replicas, which must
     /// have the same digest at the same entry. Called once, after [`open`](Self::open). The returned function

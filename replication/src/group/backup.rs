@@ -18,7 +18,7 @@ use super::batch::CommandBatch;
 use super::consensus::{ConsensusLeaderId, ConsensusVote, encode_membership, encode_vote, to_log_id};
 use super::log_replay::CommittedEntry;
 use super::offline_log::OfflineEntry;
-use super::snapshot::{RowBuffer, SnapshotTable, SnapshotTables, TableHeader, check_rows, collect_tables};
+use super::snapshot::{RowBuffer, SnapshotTable, SnapshotTables, TableHeader, check_rows};
 use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::{EntryPosition, Machine, MachineError};
 use crate::store::log::LogChange;
@@ -204,7 +204,7 @@ impl Restoration {
         }
         let tables = self.write_state(Durability::None, |state| {
             machine.open(state)?;
-            collect_tables(&machine)
+            Ok(machine.table_set()?.0)
         });
         let own = tables.map_err(|failed| failed.into_restore_error(group))?;
         let known: BTreeMap<String, _> = own.iter().map(|table| (table.name().to_owned(), table)).collect();

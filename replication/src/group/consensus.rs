@@ -1,6 +1,5 @@
 //! The openraft type configuration, and the encodings of entries, votes and memberships.
 
-use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
@@ -8,6 +7,7 @@ use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, LogId, Membership, StoredMembership, Vote};
 use parking_lot::Mutex;
 
+use super::any_machine::AnyAnswers;
 use super::batch::CommandBatch;
 use crate::identity::NodeId;
 use crate::store::progress::ApplyProgress;
@@ -31,13 +31,12 @@ pub(in crate::group) type ConsensusEntry =
 pub(in crate::group) type ConsensusVote = Vote<ConsensusLeaderId>;
 pub(in crate::group) type ConsensusMembership = StoredMembership<CommittedLeaderId, NodeId, BasicNode>;
 
-/// The responses to the commands of one entry: a type-erased `Vec` of the state machine's response type, so
-/// that Raft can carry them without depending on the machine.
-pub(in crate::group) struct EntryResponses(Mutex<Option<Box<dyn Any + Send>>>);
+/// The responses to the commands of one entry. Raft requires them to be `Sync`.
+pub(in crate::group) struct EntryResponses(Mutex<Option<AnyAnswers>>);
 
 impl EntryResponses {
-    pub(in crate::group) fn new<A: Send + 'static>(answers: Vec<A>) -> Self {
-        Self(Mutex::new(Some(Box::new(answers))))
+    pub(in crate::group) fn new(answers: AnyAnswers) -> Self {
+        Self(Mutex::new(Some(answers)))
     }
 
     /// Returns the empty response to one of Raft's internal entries.
@@ -45,9 +44,8 @@ impl EntryResponses {
         Self(Mutex::new(None))
     }
 
-    pub(in crate::group) fn into_vec<A: 'static>(self) -> Vec<A> {
-        let answers = self.0.into_inner().and_then(|answers| answers.downcast().ok());
-        answers.map_or_else(Vec::new, |answers| *answers)
+    pub(in crate::group) fn into_answers(self) -> AnyAnswers {
+        self.0.into_inner().unwrap_or_else(|| Box::new(std::iter::empty()))
     }
 }
 

@@ -20,7 +20,7 @@ use tokio::sync::oneshot;
 use super::snapshot::SnapshotTables;
 use super::state::RunningMachine;
 use crate::identity::GroupId;
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::record::{RecordCorruption, add_checksum, verify_checksum};
 use crate::store::state::{GroupProgress, StateJob};
@@ -129,14 +129,14 @@ fn decode_row(group: GroupId, number: u64, row: &[u8]) -> Result<DivergedState, 
 }
 
 /// A job that deletes a diverged state.
-pub(super) struct RemoveJob<M> {
+pub(super) struct RemoveJob {
     pub(super) group: GroupId,
     pub(super) number: u64,
-    pub(super) running: Arc<Mutex<RunningMachine<M>>>,
+    pub(super) running: Arc<Mutex<RunningMachine>>,
     pub(super) done: oneshot::Sender<()>,
 }
 
-impl<M: Machine> StateJob for RemoveJob<M> {
+impl StateJob for RemoveJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let mut leftovers = state.open_table(DIVERGED_STATES_TABLE)?;
         if let Some(row) = leftovers.remove((self.group.0, self.number))? {

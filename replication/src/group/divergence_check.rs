@@ -21,7 +21,7 @@ use super::digest_majority::{DigestReply, DigestVerdict, tally_digests};
 use super::divergence::{DivergenceStatus, TrackerState};
 use super::{GroupInner, RaftEngine, members};
 use crate::identity::NodeId;
-use crate::machine::{Digest, Machine};
+use crate::machine::Digest;
 
 /// The interval between comparisons of the replicas' state digests.
 const COMPARE_INTERVAL: Duration = Duration::from_millis(100);
@@ -51,7 +51,7 @@ enum ComparisonOutcome {
 }
 
 /// Periodically compares this replica's state with the other replicas, until the group is dropped.
-pub(super) async fn run_comparisons<M: Machine>(group: Weak<GroupInner<M>>) {
+pub(super) async fn run_comparisons(group: Weak<GroupInner>) {
     let watches = group.upgrade().map(|inner| {
         let marks = &inner.lasting.marks;
         (marks.applied.subscribe(), marks.accord.watch())
@@ -133,7 +133,7 @@ async fn wait_until_due(
     }
 }
 
-impl<M: Machine> GroupInner<M> {
+impl GroupInner {
     /// Requests state digests from the other voters until one digest has a majority or replies stop arriving.
     /// Returns `None` if the store is closed.
     async fn compare_digests(&self) -> Option<DigestComparison> {
@@ -241,7 +241,7 @@ impl<M: Machine> GroupInner<M> {
     }
 }
 
-impl<M: Machine> RaftEngine<M> {
+impl RaftEngine {
     /// If this node is the leader, transfers leadership to the most up-to-date of `heirs`. If the transfer
     /// fails, an election follows soon, because this node stops sending messages.
     async fn step_down(&self, heirs: &[NodeId]) {

@@ -1,5 +1,6 @@
 //! Lets a leader answer a command that would change nothing, without a log entry.
 
+use std::any::Any;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -43,7 +44,8 @@ impl<M: Machine> Group<M> {
         loop {
             // Do not block the runtime while a large entry is applied.
             if let Some(running) = self.inner.lasting.receiver.running.try_lock() {
-                return read(&running.machine);
+                let machine: &dyn Any = &*running.machine;
+                return read(machine.downcast_ref().expect("the group was opened with an `M`"));
             }
             tokio::time::sleep(LOCK_RETRY_DELAY).await;
         }

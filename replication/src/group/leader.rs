@@ -10,7 +10,6 @@ use tokio::sync::watch;
 use super::consensus::Consensus;
 use super::state::{GroupState, GroupStatus};
 use crate::identity::NodeId;
-use crate::machine::Machine;
 
 /// This node's view of a group's leadership.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,8 +37,8 @@ impl RemoteLeader {
 }
 
 /// Publishes leadership changes until Raft stops.
-pub(super) async fn track_leader<M: Machine>(
-    raft: Raft<Consensus, GroupState<M>>,
+pub(super) async fn track_leader(
+    raft: Raft<Consensus, GroupState>,
     node: NodeId,
     view: watch::Sender<LeaderView>,
     elsewhere: Arc<RemoteLeader>,

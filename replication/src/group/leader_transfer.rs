@@ -12,15 +12,14 @@ use super::members::{LeaderTransferError, Members, is_unresponsive, replica_lags
 use super::options::GroupOptions;
 use super::state::GroupState;
 use crate::identity::NodeId;
-use crate::machine::Machine;
 
 /// The maximum lag of the transfer target, in entries. Some lag is allowed because a follower always lags
 /// slightly under load. The target receives the missing entries before it starts its election.
 const TRANSFER_LAG_MAX: u64 = 64;
 
 /// See [`Group::transfer_leadership`](crate::Group::transfer_leadership).
-pub(super) async fn transfer_leadership<M: Machine>(
-    raft: &Raft<Consensus, GroupState<M>>,
+pub(super) async fn transfer_leadership(
+    raft: &Raft<Consensus, GroupState>,
     options: &GroupOptions,
     mut home: watch::Receiver<LeaderView>,
     to: NodeId,

@@ -13,7 +13,7 @@ use super::consensus::{Consensus, ConsensusMembership, decode_membership};
 use super::options::GroupOptions;
 use super::state::GroupState;
 use crate::identity::{GroupId, NodeId};
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::{Store, StoreError};
 
@@ -147,11 +147,11 @@ pub fn groups_with_voter(store: &Store, node: NodeId) -> Result<BTreeSet<GroupId
     Ok(groups)
 }
 
-type GroupRaft<M> = Raft<Consensus, GroupState<M>>;
+type GroupRaft = Raft<Consensus, GroupState>;
 
 /// See [`Group::set_members`](crate::Group::set_members).
-pub(super) async fn set_members<M: Machine>(
-    raft: &GroupRaft<M>,
+pub(super) async fn set_members(
+    raft: &GroupRaft,
     options: &GroupOptions,
     voters: BTreeSet<NodeId>,
     learners: BTreeSet<NodeId>,
@@ -188,14 +188,14 @@ pub(super) async fn set_members<M: Machine>(
 }
 
 /// Returns the members according to the latest membership entry in the log.
-fn effective_members<M: Machine>(raft: &GroupRaft<M>) -> Members {
+fn effective_members(raft: &GroupRaft) -> Members {
     Members::new(&raft.server_metrics().borrow_watched().membership_config)
 }
 
 /// Waits until the joining nodes respond and have nearly caught up, and a majority of the new voters
 /// responds. Otherwise the change could not commit, and would stall a group that currently has a quorum.
-async fn wait_for_catch_up<M: Machine>(
-    raft: &GroupRaft<M>,
+async fn wait_for_catch_up(
+    raft: &GroupRaft,
     options: &GroupOptions,
     voters: &BTreeSet<NodeId>,
     joining: &BTreeSet<NodeId>,

@@ -1,5 +1,6 @@
 //! Raft groups: replicated logs with a state machine on top, sharing the node's store.
 
+mod any_machine;
 mod backup;
 mod batch;
 mod consensus;
@@ -37,6 +38,7 @@ mod witnessed_read;
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -77,6 +79,7 @@ use self::proposer::{ProposerCounters, QueuedCommand};
 pub use self::quorum::{Quorum, VoterCount};
 use self::read_barrier::BarrierWaiter;
 use self::snapshot::SnapshotReceiver;
+pub use self::snapshot::TableSet;
 use self::state::{GroupState, GroupStatus, WriteGate};
 pub use self::witnessed_read::ObservedVote;
 use crate::identity::{GroupId, Level, NodeId};
@@ -126,13 +129,14 @@ pub struct GroupMetrics {
 
 /// A replicated log with a state machine on top. Clones are handles to the same group.
 pub struct Group<M: Machine> {
-    inner: Arc<GroupInner<M>>,
+    inner: Arc<GroupInner>,
+    machine: PhantomData<fn() -> M>,
 }
 
-struct GroupInner<M: Machine> {
-    lasting: GroupResources<M>,
+struct GroupInner {
+    lasting: GroupResources,
     /// The running Raft instance.
-    engine: ArcSwap<RaftEngine<M>>,
+    engine: ArcSwap<RaftEngine>,
     /// Held while the Raft instance is being restarted or closed.
     changing: tokio::sync::Mutex<()>,
     /// The task that compares this replica's state with the other replicas.
@@ -140,11 +144,11 @@ struct GroupInner<M: Machine> {
 }
 
 /// The parts of a group that are retained when its Raft instance is restarted.
-struct GroupResources<M: Machine> {
+struct GroupResources {
     store: Store,
     network: Arc<GroupNetwork>,
     /// The snapshot receiver, which also owns the state machine.
-    receiver: Arc<SnapshotReceiver<M>>,
+    receiver: Arc<SnapshotReceiver>,
     digests: DigestReader,
     marks: Arc<GroupStatus>,
     counts: Arc<ProposerCounters>,
@@ -156,10 +160,10 @@ struct GroupResources<M: Machine> {
 }
 
 /// A Raft instance and its supporting tasks.
-struct RaftEngine<M: Machine> {
+struct RaftEngine {
     options: GroupOptions,
-    raft: Raft<Consensus, GroupState<M>>,
-    queue: mpsc::Sender<QueuedCommand<M::Answer>>,
+    raft: Raft<Consensus, GroupState>,
+    queue: mpsc::Sender<QueuedCommand>,
     readers: mpsc::Sender<BarrierWaiter>,
     closing: Arc<Notify>,
     finished: watch::Receiver<bool>,
@@ -169,7 +173,7 @@ struct RaftEngine<M: Machine> {
     deleted_log_end: Option<LogPoint>,
 }
 
-impl<M: Machine> RaftEngine<M> {
+impl RaftEngine {
     /// Stops accepting commands, responds to the queued ones, and shuts down.
     async fn close(&self) {
         self.closing.notify_one();
@@ -181,7 +185,7 @@ impl<M: Machine> RaftEngine<M> {
 
 impl<M: Machine> Clone for Group<M> {
     fn clone(&self) -> Self {
-        Self { inner: Arc::clone(&self.inner) }
+        Self { inner: Arc::clone(&self.inner), machine: PhantomData }
     }
 }
 
@@ -205,7 +209,9 @@ impl<M: Machine> Group<M> {
         options: GroupOptions,
         machine: M,
     ) -> Result<Self, GroupError> {
-        startup::open_group(store, network, options, machine, startup::OpenMode::Empty).await
+        let opened =
+            startup::open_group(store, network, options, Box::new(machine), startup::OpenMode::Empty);
+        Ok(Self { inner: opened.await?, machine: PhantomData })
     }
 
     /// Opens the group, or creates it with this node as its only voter if it does not exist on disk.
@@ -218,7 +224,9 @@ impl<M: Machine> Group<M> {
         options: GroupOptions,
         machine: M,
     ) -> Result<Self, GroupError> {
-        startup::open_group(store, network, options, machine, startup::OpenMode::Found).await
+        let opened =
+            startup::open_group(store, network, options, Box::new(machine), startup::OpenMode::Found);
+        Ok(Self { inner: opened.await?, machine: PhantomData })
     }
 
     /// Proposes a command and waits for its response. Dropping the future does not cancel the command.
@@ -305,10 +313,11 @@ impl<M: Machine> Group<M> {
         let (answer, answered) = oneshot::channel();
         self.push_command(QueuedCommand { command, raises_to, answer })?;
         // The proposer always responds, unless the runtime shuts down first.
-        answered.await.unwrap_or(Err(ProposeError::OutcomeUnknown))
+        let answer = answered.await.unwrap_or(Err(ProposeError::OutcomeUnknown))?;
+        Ok(*answer.downcast().expect("the group was opened with an `M`"))
     }
 
-    fn push_command(&self, command: QueuedCommand<M::Answer>) -> Result<(), ProposeError> {
+    fn push_command(&self, command: QueuedCommand) -> Result<(), ProposeError> {
         let engine = self.inner.engine.load();
         let slot = engine.queue.try_reserve().map_err(|refused| match refused {
             mpsc::error::TrySendError::Full(()) => ProposeError::Overloaded,

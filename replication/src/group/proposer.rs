@@ -20,29 +20,29 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch}
 use tokio::time::Instant;
 
 use super::GroupOptions;
+use super::any_machine::{AnyAnswer, AnyAnswers};
 use super::batch::{CommandBatch, EntryMetadata};
 use super::consensus::Consensus;
 use super::error::ProposeError;
 use super::network::GroupNetwork;
 use super::state::{GroupState, GroupStatus, WriteGate};
 use crate::identity::{Level, NodeId};
-use crate::machine::Machine;
 
 /// The delay before resubmitting a batch while there is no leader.
 const NO_LEADER_RETRY_DELAY: Duration = Duration::from_millis(2);
 
 /// A queued command with its response channel.
-pub(super) struct QueuedCommand<A> {
+pub(super) struct QueuedCommand {
     pub(super) command: Bytes,
     /// The feature level to which the command raises the group. Such a command gets an entry of its own.
     pub(super) raises_to: Option<Level>,
-    pub(super) answer: oneshot::Sender<Result<A, ProposeError>>,
+    pub(super) answer: oneshot::Sender<Result<AnyAnswer, ProposeError>>,
 }
 
 /// An entry that has been proposed and has not completed yet.
-pub(super) struct InFlightEntry<A> {
+pub(super) struct InFlightEntry {
     batch: CommandBatch,
-    callers: Vec<oneshot::Sender<Result<A, ProposeError>>>,
+    callers: Vec<oneshot::Sender<Result<AnyAnswer, ProposeError>>>,
     completion: WriteResultReceiver,
     permit: OwnedSemaphorePermit,
     since: Instant,
@@ -70,17 +70,17 @@ impl ProposerCounters {
 }
 
 /// The task that batches commands into entries.
-pub(super) struct Proposer<M: Machine> {
-    pub(super) raft: Raft<Consensus, GroupState<M>>,
+pub(super) struct Proposer {
+    pub(super) raft: Raft<Consensus, GroupState>,
     pub(super) options: GroupOptions,
     pub(super) marks: Arc<GroupStatus>,
     pub(super) counts: Arc<ProposerCounters>,
-    pub(super) queue: mpsc::Receiver<QueuedCommand<M::Answer>>,
+    pub(super) queue: mpsc::Receiver<QueuedCommand>,
     pub(super) closing: Arc<Notify>,
-    pub(super) in_flight: mpsc::UnboundedSender<InFlightEntry<M::Answer>>,
+    pub(super) in_flight: mpsc::UnboundedSender<InFlightEntry>,
 }
 
-impl<M: Machine> Proposer<M> {
+impl Proposer {
     pub(super) async fn run(mut self) {
         let permits = Arc::new(Semaphore::new(self.options.entries_in_flight_max));
         // Commands taken from the queue that did not fit in the current entry. At most `entry_commands_max`
@@ -99,7 +99,7 @@ impl<M: Machine> Proposer<M> {
     }
 
     /// Waits for commands and takes all that are queued. Returns `false` when the queue is closed and empty.
-    async fn drain_queue(&mut self, taken: &mut VecDeque<QueuedCommand<M::Answer>>) -> bool {
+    async fn drain_queue(&mut self, taken: &mut VecDeque<QueuedCommand>) -> bool {
         let mut commands = Vec::new();
         let count = tokio::select! {
             biased;
@@ -115,7 +115,7 @@ impl<M: Machine> Proposer<M> {
 
     /// Takes the commands for the next entry: as many as the limits allow, but at least one. A command that
     /// raises the feature level gets an entry of its own.
-    fn take_batch(&self, taken: &mut VecDeque<QueuedCommand<M::Answer>>) -> Vec<QueuedCommand<M::Answer>> {
+    fn take_batch(&self, taken: &mut VecDeque<QueuedCommand>) -> Vec<QueuedCommand> {
         let mut bytes = 0;
         let mut count = 0;
         for waiting in taken.iter() {
@@ -138,12 +138,7 @@ impl<M: Machine> Proposer<M> {
         self.marks.time.now_ms((self.options.clock)(), state_ms).max(stamped_ms)
     }
 
-    async fn propose(
-        &self,
-        waiting: Vec<QueuedCommand<M::Answer>>,
-        now_ms: u64,
-        permit: OwnedSemaphorePermit,
-    ) {
+    async fn propose(&self, waiting: Vec<QueuedCommand>, now_ms: u64, permit: OwnedSemaphorePermit) {
         let raised = waiting.first().and_then(|waiting| waiting.raises_to);
         let level = raised.unwrap_or_else(|| self.marks.level());
         let stamp = EntryMetadata { now_ms, level, home: Some(self.options.node) };
@@ -167,8 +162,8 @@ impl<M: Machine> Proposer<M> {
 /// Submits a batch to Raft. Returns `None` if Raft has stopped and did not accept it. If this node is the
 /// leader but its state is not yet confirmed to match the majority, the batch is rejected as if there were no
 /// leader.
-async fn submit_batch<M: Machine>(
-    raft: &Raft<Consensus, GroupState<M>>,
+async fn submit_batch(
+    raft: &Raft<Consensus, GroupState>,
     marks: &GroupStatus,
     batch: &CommandBatch,
 ) -> Option<WriteResultReceiver> {
@@ -184,7 +179,7 @@ async fn submit_batch<M: Machine>(
 }
 
 /// Returns whether this node is the leader but its state is not yet confirmed to match the majority.
-fn is_unconfirmed_leader<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, marks: &GroupStatus) -> bool {
+fn is_unconfirmed_leader(raft: &Raft<Consensus, GroupState>, marks: &GroupStatus) -> bool {
     let server = raft.server_metrics();
     let server = server.borrow_watched();
     server.state == ServerState::Leader
@@ -192,7 +187,7 @@ fn is_unconfirmed_leader<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, mark
         && !marks.is_sole_voter(server.id)
 }
 
-fn reject_all<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: ProposeError) {
+fn reject_all(callers: Vec<oneshot::Sender<Result<AnyAnswer, ProposeError>>>, why: ProposeError) {
     for caller in callers {
         // The caller may have stopped waiting.
         let _ = caller.send(Err(why));
@@ -200,19 +195,19 @@ fn reject_all<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: Pr
 }
 
 /// The task that delivers responses in entry order.
-pub(super) struct ResponseDispatcher<M: Machine> {
-    pub(super) raft: Raft<Consensus, GroupState<M>>,
+pub(super) struct ResponseDispatcher {
+    pub(super) raft: Raft<Consensus, GroupState>,
     pub(super) gate: Arc<WriteGate>,
     pub(super) marks: Arc<GroupStatus>,
     pub(super) counts: Arc<ProposerCounters>,
     pub(super) network: Arc<GroupNetwork>,
     pub(super) options: GroupOptions,
-    pub(super) in_flight: mpsc::UnboundedReceiver<InFlightEntry<M::Answer>>,
+    pub(super) in_flight: mpsc::UnboundedReceiver<InFlightEntry>,
     pub(super) readers_closing: Arc<Notify>,
     pub(super) finished: watch::Sender<bool>,
 }
 
-impl<M: Machine> ResponseDispatcher<M> {
+impl ResponseDispatcher {
     pub(super) async fn run(mut self) {
         while let Some(in_flight) = self.in_flight.recv().await {
             self.deliver_responses(in_flight).await;
@@ -227,7 +222,7 @@ impl<M: Machine> ResponseDispatcher<M> {
         self.finished.send_replace(true);
     }
 
-    async fn deliver_responses(&self, in_flight: InFlightEntry<M::Answer>) {
+    async fn deliver_responses(&self, in_flight: InFlightEntry) {
         let InFlightEntry { batch, callers, completion, permit, since } = in_flight;
         let outcome = self.wait_for_responses(&batch, completion).await;
         drop(permit);
@@ -257,12 +252,12 @@ impl<M: Machine> ResponseDispatcher<M> {
         &self,
         batch: &CommandBatch,
         mut completion: WriteResultReceiver,
-    ) -> Result<Vec<M::Answer>, ProposeError> {
+    ) -> Result<AnyAnswers, ProposeError> {
         let mut homeless_since: Option<Instant> = None;
         loop {
             let refusal = match self.wait_for_raft(&mut completion).await {
                 Some(Ok(Ok(written))) if self.may_respond(written.log_id.leader_id.term) => {
-                    return Ok(written.data.into_vec());
+                    return Ok(written.data.into_answers());
                 }
                 Some(Ok(Err(ClientWriteError::ForwardToLeader(refusal)))) => refusal,
                 Some(Ok(Ok(_)))

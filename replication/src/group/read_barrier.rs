@@ -13,7 +13,6 @@ use super::consensus::Consensus;
 use super::error::ProposeError;
 use super::state::GroupState;
 use crate::identity::NodeId;
-use crate::machine::Machine;
 
 /// The maximum number of readers that wait for one quorum check.
 pub(super) const READERS_MAX: usize = 65_536;
@@ -22,8 +21,8 @@ pub(super) const READERS_MAX: usize = 65_536;
 pub(super) type BarrierWaiter = oneshot::Sender<Result<(), ProposeError>>;
 
 /// Serves readers until their channel or the group closes.
-pub(super) async fn serve_read_barriers<M: Machine>(
-    raft: Raft<Consensus, GroupState<M>>,
+pub(super) async fn serve_read_barriers(
+    raft: Raft<Consensus, GroupState>,
     node: NodeId,
     mut readers: mpsc::Receiver<BarrierWaiter>,
     closing: Arc<Notify>,
@@ -47,10 +46,7 @@ pub(super) async fn serve_read_barriers<M: Machine>(
 }
 
 /// Confirms leadership with a quorum, then waits until everything committed by then is applied.
-async fn confirm_leadership<M: Machine>(
-    raft: &Raft<Consensus, GroupState<M>>,
-    node: NodeId,
-) -> Result<(), ProposeError> {
+async fn confirm_leadership(raft: &Raft<Consensus, GroupState>, node: NodeId) -> Result<(), ProposeError> {
     let linearizer = raft.get_read_linearizer(ReadPolicy::ReadIndex).await.map_err(|error| match error {
         RaftError::APIError(LinearizableReadError::ForwardToLeader(to)) => {
             ProposeError::NotHome { home: to.leader_id.filter(|home| *home != node) }

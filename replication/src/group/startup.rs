@@ -5,11 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use futures_util::future::BoxFuture;
+use marquee_compile_once::compile_once;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{BasicNode, Raft};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot, watch};
 
+use super::any_machine::AnyMachine;
 use super::consensus::{Consensus, decode_membership};
 use super::digests::DigestReader;
 use super::leader::LeaderView;
@@ -20,11 +23,10 @@ use super::proposer::{Proposer, ResponseDispatcher};
 use super::snapshot::{SnapshotInstaller, SnapshotReceiver};
 use super::state::{GroupState, GroupStatus, WriteGate, open_machine};
 use super::{
-    Group, GroupError, GroupInner, GroupOptions, GroupResources, RaftEngine, Timeouts, divergence_check,
-    leader, read_barrier, state_recovery,
+    GroupError, GroupInner, GroupOptions, GroupResources, RaftEngine, Timeouts, divergence_check, leader,
+    read_barrier, state_recovery,
 };
 use crate::identity::{GroupId, NodeId};
-use crate::machine::Machine;
 use crate::store::Store;
 use crate::store::log::{LogChange, LogJob, LogMetadata};
 use crate::store::progress::ApplyProgress;
@@ -42,14 +44,25 @@ pub(super) enum OpenMode {
     Found,
 }
 
-/// See [`Group::open`] and [`Group::open_or_create`].
-pub(super) async fn open_group<M: Machine>(
+/// Opens a group. This is a plain function, so that this crate compiles Raft and no caller does.
+#[inline(never)]
+pub(super) fn open_group<'a>(
+    store: &'a Store,
+    network: &'a Arc<GroupNetwork>,
+    options: GroupOptions,
+    machine: Box<dyn AnyMachine>,
+    when: OpenMode,
+) -> BoxFuture<'a, Result<Arc<GroupInner>, GroupError>> {
+    Box::pin(open(store, network, options, machine, when))
+}
+
+async fn open(
     store: &Store,
     network: &Arc<GroupNetwork>,
     options: GroupOptions,
-    machine: M,
+    machine: Box<dyn AnyMachine>,
     when: OpenMode,
-) -> Result<Group<M>, GroupError> {
+) -> Result<Arc<GroupInner>, GroupError> {
     let group = options.id;
     let store_error = |source| GroupError::Store { group, source };
     options.raft_config()?;
@@ -104,7 +117,7 @@ pub(super) async fn open_group<M: Machine>(
             });
             *inner.comparing.lock() =
                 Some(tokio::spawn(divergence_check::run_comparisons(Arc::downgrade(&inner))));
-            Ok(Group { inner })
+            Ok(inner)
         }
         Err(error) => {
             store.unwatch_durable_progress(group.0);
@@ -114,12 +127,12 @@ pub(super) async fn open_group<M: Machine>(
 }
 
 /// Starts Raft and its supporting tasks over the group's long-lived parts.
-async fn start_engine<M: Machine>(
-    lasting: &GroupResources<M>,
+async fn start_engine(
+    lasting: &GroupResources,
     options: GroupOptions,
     found: &LogMetadata,
     when: Option<OpenMode>,
-) -> Result<RaftEngine<M>, GroupError> {
+) -> Result<RaftEngine, GroupError> {
     let group = options.id;
     let GroupResources { store, network, receiver, marks, .. } = lasting;
     let config = options.raft_config()?;
@@ -173,14 +186,14 @@ async fn start_engine<M: Machine>(
 }
 
 /// Starts the tasks that support Raft.
-fn spawn_tasks<M: Machine>(
-    lasting: &GroupResources<M>,
+fn spawn_tasks(
+    lasting: &GroupResources,
     options: GroupOptions,
-    raft: Raft<Consensus, GroupState<M>>,
+    raft: Raft<Consensus, GroupState>,
     log: GroupLog,
     gate: Arc<WriteGate>,
     deleted_log_end: Option<LogPoint>,
-) -> RaftEngine<M> {
+) -> RaftEngine {
     let GroupResources { network, marks, counts, durable, elsewhere, .. } = lasting;
     let (queue, waiting) = mpsc::channel(options.commands_waiting_max.max(1));
     let (in_flight, answering) = mpsc::unbounded_channel();
@@ -232,8 +245,9 @@ pub(super) struct StagedState {
 
 /// Restarts Raft with the given timeouts over the same state machine, installing the `renewed` state first if
 /// there is one.
-pub(super) async fn restart_engine<M: Machine>(
-    inner: &GroupInner<M>,
+#[compile_once]
+pub(super) async fn restart_engine(
+    inner: &GroupInner,
     timeouts: Timeouts,
     renewed: Option<StagedState>,
 ) -> Result<(), GroupError> {
@@ -274,8 +288,8 @@ fn stopped_error(group: GroupId, reason: String) -> GroupError {
 
 /// Makes this node the leader if it is the sole voter or is creating the group. Then waits until an entry of
 /// the new term has been applied, and with it all earlier entries. Does nothing if there are other voters.
-async fn elect_sole_voter<M: Machine>(
-    raft: &Raft<Consensus, GroupState<M>>,
+async fn elect_sole_voter(
+    raft: &Raft<Consensus, GroupState>,
     node: NodeId,
     when: OpenMode,
 ) -> Result<(), String> {
@@ -306,10 +320,7 @@ async fn elect_sole_voter<M: Machine>(
 }
 
 /// Notifies Raft whenever more of the state is durable, so that it purges the log up to there.
-async fn purge_log_on_sync<M: Machine>(
-    raft: Raft<Consensus, GroupState<M>>,
-    mut durable: watch::Receiver<ApplyProgress>,
-) {
+async fn purge_log_on_sync(raft: Raft<Consensus, GroupState>, mut durable: watch::Receiver<ApplyProgress>) {
     while durable.changed().await.is_ok() {
         if raft.trigger().snapshot().await.is_err() {
             return;

@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use redb::WriteTransaction;
 use tokio::sync::{oneshot, watch};
 
+use super::any_machine::AnyMachine;
 use super::consensus::{
     CommittedLeaderId, Consensus, ConsensusEntry, ConsensusLogId, ConsensusMembership, EntryResponses,
     decode_membership, encode_membership, to_log_id, to_log_point,
@@ -24,28 +25,28 @@ use super::consensus::{
 use super::divergence::DivergenceTracker;
 use super::log::GroupLog;
 use super::members::Members;
-use super::snapshot::{GroupSnapshot, SnapshotExport, SnapshotInstaller, SnapshotTables, collect_tables};
+use super::snapshot::{GroupSnapshot, SnapshotExport, SnapshotInstaller, SnapshotTables};
 use super::time::GroupTime;
 use crate::identity::{GroupId, Level, NodeId};
-use crate::machine::{EntryPosition, Machine, MachineError};
+use crate::machine::{EntryPosition, MachineError};
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{InjectedBugs, Store, StoreError};
 
 /// The state machine and its progress. Only jobs on the state thread hold the lock for long, and they run one
 /// at a time, so it is not contended.
-pub(super) struct RunningMachine<M> {
-    pub(super) machine: M,
+pub(super) struct RunningMachine {
+    pub(super) machine: Box<dyn AnyMachine>,
     pub(super) progress: ApplyProgress,
 }
 
 /// A group's state, to which Raft applies entries.
-pub(super) struct GroupState<M: Machine> {
+pub(super) struct GroupState {
     pub(super) store: Store,
     pub(super) group: GroupId,
     pub(super) node: NodeId,
     pub(super) log: GroupLog,
-    pub(super) running: Arc<Mutex<RunningMachine<M>>>,
+    pub(super) running: Arc<Mutex<RunningMachine>>,
     pub(super) tables: SnapshotTables,
     pub(super) durable: watch::Receiver<ApplyProgress>,
     pub(super) marks: Arc<GroupStatus>,
@@ -157,17 +158,17 @@ struct UnsupportedLevel {
 }
 
 /// Fails if the state machine does not support `level`.
-fn check_level<M: Machine>(machine: &M, group: GroupId, level: Level) -> Result<(), MachineError> {
+fn check_level(machine: &dyn AnyMachine, group: GroupId, level: Level) -> Result<(), MachineError> {
     let known = machine.level_max();
     if level > known { Err(UnsupportedLevel { group, level, known }.into()) } else { Ok(()) }
 }
 
 /// Opens the state machine on the state thread.
-pub(super) async fn open_machine<M: Machine>(
+pub(super) async fn open_machine(
     store: &Store,
     group: GroupId,
-    machine: M,
-) -> Result<(Arc<Mutex<RunningMachine<M>>>, ApplyProgress, SnapshotTables), StoreError> {
+    machine: Box<dyn AnyMachine>,
+) -> Result<(Arc<Mutex<RunningMachine>>, ApplyProgress, SnapshotTables), StoreError> {
     let running = Arc::new(Mutex::new(RunningMachine { machine, progress: ApplyProgress::default() }));
     let (done, opened) = oneshot::channel();
     let job = OpenJob { group, running: Arc::clone(&running), tables: None, done };
@@ -178,21 +179,21 @@ pub(super) async fn open_machine<M: Machine>(
     Ok((running, progress, tables))
 }
 
-struct OpenJob<M> {
+struct OpenJob {
     group: GroupId,
-    running: Arc<Mutex<RunningMachine<M>>>,
+    running: Arc<Mutex<RunningMachine>>,
     tables: Option<SnapshotTables>,
     done: oneshot::Sender<(ApplyProgress, SnapshotTables)>,
 }
 
-impl<M: Machine> StateJob for OpenJob<M> {
+impl StateJob for OpenJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let progress = ApplyProgress::read(state, self.group.0)?;
         let mut running = self.running.lock();
-        check_level(&running.machine, self.group, progress.level)?;
+        check_level(&*running.machine, self.group, progress.level)?;
         running.machine.open(state)?;
         running.progress = progress.clone();
-        let tables = collect_tables(&running.machine)?;
+        let tables = running.machine.tables()?;
         for table in tables.iter() {
             // Remove any incomplete snapshot left by a crash.
             table.clear_incoming(state)?;
@@ -211,11 +212,11 @@ impl<M: Machine> StateJob for OpenJob<M> {
 }
 
 /// Applies committed entries on the state thread.
-struct ApplyJob<M: Machine> {
+struct ApplyJob {
     group: GroupId,
     node: NodeId,
     members: Option<Members>,
-    running: Arc<Mutex<RunningMachine<M>>>,
+    running: Arc<Mutex<RunningMachine>>,
     marks: Arc<GroupStatus>,
     entries: Vec<EntryResponder<Consensus>>,
     answered: Vec<(ApplyResponder<Consensus>, EntryResponses)>,
@@ -223,7 +224,7 @@ struct ApplyJob<M: Machine> {
     done: oneshot::Sender<()>,
 }
 
-impl<M: Machine> StateJob for ApplyJob<M> {
+impl StateJob for ApplyJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let mut running = self.running.lock();
         for (entry, responder) in self.entries.drain(..) {
@@ -271,7 +272,7 @@ impl<M: Machine> StateJob for ApplyJob<M> {
     }
 }
 
-impl<M: Machine> RunningMachine<M> {
+impl RunningMachine {
     fn apply(
         &mut self,
         state: &WriteTransaction,
@@ -292,7 +293,7 @@ impl<M: Machine> RunningMachine<M> {
                 let (stamp, mut commands) = batch
                     .decode()
                     .map_err(|damage| CorruptEntry { index: at.index, reason: damage.to_string() })?;
-                check_level(&self.machine, group, stamp.level)?;
+                check_level(&*self.machine, group, stamp.level)?;
                 // The timestamp and feature level must never decrease. The leader already ensures this, but
                 // every replica enforces it too.
                 self.progress.now_ms = self.progress.now_ms.max(stamp.now_ms);
@@ -305,8 +306,7 @@ impl<M: Machine> RunningMachine<M> {
                 }
                 let ApplyProgress { now_ms, level, .. } = self.progress;
                 let position = EntryPosition { index: at.index, now_ms, level };
-                let mut answers = Vec::with_capacity(commands.len());
-                self.machine.apply(state, position, &commands, &mut answers)?;
+                let answers = self.machine.apply(state, position, &commands)?;
                 if answers.len() != commands.len() {
                     let (answers, commands) = (answers.len(), commands.len());
                     return Err(ResponseCountMismatch { answers, commands, index: at.index }.into());
@@ -320,13 +320,13 @@ impl<M: Machine> RunningMachine<M> {
     }
 }
 
-impl<M: Machine> GroupState<M> {
+impl GroupState {
     pub(super) fn stopped_error(&self) -> io::Error {
         io::Error::other(self.store.stopped_error())
     }
 }
 
-impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
+impl RaftStateMachine<Consensus> for GroupState {
     type SnapshotData = GroupSnapshot;
     type SnapshotBuilder = DurableSnapshotBuilder;
 

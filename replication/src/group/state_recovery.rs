@@ -22,7 +22,6 @@ use super::state::GroupStatus;
 use super::state_replacement::{ReplacementError, fetch_snapshot};
 use super::stateless::NoopStateMachine;
 use super::{GroupError, GroupOptions};
-use crate::machine::Machine;
 use crate::store::log::LogMetadata;
 use crate::store::progress::ApplyProgress;
 
@@ -38,8 +37,8 @@ pub(super) fn is_needed(progress: &ApplyProgress, found: &LogMetadata) -> bool {
 
 /// Fetches and installs a state that reaches at least to the start of the log. Returns whether one was
 /// received.
-pub(super) async fn recover_state<M: Machine>(
-    receiver: &Arc<SnapshotReceiver<M>>,
+pub(super) async fn recover_state(
+    receiver: &Arc<SnapshotReceiver>,
     network: &Arc<GroupNetwork>,
     marks: &Arc<GroupStatus>,
     options: &GroupOptions,
@@ -83,8 +82,8 @@ async fn start_stateless_raft(
     raft.map_err(|error| GroupError::Stopped { group: options.id, reason: error.to_string() })
 }
 
-async fn fetch_from_leader<M: Machine>(
-    receiver: &SnapshotReceiver<M>,
+async fn fetch_from_leader(
+    receiver: &SnapshotReceiver,
     network: &GroupNetwork,
     options: &GroupOptions,
     found: &LogMetadata,

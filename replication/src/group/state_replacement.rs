@@ -19,7 +19,6 @@ use super::snapshot::{SnapshotReceiver, StagedSnapshot};
 use super::state::GroupStatus;
 use super::{GroupError, GroupInner, GroupResources, diverged_states, startup};
 use crate::identity::{GroupId, NodeId};
-use crate::machine::Machine;
 
 /// The maximum number of diverged states that a group retains before it waits for an operator. Without a
 /// limit, a state machine that keeps diverging would fill the disk.
@@ -44,7 +43,7 @@ pub(super) enum ReplacementError {
     Stopped(#[from] GroupError),
 }
 
-impl<M: Machine> GroupInner<M> {
+impl GroupInner {
     /// Replaces this replica's state with that of node `from`, from which it differs at `index`.
     pub(super) async fn replace_state(&self, from: NodeId, index: u64) -> Result<(), ReplacementError> {
         let GroupResources { store, network, receiver, digests, marks, .. } = &self.lasting;
@@ -83,8 +82,8 @@ impl<M: Machine> GroupInner<M> {
 
 /// Requests a snapshot at index `own` or later from a replica, and waits until it is staged next to this
 /// replica's state.
-pub(super) async fn fetch_snapshot<M: Machine>(
-    receiver: &SnapshotReceiver<M>,
+pub(super) async fn fetch_snapshot(
+    receiver: &SnapshotReceiver,
     network: &GroupNetwork,
     from: NodeId,
     own: u64,

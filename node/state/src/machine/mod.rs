@@ -25,7 +25,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 pub use command::{decode_command, encode_command};
 use marquee_ledger::{FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, Request, journal};
-use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableVisitor};
+use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
 use parts::Parts;
 pub use parts::{Answer, Command, RegisteredPart, news};
 use placements::PlacementTracker;
@@ -248,6 +248,11 @@ impl marquee_replication::Machine for GroupStateMachine {
         self.ledger.visit_tables(&mut shown)?;
         self.journal.visit_tables(&mut shown)?;
         self.parts.visit_tables(&mut shown)
+    }
+
+    #[inline(never)]
+    fn table_set(&self) -> Result<TableSet, MachineError> {
+        TableSet::collect(self)
     }
 
     /// Returns a function that computes the state's digest at a log index, from the hash chains of the

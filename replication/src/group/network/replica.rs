@@ -21,7 +21,7 @@ use super::super::state_replacement::find_divergence;
 use super::GroupNetwork;
 use super::wire::{AppendResponse, PeerRejection};
 use crate::identity::NodeId;
-use crate::machine::{Digest, Machine};
+use crate::machine::Digest;
 use crate::store::InjectedBugs;
 use crate::store::record::LogPoint;
 use crate::transport::{DuplexStream, Transport};
@@ -93,9 +93,9 @@ pub(in crate::group) struct LaggingReplica {
 }
 
 /// The replica of an open group.
-pub(in crate::group) struct ActiveReplica<M: Machine> {
-    pub(in crate::group) raft: Raft<Consensus, GroupState<M>>,
-    pub(in crate::group) receiver: Arc<SnapshotReceiver<M>>,
+pub(in crate::group) struct ActiveReplica {
+    pub(in crate::group) raft: Raft<Consensus, GroupState>,
+    pub(in crate::group) receiver: Arc<SnapshotReceiver>,
     pub(in crate::group) marks: Arc<GroupStatus>,
     pub(in crate::group) digests: DigestReader,
     pub(in crate::group) node: NodeId,
@@ -108,7 +108,7 @@ pub(in crate::group) struct ActiveReplica<M: Machine> {
     pub(in crate::group) deleted_log_end: Option<LogPoint>,
 }
 
-impl<M: Machine> ActiveReplica<M> {
+impl ActiveReplica {
     /// Returns whether the deleted log would have denied this candidate the vote.
     fn predates_deletion(&self, request: &VoteRequest<Consensus>) -> bool {
         request.last_log_id.as_ref().map(to_log_point) < self.deleted_log_end
@@ -125,7 +125,7 @@ fn should_send_heartbeats(silence: Duration, lease: Duration) -> bool {
     leases < 2 || leases % 4 == 1
 }
 
-impl<M: Machine> Replica for ActiveReplica<M> {
+impl Replica for ActiveReplica {
     fn appends(
         &self,
         requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,

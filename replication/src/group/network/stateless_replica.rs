@@ -17,15 +17,15 @@ use super::GroupNetwork;
 use super::replica::{LaggingReplica, Replica, forward_appends};
 use super::wire::{AppendResponse, PeerRejection};
 use crate::identity::NodeId;
-use crate::machine::{Digest, Machine};
+use crate::machine::Digest;
 use crate::transport::{DuplexStream, Transport};
 
 /// A replica without a state. It votes and accepts appends, which need no state, records the current leader
 /// or candidate, and receives the snapshot that it requested. It rejects everything else as if it were
 /// stopped.
-pub(in crate::group) struct StatelessReplica<M: Machine> {
+pub(in crate::group) struct StatelessReplica {
     pub(in crate::group) raft: Raft<Consensus, NoopStateMachine>,
-    pub(in crate::group) receiver: Arc<SnapshotReceiver<M>>,
+    pub(in crate::group) receiver: Arc<SnapshotReceiver>,
     pub(in crate::group) home: watch::Sender<Option<NodeId>>,
 }
 
@@ -33,7 +33,7 @@ fn reject_as_stopped<T: Send + 'static>() -> BoxFuture<'static, Result<T, PeerRe
     std::future::ready(Err(PeerRejection::Stopped)).boxed()
 }
 
-impl<M: Machine> Replica for StatelessReplica<M> {
+impl Replica for StatelessReplica {
     fn appends(
         &self,
         requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,

@@ -13,22 +13,22 @@ use super::super::members::Members;
 use super::super::state::{GroupStatus, RunningMachine};
 use super::tables::SnapshotTables;
 use crate::identity::{GroupId, NodeId};
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::Store;
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 
 /// The handles needed to install a snapshot into a group.
-pub(in crate::group) struct SnapshotInstaller<'a, M: Machine> {
+pub(in crate::group) struct SnapshotInstaller<'a> {
     pub(in crate::group) store: &'a Store,
     pub(in crate::group) group: GroupId,
     pub(in crate::group) node: NodeId,
-    pub(in crate::group) running: &'a Arc<Mutex<RunningMachine<M>>>,
+    pub(in crate::group) running: &'a Arc<Mutex<RunningMachine>>,
     pub(in crate::group) tables: &'a SnapshotTables,
     pub(in crate::group) marks: &'a Arc<GroupStatus>,
 }
 
-impl<M: Machine> SnapshotInstaller<'_, M> {
+impl SnapshotInstaller<'_> {
     /// Replaces the group's state with the staged snapshot and syncs it to disk. If `parted` is set, the old
     /// state diverged from the sender's at that index and is retained.
     pub(in crate::group) async fn install(
@@ -59,9 +59,9 @@ impl<M: Machine> SnapshotInstaller<'_, M> {
     }
 }
 
-struct InstallJob<M: Machine> {
+struct InstallJob {
     group: GroupId,
-    running: Arc<Mutex<RunningMachine<M>>>,
+    running: Arc<Mutex<RunningMachine>>,
     tables: SnapshotTables,
     marks: Arc<GroupStatus>,
     members: Members,
@@ -71,7 +71,7 @@ struct InstallJob<M: Machine> {
     done: oneshot::Sender<()>,
 }
 
-impl<M: Machine> StateJob for InstallJob<M> {
+impl StateJob for InstallJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let mut running = self.running.lock();
         if let Some(since) = self.parted {

@@ -18,18 +18,18 @@ use super::sending::{SendError, SnapshotExport, send_snapshot};
 use super::tables::{SnapshotTable, SnapshotTables, next_row};
 use super::{CHUNK_TIMEOUT, END_CHUNK_TAG, GroupSnapshot, ROWS_CHUNK_TAG, SnapshotHeader, SnapshotResult};
 use crate::identity::{GroupId, Level, NodeId};
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{Store, StoreError};
 use crate::transport::{DuplexStream, FrameReceiver, Transport, TransportError};
 
 /// Receives snapshots for a group, one at a time.
-pub(in crate::group) struct SnapshotReceiver<M: Machine> {
+pub(in crate::group) struct SnapshotReceiver {
     pub(in crate::group) store: Store,
     pub(in crate::group) group: GroupId,
     pub(in crate::group) tables: SnapshotTables,
-    pub(in crate::group) running: Arc<Mutex<RunningMachine<M>>>,
+    pub(in crate::group) running: Arc<Mutex<RunningMachine>>,
     /// Held from the first chunk of a snapshot until it is installed or abandoned.
     pub(in crate::group) busy: Arc<tokio::sync::Mutex<()>>,
     /// The peer from which a replacement state was requested, and the channel that signals the start of the
@@ -68,7 +68,7 @@ enum ReceiveError {
     Stopped,
 }
 
-impl<M: Machine> SnapshotReceiver<M> {
+impl SnapshotReceiver {
     /// Sends the group's state to a peer that requested it to replace its own.
     pub(in crate::group) async fn send_replacement(
         &self,
@@ -131,7 +131,7 @@ impl<M: Machine> SnapshotReceiver<M> {
     /// `parted` is the index at which the local state diverged from the sender's.
     pub(in crate::group) async fn receive(
         &self,
-        raft: &Raft<Consensus, GroupState<M>>,
+        raft: &Raft<Consensus, GroupState>,
         status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
@@ -164,7 +164,7 @@ impl<M: Machine> SnapshotReceiver<M> {
 
     async fn stage_and_install(
         &self,
-        raft: &Raft<Consensus, GroupState<M>>,
+        raft: &Raft<Consensus, GroupState>,
         status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
@@ -319,15 +319,15 @@ enum ImportStep {
 }
 
 /// A job that writes to the staging tables and leaves the group's own tables unchanged.
-struct ImportJob<M> {
+struct ImportJob {
     group: GroupId,
-    running: Arc<Mutex<RunningMachine<M>>>,
+    running: Arc<Mutex<RunningMachine>>,
     tables: SnapshotTables,
     import: ImportStep,
     done: oneshot::Sender<()>,
 }
 
-impl<M: Machine> StateJob for ImportJob<M> {
+impl StateJob for ImportJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         match &mut self.import {
             ImportStep::Clear => {

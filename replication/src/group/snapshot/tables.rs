@@ -91,11 +91,19 @@ pub(super) fn next_row(rows: &mut Bytes) -> Option<(Bytes, Bytes)> {
     Some((key, rows.split_to(value_length)))
 }
 
-/// Collects the tables of a state machine.
-pub(in crate::group) fn collect_tables<M: Machine>(machine: &M) -> Result<SnapshotTables, MachineError> {
-    let mut collector = TableCollector(Vec::new());
-    machine.visit_tables(&mut collector)?;
-    Ok(collector.0.into())
+/// The tables of a state machine, in the form that snapshots and backups use.
+pub struct TableSet(pub(in crate::group) SnapshotTables);
+
+impl TableSet {
+    /// Collects the tables of a state machine.
+    ///
+    /// # Errors
+    /// Those of [`Machine::visit_tables`].
+    pub fn collect<M: Machine + ?Sized>(machine: &M) -> Result<Self, MachineError> {
+        let mut collector = TableCollector(Vec::new());
+        machine.visit_tables(&mut collector)?;
+        Ok(Self(collector.0.into()))
+    }
 }
 
 struct TableCollector(Vec<Arc<dyn SnapshotTable>>);
