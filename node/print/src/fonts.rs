@@ -8,8 +8,8 @@ use ttf_parser::Face;
 
 use super::typeface::FontWeight;
 
-/// All fonts, in fallback order.
-pub(super) const FONTS: &[&[u8]] = &[
+/// All fonts, in fallback order. A `const` would embed them once for each use.
+pub(super) static FONTS: &[&[u8]] = &[
     include_bytes!("../fonts/Inter-Regular.otf"),
     include_bytes!("../fonts/Inter-Bold.otf"),
     include_bytes!("../fonts/NotoSansArabic.ttf"),
