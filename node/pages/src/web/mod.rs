@@ -4,6 +4,7 @@ pub(crate) mod assets;
 pub(crate) mod error_pages;
 pub(crate) mod formatting;
 pub(crate) mod languages;
+mod layout_parts;
 pub(crate) mod style_guide;
 pub mod style_sheets;
 #[cfg(test)]

@@ -268,13 +268,16 @@ impl PageContext {
     /// # Errors
     /// `internal` if the template fails to render, which should never happen.
     pub(crate) fn render(&self, page: &impl Template) -> Result<Response, Problem> {
-        let html = render_template(page)?;
+        Ok(self.respond_with_page(render_template(page)?))
+    }
+
+    fn respond_with_page(&self, html: String) -> Response {
         if is_under_any_path(&self.path, &routes::PRIVATE_PATH_PREFIXES) {
-            return Ok(self.with_language_headers(Html(html)));
+            return self.with_language_headers(Html(html));
         }
         if self.caller.is_anonymous() {
             // The page cache adds the `ETag` and the caching headers.
-            return Ok(Html(html).into_response());
+            return Html(html).into_response();
         }
         // The CSRF token is masked differently on every render, so compute the `ETag` from its unmasked
         // value. The token in a cached page stays valid while that value is unchanged.
@@ -282,7 +285,7 @@ impl PageContext {
         let tag = ETag::from_parts(&[&proof, html.replace(&self.csrf, "").as_bytes()]);
         let mut response = self.with_language_headers(self.has.respond(&tag, || Html(html)));
         response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
-        Ok(response)
+        response
     }
 
     /// Renders a personal page and streams a long list in place of [`ROWS_PLACEHOLDER`].
