@@ -2,6 +2,8 @@
 //!
 //! The storage engine does not verify data on read. The checksum turns a flipped bit into an error instead of
 //! a wrong seat or amount.
+//!
+//! The functions that call rmp-serde are `#[inline(never)]`, so that other crates reuse their instances.
 
 use std::io;
 
@@ -34,6 +36,7 @@ pub fn decode<T: DeserializeOwned>(record: &[u8]) -> Result<T, FatalError> {
 
 /// Encodes without a checksum, for commands and for values that are embedded in a larger record.
 #[must_use]
+#[inline(never)]
 pub fn encode_without_checksum<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut buffer = EncodingBuffer(Vec::with_capacity(INITIAL_CAPACITY));
     // Cannot fail: writing to a `Vec` always succeeds, and no record contains a map of unknown length.
@@ -65,6 +68,7 @@ impl io::Write for EncodingBuffer {
     }
 }
 
+#[inline(never)]
 pub(crate) fn decode_without_checksum<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
     rmp_serde::from_slice(bytes).map_err(|error| FatalError::damaged(error.to_string()))
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_http::App;
 use marquee_http::selling::seats::warm_seat_map;
 use marquee_http::web::group_servers::{GroupServer, GroupServers};
@@ -54,6 +55,7 @@ impl ForecastWorker {
     ///
     /// # Errors
     /// If a group that this node leads failed. The rest of the round is done anyway.
+    #[compile_once]
     pub async fn run_round(
         &mut self,
         front: &GroupServer,

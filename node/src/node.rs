@@ -18,6 +18,7 @@ use std::sync::Arc;
 pub use marquee_cluster::geo::public_url;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::timekeeper::Timekeeper;
+use marquee_compile_once::compile_once;
 use marquee_http::App;
 use marquee_http::web::group_servers::GroupServer;
 use marquee_replication::StoreError;
@@ -79,6 +80,7 @@ impl Node {
     ///
     /// # Errors
     /// If the storage failed. The next start then replays the missing state from the log.
+    #[compile_once]
     pub async fn close(self) -> Result<(), StoreError> {
         self.app().stopping.cancel();
         // Commit the e-mails in flight while this node still leads. Otherwise the next leader resends them.

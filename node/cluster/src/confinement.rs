@@ -17,6 +17,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
+use marquee_compile_once::compile_once;
 use marquee_replication::transport::{
     BanNotice, PeerStarts, RejectionReason, StartComparison, send_join_request,
 };
@@ -199,6 +200,7 @@ pub async fn run_certificate_renewal(
 }
 
 /// The loop of [`run_certificate_renewal`]. It borrows its arguments, so that a worker can restart it.
+#[compile_once]
 pub async fn renew_certificate(net: &ClusterNetwork, views: &SharedDirectoryView, own: &JoinKey) {
     loop {
         let mut pause = RENEWAL_RETRY_DELAY;

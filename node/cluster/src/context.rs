@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use marquee_compile_once::compile_once;
 use marquee_config::CatalogQuotas;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
@@ -208,11 +209,12 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the request fails or times out.
+    #[compile_once]
     pub async fn send_command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
         let response = self.home_client.send(group, &RpcRequest::Command(command), deadline, again).await?;
         match response.reply {
-            Reply::Answer(answer) => rmp_serde::from_slice(&answer).map_err(|error| {
+            Reply::Answer(answer) => Answer::decode(&answer).map_err(|error| {
                 Failure::Broken(FatalError::Damaged { what: format!("response from group {group}: {error}") })
             }),
             other @ (Reply::Found(_)
@@ -232,10 +234,16 @@ impl NodeContext {
     ///
     /// # Errors
     /// If the request fails or times out.
-    pub async fn query<Q: RemoteQuery>(&self, mut group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
+    pub async fn query<Q: RemoteQuery>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
+        let shards = query.shards();
+        Q::answer(self.send_query(group, query.into(), shards).await?)
+    }
+
+    #[compile_once]
+    async fn send_query(&self, mut group: GroupId, query: Query, shards: Vec<u32>) -> Result<Found, Failure> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
-        let (shards, move_deadline) = (query.shards(), move_retry::default_deadline());
-        let request = RpcRequest::Query(query.into());
+        let move_deadline = move_retry::default_deadline();
+        let request = RpcRequest::Query(query);
         let reply = loop {
             let reply = self.home_client.send(group, &request, deadline, true).await?.reply;
             if !matches!(reply, Reply::Moved) || shards.len() != 1 || Instant::now() >= move_deadline {
@@ -249,7 +257,7 @@ impl NodeContext {
                 tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
                 Err(Failure::Confined)
             }
-            Reply::Found(found) => Q::answer(found),
+            Reply::Found(found) => Ok(found),
             other @ (Reply::Answer(_)
             | Reply::Http(_)
             | Reply::NotHome { .. }
@@ -265,6 +273,7 @@ impl NodeContext {
 
     /// Returns a group's status and whether it came from the leader. If the leader does not respond within
     /// `wait`, falls back to the local replica, if there is one.
+    #[compile_once]
     pub async fn group_status(&self, group: GroupId, wait: Duration) -> Option<(GroupStatus, bool)> {
         let request = RpcRequest::Query(Query::GroupStatus);
         let asked = self.home_client.send(group, &request, Instant::now() + wait, true);
@@ -299,6 +308,7 @@ impl NodeContext {
     ///
     /// # Errors
     /// If a request fails or times out.
+    #[compile_once]
     pub async fn account_by_email(
         &self,
         here: GroupId,
@@ -323,6 +333,7 @@ impl NodeContext {
     ///
     /// # Errors
     /// If no group has the account and at least one did not respond.
+    #[compile_once]
     pub async fn find_account_in_other_groups(
         &self,
         here: GroupId,
@@ -353,6 +364,7 @@ impl NodeContext {
     ///
     /// # Errors
     /// If a request fails or times out.
+    #[compile_once]
     pub async fn account_by_any_email(
         &self,
         here: GroupId,
@@ -430,6 +442,7 @@ impl NodeContext {
 
     /// Like [`orders`](Self::orders), but a group that does not respond within `wait` affects only its own
     /// orders.
+    #[compile_once]
     pub async fn reachable_orders(&self, here: GroupId, ids: &[OrderId], wait: Duration) -> ReachableOrders {
         let asked = self.split_by_group(here, ids).into_iter().map(|(group, ids)| async move {
             let found = tokio::time::timeout(wait, self.orders(here, &ids)).await;
@@ -546,6 +559,7 @@ impl NodeContext {
 
     /// Waits until the local catalog contains the entities created on another node. Gives up after a short
     /// time, because the feed may be disconnected.
+    #[compile_once]
     pub async fn await_catalog_update(&self, outcome: &Outcome) {
         let Outcome::Created(made) = outcome else { return };
         let has_all = |index: &CatalogIndex| {
@@ -560,6 +574,7 @@ impl NodeContext {
     }
 
     /// Waits a short time for the local catalog to satisfy `condition`.
+    #[compile_once]
     pub async fn await_catalog(&self, condition: &(dyn Fn(&CatalogIndex) -> bool + Sync)) {
         let mut changes = self.spread.changes();
         let has = || condition(&self.copy.read());

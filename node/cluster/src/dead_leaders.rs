@@ -18,7 +18,6 @@ use marquee_replication::NodeId;
 use tokio::net::UdpSocket;
 
 use crate::context::NodeContext;
-use crate::erased;
 use crate::net::ClusterNetwork;
 use crate::replica::Replica;
 
@@ -36,7 +35,7 @@ pub async fn run_dead_leader_detector(net: Arc<ClusterNetwork>, context: Arc<Nod
         }
         let mut probes = Vec::new();
         for (leader, followers) in followers {
-            probes.push(erased(end_leases_if_dead(&net, leader, followers)));
+            probes.push(end_leases_if_dead(&net, leader, followers));
         }
         join_all(probes).await;
     }

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};
 use tokio::time::{Instant, timeout};
 
@@ -33,6 +34,7 @@ pub enum ReconcileError {
 ///
 /// # Errors
 /// See [`ReconcileError`]. Nothing was changed.
+#[compile_once]
 pub async fn reconcile(
     context: &NodeContext,
     group: GroupId,

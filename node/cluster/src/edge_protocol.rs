@@ -10,6 +10,7 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
+use marquee_compile_once::compile_once;
 use marquee_replication::transport::{EdgeAdmission, EdgeUplink, send_join_request};
 use marquee_replication::trust::{
     ClusterAuthority, EdgeKey, Fingerprint, JoinSecret, JoinToken, TokenError, Validity,
@@ -64,6 +65,7 @@ impl EdgeCredential {
     ///
     /// # Errors
     /// If the node is unreachable or rejects the credential.
+    #[compile_once]
     pub async fn connect(&self, address: SocketAddr) -> io::Result<(EdgeUplink, EdgeAdmission)> {
         let (authority, key) = (self.0.fingerprint(), EdgeKey::generate().map_err(io::Error::other)?);
         let request = CertificateRequest { edge_secret: self.0.secret().clone(), edge_key: key.public_key() };

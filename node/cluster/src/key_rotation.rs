@@ -15,6 +15,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use futures_util::future::join_all;
+use marquee_compile_once::compile_once;
 use marquee_replication::NodeId;
 use marquee_replication::transport::{TrafficKind, call, serve_call};
 use marquee_state::directory::{Command, DIRECTORY_GROUP, KeyKind, SharedDirectoryView, SigningKeyRecord};
@@ -91,6 +92,7 @@ impl KeyRotation {
     }
 
     /// Fetches, installs and activates keys until it is dropped.
+    #[compile_once]
     pub async fn run(self: Arc<Self>, replica: Replica) {
         if self.is_confined() {
             return std::future::pending().await;
@@ -195,7 +197,7 @@ impl KeyRotation {
         };
         let (kind, number) = (key.kind.name(), key.number);
         let command = Command::ActivateSigningKey { kind: key.kind, number, overlap_ms };
-        match crate::erased(directory.submit_directory(None, command)).await {
+        match directory.submit_directory(None, command).await {
             Ok(Ok(_done)) => tracing::info!(kind, number, "activated a signing key"),
             result => tracing::debug!(kind, number, ?result, "failed to activate a signing key; will retry"),
         }

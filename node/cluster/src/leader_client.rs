@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
 use marquee_replication::transport::{FrameReceiver, TrafficKind, Transport, TransportError};
 use marquee_replication::{GroupId, NodeId, ObservedVote};
@@ -28,7 +29,7 @@ mod tests;
 use marquee_state::directory::SharedDirectoryView;
 
 use super::rpc::{self, Envelope, Reply, RpcRequest};
-use super::{erased, read_witness, trace};
+use super::{read_witness, trace};
 
 /// Pause before the next attempt when a replica is not the leader and knows of none.
 const NO_LEADER_RETRY_DELAY: Duration = Duration::from_millis(10);
@@ -189,6 +190,7 @@ impl LeaderClient {
     ///
     /// # Errors
     /// If there is no definite reply by the deadline; see [`RpcError`].
+    #[compile_once]
     pub async fn send(
         &self,
         group: GroupId,
@@ -196,76 +198,71 @@ impl LeaderClient {
         deadline: Instant,
         again: bool,
     ) -> Result<RpcResponse, RpcError> {
-        erased(async move {
-            let mut trip =
-                RetryState { group, tried: 0, looked: 0, avoid: None, in_doubt: false, is_undecided: false };
-            while Instant::now() < deadline {
-                if self.views.current().is_written_off(group) {
-                    // Pause, because callers may retry at once.
-                    tokio::time::sleep(UNREACHABLE_RETRY_DELAY).await;
+        let mut trip =
+            RetryState { group, tried: 0, looked: 0, avoid: None, in_doubt: false, is_undecided: false };
+        while Instant::now() < deadline {
+            if self.views.current().is_written_off(group) {
+                // Pause, because callers may retry at once.
+                tokio::time::sleep(UNREACHABLE_RETRY_DELAY).await;
+                break;
+            }
+            if self.is_leader(group)
+                && let Some(local) = self.local.get()
+            {
+                let Ok(response) = tokio::time::timeout_at(deadline, local.run(group, request.clone())).await
+                else {
+                    trip.in_doubt = true;
                     break;
+                };
+                match self.classify_response(&mut trip, self.node, response, again) {
+                    RetryDecision::Done(response) => return Ok(response),
+                    RetryDecision::OutcomeUnknown => return Err(RpcError::Unknown),
+                    // This node redirects but is still the leader: it is transferring leadership. Pause to
+                    // avoid spinning.
+                    RetryDecision::Go if self.is_leader(group) => {
+                        tracing::trace!(target: "probe", request_during_handover = true);
+                        tokio::time::sleep(NO_LEADER_RETRY_DELAY).await;
+                    }
+                    RetryDecision::Go => {}
+                    RetryDecision::Wait => tokio::time::sleep(NO_LEADER_RETRY_DELAY).await,
                 }
-                if self.is_leader(group)
-                    && let Some(local) = self.local.get()
-                {
-                    let Ok(response) =
-                        tokio::time::timeout_at(deadline, local.run(group, request.clone())).await
-                    else {
-                        trip.in_doubt = true;
-                        break;
-                    };
-                    match self.classify_response(&mut trip, self.node, response, again) {
+                continue;
+            }
+            let Some((transport, target)) = self.transport.as_ref().zip(self.next_target(&mut trip)) else {
+                tokio::time::sleep(NO_LEADER_RETRY_DELAY).await;
+                continue;
+            };
+            match self.try_send(&**transport, &trip, target, request, deadline, again).await {
+                AttemptResult::Answered(response) => {
+                    match self.classify_response(&mut trip, target, response, again) {
                         RetryDecision::Done(response) => return Ok(response),
                         RetryDecision::OutcomeUnknown => return Err(RpcError::Unknown),
-                        // This node redirects but is still the leader: it is transferring leadership. Pause to
-                        // avoid spinning.
-                        RetryDecision::Go if self.is_leader(group) => {
-                            tracing::trace!(target: "probe", request_during_handover = true);
-                            tokio::time::sleep(NO_LEADER_RETRY_DELAY).await;
-                        }
                         RetryDecision::Go => {}
                         RetryDecision::Wait => tokio::time::sleep(NO_LEADER_RETRY_DELAY).await,
                     }
-                    continue;
                 }
-                let Some((transport, target)) = self.transport.as_ref().zip(self.next_target(&mut trip))
-                else {
-                    tokio::time::sleep(NO_LEADER_RETRY_DELAY).await;
-                    continue;
-                };
-                match self.try_send(&**transport, &trip, target, request, deadline, again).await {
-                    AttemptResult::Answered(response) => {
-                        match self.classify_response(&mut trip, target, response, again) {
-                            RetryDecision::Done(response) => return Ok(response),
-                            RetryDecision::OutcomeUnknown => return Err(RpcError::Unknown),
-                            RetryDecision::Go => {}
-                            RetryDecision::Wait => tokio::time::sleep(NO_LEADER_RETRY_DELAY).await,
-                        }
+                AttemptResult::Failed(error) => {
+                    tracing::debug!(%group, %target, %error, "request to peer failed");
+                    trip.avoid = Some(target);
+                    trip.in_doubt |= error.may_have_arrived();
+                    if trip.in_doubt && !again {
+                        return Err(RpcError::Unknown);
                     }
-                    AttemptResult::Failed(error) => {
-                        tracing::debug!(%group, %target, %error, "request to peer failed");
-                        trip.avoid = Some(target);
-                        trip.in_doubt |= error.may_have_arrived();
-                        if trip.in_doubt && !again {
-                            return Err(RpcError::Unknown);
-                        }
-                        tokio::time::sleep(UNREACHABLE_RETRY_DELAY).await;
-                    }
-                    AttemptResult::GivenUp => {
-                        trip.in_doubt = true;
-                        if !again {
-                            return Err(RpcError::Unknown);
-                        }
+                    tokio::time::sleep(UNREACHABLE_RETRY_DELAY).await;
+                }
+                AttemptResult::GivenUp => {
+                    trip.in_doubt = true;
+                    if !again {
+                        return Err(RpcError::Unknown);
                     }
                 }
             }
-            Err(match (trip.in_doubt, trip.is_undecided) {
-                (true, true) => RpcError::Undecided(group),
-                (true, false) => RpcError::Unknown,
-                (false, _) => RpcError::NobodyHome(group),
-            })
+        }
+        Err(match (trip.in_doubt, trip.is_undecided) {
+            (true, true) => RpcError::Undecided(group),
+            (true, false) => RpcError::Unknown,
+            (false, _) => RpcError::NobodyHome(group),
         })
-        .await
     }
 
     /// Sends a request once to a specific node's replica, whether or not it is the leader.
@@ -276,14 +273,11 @@ impl LeaderClient {
         request: &RpcRequest,
         deadline: Instant,
     ) -> Option<Reply> {
-        erased(async move {
-            if node == self.node {
-                return Some(self.local.get()?.run(group, request.clone()).await.reply);
-            }
-            let asked = send_rpc(self.transport.as_deref()?, group, node, request, None, deadline).await;
-            asked.ok().map(|response| response.reply)
-        })
-        .await
+        if node == self.node {
+            return Some(self.local.get()?.run(group, request.clone()).await.reply);
+        }
+        let asked = send_rpc(self.transport.as_deref()?, group, node, request, None, deadline).await;
+        asked.ok().map(|response| response.reply)
     }
 
     /// Picks the next node to try: the hinted leader unless it just failed, otherwise the replicas in turn.

@@ -91,9 +91,3 @@ pub mod wan;
 pub mod workers;
 #[doc(hidden)]
 pub use crate::compat::*;
-
-/// Hides the type of a future that most request handlers await. Otherwise the compiler proves for each
-/// handler again that all of Raft's and QUIC's nested futures are `Send`, which dominates the build time.
-fn erased<'f, T>(future: impl Future<Output = T> + Send + 'f) -> futures_util::future::BoxFuture<'f, T> {
-    Box::pin(future)
-}

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_compile_once::compile_once;
 use marquee_ledger::Limits;
 use marquee_replication::NodeId;
 use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, GroupKind, GroupRecord, NodeStatus};
@@ -35,6 +36,7 @@ const MEMBERSHIP_CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_SUCCESSOR_LAG: u64 = 64;
 
 /// Manages a group while this node is its leader. Runs until dropped.
+#[compile_once]
 pub async fn run_rebalancer(peers: Arc<dyn PeerLiveness>, replica: Replica, replicas_wanted: usize) {
     // Run both loops concurrently: the directory's own membership change may be waiting for a node that must
     // be replaced.

@@ -230,6 +230,7 @@ pub enum SeatUpdate {
 /// Never: writing to memory cannot fail, and messages have no maps of unknown length.
 #[must_use]
 #[expect(clippy::expect_used, reason = "encoding cannot fail; see the doc comment")]
+#[inline(never)]
 pub fn encode_message<T: Serialize>(message: &T) -> Bytes {
     let mut bytes = vec![PROTOCOL_VERSION];
     rmp_serde::encode::write_named(&mut bytes, message).expect("encoding a message cannot fail");
@@ -238,6 +239,7 @@ pub fn encode_message<T: Serialize>(message: &T) -> Bytes {
 
 /// Decodes a message. Returns `None` if it is malformed or has another version.
 #[must_use]
+#[inline(never)]
 pub fn decode_message<T: DeserializeOwned>(frame: &Bytes) -> Option<T> {
     let (version, message) = frame.split_first()?;
     if *version != PROTOCOL_VERSION {

@@ -1,6 +1,7 @@
 //! Runs commands and queries on this node's replicas.
 
 use bytes::Bytes;
+use marquee_compile_once::compile_once;
 use marquee_replication::NodeId;
 
 use super::queries::{Found, Query};
@@ -13,6 +14,7 @@ pub(crate) const DIVERGENCE_RESOLVED_REPLY: &[u8] = b"decided";
 const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
 
 /// Proposes an encoded command, if the replica exists and is the leader.
+#[compile_once]
 pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
     match replica.propose_forwarded(command).await {
@@ -43,6 +45,7 @@ pub async fn handle_drill(replica: Option<&Replica>, venue: u32) -> Reply {
 }
 
 /// Answers a query, if the replica exists and is the leader. Any replica answers `CopyStatus`.
+#[compile_once]
 pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
     if let Query::GroupStatus = query {

@@ -23,7 +23,6 @@ use marquee_state::support::{
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::api::timestamps::format_timestamp;
 use super::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
@@ -34,6 +33,7 @@ use super::selling::bookings;
 use super::{App, kinds, routes, selling::guest_tokens};
 #[doc(hidden)]
 pub use crate::compat::support::*;
+use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

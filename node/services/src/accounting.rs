@@ -11,6 +11,7 @@ use marquee_cluster::queries::accounting::{
     JournalFilter, JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PeriodsQuery,
 };
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalSelection, PeriodClosing};
 use marquee_ledger::{AccountId, Command, OrganizationId, Refusal, Request, RequestKey, VenueId, levels};
 use marquee_state::organizations::Grant;
@@ -90,6 +91,7 @@ impl Books {
     ///
     /// # Errors
     /// If the venue's home node does not respond.
+    #[compile_once]
     pub async fn journal_page(
         &self,
         cursor: Option<JournalCursor>,
@@ -110,6 +112,7 @@ impl Books {
 
     /// Sums the entries of the seller's own events. Also returns the venues that are missing because they did not
     /// respond.
+    #[compile_once]
     pub async fn totals(&self) -> (JournalTotals, Vec<(VenueBooks, Failure)>) {
         let (mut totals, mut unreachable) = (JournalTotals::default(), Vec::new());
         for venues in self.venues.chunks(MAX_CONCURRENT_VENUES) {
@@ -168,6 +171,7 @@ impl Books {
 /// # Errors
 /// If `until_ms` is in the future, the open period has no such entry, or the group is below feature level 12 or does not
 /// respond.
+#[compile_once]
 pub async fn close_period(
     replica: &Replica,
     key: Option<RequestKey>,

@@ -11,6 +11,7 @@ use std::time::Duration;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::placement_check::{PlacementProblem, check_placements};
 use marquee_cluster::rpc::GroupStatus;
+use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::DIRECTORY_GROUP;
 use tokio::task::JoinSet;
@@ -75,6 +76,7 @@ pub struct Selector<O> {
 
 impl<O: SnapshotOpener> Selector<O> {
     /// Returns the first snapshots that agree with each other, or those of the last attempt.
+    #[compile_once]
     pub async fn select(self) -> Selection<O> {
         let mut groups: BTreeSet<GroupId> = self.context.views.current().groups().keys().copied().collect();
         groups.extend([DIRECTORY_GROUP, GroupId(self.node.0)]);

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::geo::GeoRouter;
+use marquee_compile_once::compile_once;
 use marquee_config::{Dns, RateLimit};
 use marquee_http::web::rate_limits::{ClientNetwork, TokenBuckets};
 use quinn_udp::{RecvMeta, Transmit, UdpSocketState};
@@ -76,6 +77,7 @@ impl Responder {
     ///
     /// # Errors
     /// [`BindError`] if the port is in use or the process lacks permission.
+    #[compile_once]
     pub async fn bind(settings: &Dns, zone: Zone, geo: Arc<GeoRouter>) -> Result<Self, BindError> {
         let wanted = settings.listen.socket_addr();
         let failed = |by| move |source| BindError { address: wanted, by, source };
@@ -100,6 +102,7 @@ impl Responder {
     }
 
     /// Serves queries until `stopping` is cancelled.
+    #[compile_once]
     pub async fn serve(self, stopping: CancellationToken) {
         let Self { udp, tcp, address, answering } = self;
         tracing::info!(%address, "serving DNS");

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use marquee_cluster::identity::BanReason;
 use marquee_cluster::net::ClusterNetwork;
+use marquee_compile_once::compile_once;
 use marquee_config::ListenAddress;
 use marquee_http::monitor;
 use marquee_http::web::server;
@@ -20,6 +21,7 @@ impl Node {
     ///
     /// # Errors
     /// If the certificate is unusable, a port cannot be bound, the storage fails, or peers reject the node.
+    #[compile_once]
     pub async fn serve(&self, listener: TcpListener) -> Result<(), ServeError> {
         let app = self.app();
         let http = &app.settings.http;

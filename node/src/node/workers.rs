@@ -10,6 +10,7 @@ use marquee_cluster::geo::public_url;
 use marquee_cluster::leader_client::LeaderClient;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
+use marquee_compile_once::compile_once;
 use marquee_config::Settings;
 use marquee_http::App;
 use marquee_http::cluster::CLOCK_OFFSET_GOSSIP_KEY;
@@ -41,6 +42,7 @@ pub fn describe_node(settings: &Settings, http: SocketAddr, quic: SocketAddr) ->
 
 /// Registers this node in the cluster directory, retrying until it succeeds. The first node creates the
 /// directory. Other nodes update their entry, because their network addresses may have changed.
+#[compile_once]
 pub async fn register_node(replica: Replica, node: NodeId, facts: NodeDescription) {
     let mut delays = DIRECTORY_BACKOFF.delays();
     loop {
@@ -64,6 +66,7 @@ pub async fn register_node(replica: Replica, node: NodeId, facts: NodeDescriptio
 }
 
 /// Marks the `lost` nodes as removed, as soon as the directory has a leader.
+#[compile_once]
 pub async fn remove_lost_nodes(replica: Replica, lost: BTreeSet<NodeId>) {
     for node in lost {
         let mut delays = DIRECTORY_BACKOFF.delays();
@@ -82,6 +85,7 @@ pub async fn remove_lost_nodes(replica: Replica, lost: BTreeSet<NodeId>) {
 
 /// Watches gossip for nodes that claim to lead a group, and passes each claim to `home_client` as a routing
 /// hint.
+#[compile_once]
 pub async fn follow_leader_hints(gossip: Gossip, home_client: Arc<LeaderClient>) {
     let mut told = gossip.watch_values();
     loop {

@@ -17,6 +17,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use marquee_compile_once::compile_once;
 use marquee_pictures::{DiskCache, FileStore};
 use marquee_replication::{GroupId, StorageKey, StoreOptions};
 use marquee_state::catalog::images::ImageOwner;
@@ -163,6 +164,7 @@ impl ImageStore {
     }
 
     /// Returns a master image from the local disk or else from a peer, or `None` if no reachable node has it.
+    #[compile_once]
     pub async fn load_master(self: &Arc<Self>, hash: ImageHash) -> Option<Bytes> {
         if let Some(master) = self.read(hash).await {
             return Some(master);

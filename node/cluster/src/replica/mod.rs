@@ -16,6 +16,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub use failure::Failure;
 use failure::{from_propose_error, unexpected_answer};
+use marquee_compile_once::compile_once;
 use marquee_ledger::migration::MigrationPhase;
 use marquee_ledger::{FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
 use marquee_replication::{
@@ -40,7 +41,6 @@ pub use snapshot::Snapshot;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;
-use crate::erased;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::public_cache::PublicState;
 use crate::read_witness;
@@ -98,6 +98,7 @@ impl Replica {
     ///
     /// # Errors
     /// If the storage fails or has incompatible contents.
+    #[compile_once]
     pub async fn open(
         store: &Store,
         options: ReplicaOptions,
@@ -173,6 +174,7 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
+    #[compile_once]
     pub async fn submit_ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
         let again = request.key.is_some();
         let answered = self.propose(&Command::Ledger(request), again).await?;
@@ -207,6 +209,7 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
+    #[compile_once]
     pub async fn submit_catalog(
         &self,
         key: Option<RequestKey>,
@@ -304,26 +307,34 @@ impl Replica {
             self.check_feature_level(command)?;
             return self.propose_locally(encoded).await;
         }
-        erased(async move {
-            let ask = || async {
-                let group = context.owning_group(partition, self.0.id);
-                if self.leads(group) {
-                    return AttemptOutcome::Answered(match self.check_feature_level(command) {
-                        Ok(()) => self.propose_locally(encoded.clone()).await,
-                        Err(too_new) => Err(too_new),
-                    });
-                }
-                match context.send_command(group, encoded.clone(), again).await {
-                    Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
-                    answered => AttemptOutcome::Answered(answered),
-                }
-            };
-            let traces = context.traces.to_attach(command);
-            let deadline = move_retry::default_deadline();
-            crate::trace::with_attached_traces(traces, retry_while_moving(&context.views, deadline, ask))
-                .await
-        })
-        .await
+        self.forward(command, partition, encoded, again).await
+    }
+
+    #[compile_once]
+    async fn forward(
+        &self,
+        command: &Command,
+        partition: Partition,
+        encoded: Bytes,
+        again: bool,
+    ) -> Result<Answer, Failure> {
+        let context = &self.0.context;
+        let ask = || async {
+            let group = context.owning_group(partition, self.0.id);
+            if self.leads(group) {
+                return AttemptOutcome::Answered(match self.check_feature_level(command) {
+                    Ok(()) => self.propose_locally(encoded.clone()).await,
+                    Err(too_new) => Err(too_new),
+                });
+            }
+            match context.send_command(group, encoded.clone(), again).await {
+                Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
+                answered => AttemptOutcome::Answered(answered),
+            }
+        };
+        let traces = context.traces.to_attach(command);
+        let deadline = move_retry::default_deadline();
+        crate::trace::with_attached_traces(traces, retry_while_moving(&context.views, deadline, ask)).await
     }
 
     /// Returns whether commands for `group` are proposed to this replica instead of being forwarded.
@@ -357,6 +368,7 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
+    #[compile_once]
     pub async fn raise_feature_level(&self, limits: Limits) -> Result<(), Failure> {
         let (group, level_max) = (&self.0.group, self.0.level_max);
         if group.level() >= level_max {
@@ -447,11 +459,9 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
+    #[compile_once]
     pub async fn propose_locally(&self, command: Bytes) -> Result<Answer, Failure> {
-        erased(async move {
-            self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
-        })
-        .await
+        self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
     }
 
     /// Resolves once local reads reflect every command that any node answered before this call. The first
@@ -459,15 +469,13 @@ impl Replica {
     ///
     /// # Errors
     /// If this node is not the leader.
+    #[compile_once]
     pub async fn read_barrier(&self) -> Result<(), Failure> {
-        erased(async move {
-            let passed = match read_witness::take(self.0.id) {
-                Some(witness) => self.0.group.witnessed_read_barrier(witness.node, witness.vote).await,
-                None => self.0.group.read_barrier().await,
-            };
-            passed.map_err(|error| from_propose_error(self.0.id, error))
-        })
-        .await
+        let passed = match read_witness::take(self.0.id) {
+            Some(witness) => self.0.group.witnessed_read_barrier(witness.node, witness.vote).await,
+            None => self.0.group.read_barrier().await,
+        };
+        passed.map_err(|error| from_propose_error(self.0.id, error))
     }
 
     /// Returns the group's status as this replica sees it.
@@ -644,6 +652,7 @@ impl Replica {
     /// # Panics
     /// If the group fails to open.
     #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
+    #[compile_once]
     pub async fn in_memory_with_clock(clock: Clock) -> (Self, Store) {
         use redb::backends::InMemoryBackend;
 

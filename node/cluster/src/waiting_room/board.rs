@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_compile_once::compile_once;
 use marquee_ledger::PerformanceId;
 use marquee_replication::GroupId;
 use parking_lot::{Mutex, RwLock};
@@ -149,6 +150,7 @@ impl RoomBoard {
 ///
 /// # Errors
 /// If the leader does not respond and no status is cached.
+#[compile_once]
 pub async fn fetch_status(
     context: &NodeContext,
     here: GroupId,
@@ -204,7 +206,7 @@ pub async fn ask_leader_briefly(context: &NodeContext, here: GroupId, query: Roo
 
 async fn ask_leader(context: &NodeContext, here: GroupId, query: RoomQuery) -> Result<(), Failure> {
     let (board, performance) = (&context.spread.rooms, query.performance);
-    let update = crate::erased(context.query_venue(here, performance.partition(), &query)).await?;
+    let update = context.query_venue(here, performance.partition(), &query).await?;
     match update {
         Some(update) => board.store(performance, *update, true),
         None => _ = board.statuses.write().remove(&performance),

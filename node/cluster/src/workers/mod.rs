@@ -27,6 +27,7 @@ pub use crate::compat::workers::*;
 use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, join_all};
 use health::Health;
+use marquee_compile_once::compile_once;
 use marquee_replication::gossip::Gossip;
 use marquee_replication::{GroupId, LeaderView};
 use marquee_retry::Backoff;
@@ -326,6 +327,7 @@ impl Worker {
 
     /// Like [`mark_busy`](Self::mark_busy), but never resolves during a shutdown or after a loss of leadership.
     /// A [paused](Workers::pause_sending_during) worker waits. Otherwise it resolves without yielding.
+    #[compile_once]
     pub async fn begin_work(&self) -> BusyGuard<'_> {
         while self.is_paused() {
             sleep(DRAIN_POLL_INTERVAL).await;

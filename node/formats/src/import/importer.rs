@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_config::SalesDefaults;
 use marquee_ledger::PerformanceId;
 use marquee_services::catalog::CatalogWriter;
@@ -130,6 +131,7 @@ impl<'n> Importer<'n> {
     ///
     /// # Errors
     /// Stops at the first failure. Running the import again resumes it.
+    #[compile_once]
     pub async fn run(
         &self,
         checked: &CheckedImport,

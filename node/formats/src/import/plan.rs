@@ -9,6 +9,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_config::SalesDefaults;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_services::catalog::{CatalogWriter, WriteError};
@@ -250,6 +251,7 @@ impl<'c> Plan<'c> {
     /// # Errors
     /// Stops at the first object that cannot be written. Earlier writes are kept, and the next import
     /// recognizes them.
+    #[compile_once]
     pub async fn execute(
         &self,
         writer: &CatalogWriter,

@@ -8,6 +8,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream::{self, Stream, StreamExt};
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrderId};
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::orders::OrderWithReceipt;
@@ -17,7 +18,6 @@ use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::accounts::follows::FollowBody;
 use crate::accounts::lists::EventListBody;
@@ -32,6 +32,7 @@ use crate::messaging::preferences::{self, PhoneBody, PreferencesBody};
 use crate::messaging::scheduled::ScheduledMessageBody;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::OrderRenderer;
 use crate::selling::bookings::body::OrderBody;
 use crate::selling::tickets::{TicketDetailsBody, render_received_tickets};
@@ -120,6 +121,7 @@ async fn export_account(State(app): State<App>, caller: Caller) -> Result<Respon
 ///
 /// # Errors
 /// If a leader is unavailable before the response begins.
+#[compile_once]
 pub async fn export_response(app: &App, by: &VerifiedClaims) -> Result<Response, Problem> {
     let headers = [
         (header::CONTENT_TYPE, "application/json"),

@@ -10,12 +10,12 @@ use marquee_state::levels;
 use marquee_texts::Language;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, PagedList, VerifiedClaims};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -4,6 +4,7 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, EventId};
 use marquee_state::accounts::Command;
@@ -14,11 +15,11 @@ use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::extract::{Caller, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes, selling::guest_tokens};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -82,6 +83,7 @@ pub fn new_share_edit() -> ListEdit {
 ///
 /// # Errors
 /// `invalid` for a bad name, `unknown-event` or `lists-full`.
+#[compile_once]
 pub async fn edit_list(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
     let mut name = strip_invisible(typed).trim().to_owned();
     if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {

@@ -20,7 +20,6 @@ use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 use zeroize::Zeroizing;
 
 use super::api::timestamps::format_timestamp;
@@ -35,6 +34,7 @@ use super::web::rate_limits::AuthAttempt;
 use super::{App, kinds, routes};
 #[doc(hidden)]
 pub use crate::compat::accounts::*;
+use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -10,13 +10,13 @@ use marquee_state::accounts::{Claims, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::account_emails::queue_second_factor_notice;
 use super::{TargetAccount, deserialize_password, start_password_attempt};
 use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 /// The header with which an API client confirms a sensitive change.

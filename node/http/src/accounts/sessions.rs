@@ -10,13 +10,13 @@ use marquee_state::accounts::{Claims, EmailAddress, Password, RefreshToken, Sess
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::accounts::deserialize_password;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, accounts::account_emails, kinds, routes, web::cookies};
 
 pub(crate) fn router(app: &App) -> Routes {

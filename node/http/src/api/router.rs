@@ -5,11 +5,11 @@ use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use bytes::Bytes;
-use utoipa_axum::routes;
 
 use crate::api::openapi::StaticDocument;
 use crate::extract::IfNoneMatch;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{
     App, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions, api::docs,
     api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances, catalog::reviews,

@@ -7,17 +7,18 @@ use futures_util::future::join_all;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use marquee_cluster::queries::audit::AuditQuery;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_services::organizations::api_keys::{format_id, parse_id};
 use marquee_state::audit::{AuditCursor, AuditEntry, AuditFilter, Capacity, PLATFORM_LOG};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Caller, PagedList, Pagination, Query};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, kinds, routes};
 
 const DAY_MS: i64 = 86_400_000;
@@ -108,6 +109,7 @@ pub struct AuditRow {
 ///
 /// # Errors
 /// If the log's shard does not respond.
+#[compile_once]
 pub async fn find_entries(
     app: &App,
     query: AuditQuery,

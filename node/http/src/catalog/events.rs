@@ -18,7 +18,6 @@ use marquee_state::catalog::{CreatedEntity, EventKind};
 use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
@@ -36,6 +35,7 @@ use crate::extract::{
 };
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::{ListCache, unversioned_response, versioned_response};
 use crate::{App, kinds, routes};
 

@@ -12,13 +12,13 @@ use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Hall;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
 use crate::catalog::organizer_access::{created_response, expected_version, updated_response, validate_form};
 use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::{unversioned_response, versioned_response};
 use crate::{App, kinds, routes};
 

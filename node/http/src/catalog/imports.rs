@@ -16,12 +16,12 @@ use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::catalog::halls::run_blocking;
 use crate::extract::{Access, IdempotencyKey, Query, RawBody};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

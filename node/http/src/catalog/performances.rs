@@ -25,7 +25,6 @@ use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::references::{HallReference, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
@@ -35,6 +34,7 @@ use crate::catalog::organizer_access::{
 use crate::extract::{Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::versioned_response;
 use crate::{App, kinds, routes};
 

@@ -18,13 +18,13 @@ use marquee_state::catalog::{Event, validation};
 use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::events::EventBody;
 use crate::catalog::organizer_access::{created_response, updated_response, validate_form};
 use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

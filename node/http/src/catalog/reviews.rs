@@ -13,12 +13,12 @@ use marquee_state::reviews::entity::{OrganizerReply, REVIEW_CHARS_MAX, Review, S
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IfNoneMatch, Json, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::unversioned_response;
 use crate::{App, kinds, routes};
 

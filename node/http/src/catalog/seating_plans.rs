@@ -15,7 +15,6 @@ use marquee_state::catalog::validation::FieldFault;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::catalog::halls::{HallBody, SeatMapQuery, run_blocking};
 use crate::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
@@ -23,6 +22,7 @@ use crate::catalog::organizer_access::{created_response, updated_response};
 use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Query, RawBody, parse_json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 /// Response header that counts the hall features missing from an exported plan.

@@ -17,7 +17,6 @@ use marquee_state::catalog::query::{
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::events::{EventBody, EventQuery, list_events};
@@ -28,6 +27,7 @@ use crate::catalog::organizer_access::{
 use crate::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::{ListCache, versioned_response};
 use crate::{App, kinds, routes};
 

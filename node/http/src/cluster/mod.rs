@@ -44,7 +44,6 @@ use serde::Deserialize;
 pub use status_collection::collect_cluster_status;
 use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::accounts::second_factor;
 use super::api::timestamps::format_timestamp;
@@ -54,6 +53,7 @@ use super::routing::Routes;
 use super::{App, kinds, routes};
 #[doc(hidden)]
 pub use crate::compat::cluster::*;
+use crate::routing::erased_handler::routes;
 
 /// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
 pub const CLOCK_OFFSET_GOSSIP_KEY: &str = "clock";

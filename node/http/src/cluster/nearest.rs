@@ -8,12 +8,12 @@ use marquee_formats::forms::venue::CoordinatesForm;
 use marquee_search::places::Point;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::catalog::venues::{invalid_param, non_empty_param};
 use crate::extract::{ClientIp, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 /// Maximum number of alternative nodes in a response.

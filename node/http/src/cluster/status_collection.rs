@@ -9,6 +9,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::placement_check::{self, PlacementProblem};
 use marquee_cluster::rpc::GroupStatus;
 use marquee_cluster::workers::{self, WorkerId};
+use marquee_compile_once::compile_once;
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{
@@ -35,6 +36,7 @@ const MAX_CONCURRENT_QUERIES: usize = 64;
 const MAX_PLACEMENT_FINDINGS: usize = 100;
 
 /// Returns the cluster status as this node sees it, with at most `venues_max` venues.
+#[compile_once]
 pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStatusBody {
     let context = app.replica.context();
     let view = context.views.current();

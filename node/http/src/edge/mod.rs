@@ -29,6 +29,7 @@ use axum::routing::get;
 use futures_util::{FutureExt, StreamExt};
 use marquee_cluster::edge_protocol::EdgeCredential;
 use marquee_cluster::load::Gauge;
+use marquee_compile_once::compile_once;
 use marquee_config::{Limits, Settings};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -91,6 +92,7 @@ impl Edge {
 
     /// Connects to the full nodes and serves until `stopping` is cancelled and the requests in flight have
     /// finished.
+    #[compile_once]
     pub async fn serve(self: Arc<Self>, listener: TcpListener, tls: Option<Arc<rustls::ServerConfig>>) {
         let (service, stopping) = (build_service(Arc::clone(&self)), self.stopping.clone());
         tokio::select! {

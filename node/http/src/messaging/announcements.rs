@@ -4,6 +4,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_services::access;
@@ -15,12 +16,12 @@ use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, VerifiedClaims};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -143,6 +144,7 @@ pub fn default_reply_to(app: &App, by: &VerifiedClaims, event: EventId) -> Resul
 ///
 /// # Errors
 /// `announced-enough` if the daily limit is reached.
+#[compile_once]
 pub async fn queue_announcement(
     app: &App,
     by: &VerifiedClaims,

@@ -4,6 +4,7 @@
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrderId};
 use marquee_services::{messaging::email_preferences, messaging::queueing};
 use marquee_state::messages::notifications::RETAINED_PER_ACCOUNT_MAX;
@@ -13,13 +14,13 @@ use marquee_state::messages::{
 use marquee_texts::{Language, Texts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, VerifiedClaims};
 use crate::messaging::notification_text::{RenderedNotification, render_notification};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -128,6 +129,7 @@ pub fn unread_count(app: &App, account: AccountId) -> Result<usize, Failure> {
 ///
 /// # Errors
 /// `not-found` if `id` is not among the account's last 200 notifications.
+#[compile_once]
 pub async fn mark_read_up_to(app: &App, account: AccountId, id: Option<MessageId>) -> Result<(), Problem> {
     let until_ms = match id {
         None => app.replica.now_ms(),

@@ -4,6 +4,7 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::phone::{CODE_UPPER_BOUND, PhoneNumber};
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
@@ -13,13 +14,13 @@ use marquee_state::sanitize::normalize_to_ascii;
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, IdempotencyKey, Json, VerifiedClaims};
 use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::rate_limits::ClientNetwork;
 use crate::{App, kinds, routes};
 
@@ -55,6 +56,7 @@ pub fn load_profile(app: &App, by: &VerifiedClaims) -> Result<(PhoneProfile, Vec
 ///
 /// # Errors
 /// `wrong-code` or `codes-enough`.
+#[compile_once]
 pub async fn update_profile(app: &App, by: &VerifiedClaims, change: ProfileChange) -> Result<(), Problem> {
     // An access token can outlive its account. Do not store data for a deleted account.
     let account = app.accounts().read(by, by.account)?.id;
@@ -87,6 +89,7 @@ pub async fn send_verification_code(
 /// # Errors
 /// `invalid`, `number-unreached`, `codes-enough` or `message-quota`. Also `address-unproved` if the e-mail
 /// address is unconfirmed, because every SMS costs the operator money and accounts are free.
+#[compile_once]
 pub async fn send_verification_code_from(
     app: &App,
     network: Option<ClientNetwork>,

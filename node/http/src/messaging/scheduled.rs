@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_formats::datetime;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::access;
@@ -20,13 +21,13 @@ use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, VerifiedClaims};
 use crate::messaging::announcements::{default_reply_to, message_owner, require_email_enabled};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 /// Maximum number of an event's performances scanned for price categories.
@@ -216,6 +217,7 @@ fn parse_time_of_day(text: &str) -> Result<u16, String> {
 ///
 /// # Errors
 /// `messages-enough` if the limit is reached.
+#[compile_once]
 pub async fn save_message(
     app: &App,
     by: &VerifiedClaims,

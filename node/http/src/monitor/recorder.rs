@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use marquee_compile_once::compile_once;
 use marquee_replication::GroupId;
 use metrics::{Histogram, NoopRecorder, Recorder, describe_histogram, histogram, with_local_recorder};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusRecorder};
@@ -69,6 +70,7 @@ impl MetricsRecorder {
     }
 
     /// Bounds the memory of the histograms, which buffer every sample until upkeep or a scrape. Never returns.
+    #[compile_once]
     pub async fn run_upkeep(&self) {
         loop {
             tokio::time::sleep(UPKEEP_INTERVAL).await;

@@ -12,12 +12,12 @@ use marquee_services::office::read_ledger;
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::fields::{MINUTE_MS, NAME_CHARS_MAX, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::staff::require_manager;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes, selling::kills};

@@ -21,7 +21,6 @@ use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
@@ -29,6 +28,7 @@ use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, api::display_text, routes, selling::guest_tokens};

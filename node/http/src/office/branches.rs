@@ -8,7 +8,6 @@ use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
 use marquee_services::office::{allotments, read_ledger};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::bookings::OfficeBooking;
 use super::fields::RequestLanguage;
@@ -16,6 +15,7 @@ use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use super::tills::SaleForm;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Query};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 

@@ -16,7 +16,6 @@ use marquee_services::selling::codes::TicketClaims;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::bookings::OfficeSeat;
 use super::fields::RequestLanguage;
@@ -25,6 +24,7 @@ use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes, selling::guest_tokens};
 

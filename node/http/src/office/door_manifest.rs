@@ -12,7 +12,6 @@ use marquee_services::office::{door, office_level, read_ledger};
 use marquee_services::selling::codes::TicketClaims;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::checkins::{AttendanceBody, ScannedTicket, TicketHolderInfo, denial_name};
 use super::fields::RequestLanguage;
@@ -20,6 +19,7 @@ use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, PagedList, Pagination, Query};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 

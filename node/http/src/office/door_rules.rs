@@ -8,12 +8,12 @@ use marquee_ledger::{PerformanceId, Refusal};
 use marquee_services::office::door;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::fields::{MINUTE_MS, NAME_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission, require_manager};
 use crate::extract::{Caller, Id, Json, Query};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 /// Maximum number of gate rules, and of price categories per gate.

@@ -14,12 +14,12 @@ use marquee_state::accounts::passwords::Password;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::fields::{NAME_CHARS_MAX, validate_required_line};
 use super::staff::{IdAndNumber, OfficePathId, StaffCredentials, StaffPermission, require_manager};
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes, selling::guest_tokens};
 
 pub(super) fn router(app: &App) -> Routes {

@@ -9,7 +9,6 @@ use marquee_services::office::{office_level, read_ledger, staff};
 use marquee_state::partition::Partition;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::fields::{MINUTE_MS, MINUTES_MAX, RequestLanguage};
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
@@ -18,6 +17,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::catalog::halls::run_blocking;
 use crate::extract::{Caller, Id, PagedList, Pagination};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {

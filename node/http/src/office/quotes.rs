@@ -14,13 +14,13 @@ use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, T
 use marquee_services::office::{has_exchanges, read_ledger};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::staff::{StaffCredentials, StaffPermission};
 use super::tills::TenderType;
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, kinds, routes};

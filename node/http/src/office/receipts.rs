@@ -19,7 +19,6 @@ use marquee_services::office::tills::{self, CardSettlement};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::bookings::{OfficeBooking, OfficeSeat};
 use super::devices::configured_devices;
@@ -30,6 +29,7 @@ use super::staff::{IdAndNumber, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes, selling::ticket_pdf};
 

@@ -8,17 +8,18 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OfficeId, OrganizationId, PerformanceId, TillId, VenueId};
 use marquee_services::office::read_ledger;
 use marquee_services::office::reports::{OfficeReport, RECORDS_MAX};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::venues::invalid_param;
 use crate::extract::{Access, Id, Query};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::analytics::parse_date_param;
 use crate::{App, Problem, routes};
 
@@ -78,6 +79,7 @@ impl VenueReport {
     ///
     /// # Errors
     /// `invalid-query` if the period is invalid or has too many records.
+    #[compile_once]
     pub async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
         let (zone, sellers) = {
             let catalog = app.replica.catalog_cache().read();

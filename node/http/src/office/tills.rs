@@ -13,7 +13,6 @@ use marquee_services::office::tills::{self, Clerk};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::devices::{DeviceFault, configured_devices};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
@@ -22,6 +21,7 @@ use super::receipts::{TillReceiptBody, TillSessionBody};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::{validate_contact, validate_line};
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, routes, selling::guest_tokens};

@@ -8,7 +8,6 @@ use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_state::organizations::{ApiKey, Edit, Refusal};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::OrganizationRequest;
 use super::team::{parse_membership, venue_ids};
@@ -16,6 +15,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 pub(super) fn router(app: &App) -> Routes {

@@ -3,11 +3,11 @@
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use marquee_state::organizations::{Edit, ProfileField};
-use utoipa_axum::routes;
 
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
 use crate::extract::RawBody;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {

@@ -22,7 +22,6 @@ use marquee_state::organizations::{
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::accounts::second_factor;
 use crate::api::created::created_response;
@@ -30,6 +29,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use axum::http::{HeaderMap, StatusCode};
 use futures_util::future::join_all;
+use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_services::outbox::Onboarding;
 use marquee_state::organizations::{Edit, PayoutAccount};
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::OrganizationRequest;
 use crate::extract::{IdempotencyKey, StorefrontUrl};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::payments::https_host;
 use crate::{App, kinds, routes};
 
@@ -63,6 +64,7 @@ impl OrganizationRequest {
     ///
     /// # Errors
     /// If the change cannot be stored.
+    #[compile_once]
     pub async fn check_payouts(&self) -> Result<PayoutStatus, Problem> {
         let Some(payout) = self.payout_account() else { return Ok(PayoutStatus::NotConnected) };
         let accepts_charges = match self.app.outbox.is_account_ready(&payout.gateway, &payout.account).await {
@@ -89,6 +91,7 @@ impl OrganizationRequest {
     ///
     /// # Errors
     /// `gateway-failed`, or `organization-conflict` if another member connected an account at the same time.
+    #[compile_once]
     pub async fn start_onboarding(&self, storefront_url: &str) -> Result<String, Problem> {
         let (replica, gateway) = (&self.app.replica, self.app.selling.gateway_name());
         let caller = Box::pin(replica.context().account(replica.id(), self.by.account)).await?;

@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, RequestKey, VenueId};
 use marquee_services::organizations::Error;
 use marquee_services::organizations::invitations::NewInvitation;
@@ -13,7 +14,6 @@ use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::{OrganizationBody, OrganizationRequest};
 use crate::accounts::account_emails::email_language;
@@ -22,6 +22,7 @@ use crate::extract::{Caller, IdempotencyKey, Json, PagedList};
 use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 const INVITATION_ID_PREFIX: &str = "inv_";
@@ -151,6 +152,7 @@ impl OrganizationRequest {
     ///
     /// # Errors
     /// If the invitation is invalid or refused, or the quota is used up.
+    #[compile_once]
     pub async fn invite(
         &self,
         key: Option<RequestKey>,

@@ -12,6 +12,7 @@ use axum::{Extension, Router};
 use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
+use super::erased_handler::ErasedHandler;
 use super::{AccessRule, BodyLimit, Route};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::web::{csrf, large_bodies, staleness};
@@ -33,7 +34,11 @@ impl Routes {
 
     /// Registers a handler for a route.
     #[must_use]
-    pub fn route<T: 'static>(mut self, route: &'static Route, handler: impl Handler<T, App>) -> Self {
+    pub fn route<T: 'static>(self, route: &'static Route, handler: impl Handler<T, App>) -> Self {
+        self.erased_route(route, ErasedHandler::new(handler))
+    }
+
+    fn erased_route(mut self, route: &'static Route, handler: ErasedHandler) -> Self {
         self.router =
             self.router.route(route.path, add_route_guards(&self.app, route, on(route.filter, handler)));
         self
@@ -55,8 +60,10 @@ impl Routes {
         route: &'static Route,
         handler: impl Handler<T, App>,
     ) -> Self {
-        self.router =
-            self.router.route(route.path, add_api_layers(&self.app, route, on(route.filter, handler)));
+        self.router = self.router.route(
+            route.path,
+            add_api_layers(&self.app, route, on(route.filter, ErasedHandler::new(handler))),
+        );
         self
     }
 

@@ -6,11 +6,11 @@ use marquee_services::search::IndexStatus;
 use marquee_state::accounts::Role;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::extract::{Caller, IdempotencyKey};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 pub(super) fn router(app: &App) -> Routes {

@@ -12,11 +12,11 @@ use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 pub use body::performer_path;
 use jiff::Timestamp;
+use marquee_compile_once::compile_once;
 use marquee_search::query::{Refusal, SearchError};
 pub(crate) use recommendations::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
 pub use recommendations::{FeedRequest, build_feed};
 use serde::Deserialize;
-use utoipa_axum::routes;
 
 use self::body::{SearchResultsBody, SuggestionListBody};
 use self::params::{CallerLocation, SearchParams, SearchRequest, parse_near};
@@ -27,6 +27,7 @@ use super::web::shared_cache::{ListCache, private_response};
 use super::{App, kinds, routes};
 #[doc(hidden)]
 pub use crate::compat::search::*;
+use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -70,6 +71,7 @@ async fn search(
 }
 
 /// Runs a search and builds the response body.
+#[compile_once]
 pub async fn run_search(app: &App, sought: SearchRequest) -> Result<SearchResultsBody, Problem> {
     let (query, wants_free) = (sought.query, sought.wants_free);
     let zone = query.zone.clone();

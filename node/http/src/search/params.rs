@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use marquee_cluster::geo::{IpPrefix, LocationSource};
+use marquee_compile_once::compile_once;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::amount::parse_amount_with_code;
 use marquee_ledger::AccountId;
@@ -91,6 +92,7 @@ impl CallerLocation {
     /// Infers the location from the account's postal code, else from the IP address, else from the node's own
     /// location. The account is ignored if its leader does not respond quickly, so that search never depends
     /// on another node.
+    #[compile_once]
     pub async fn infer(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
         if let Some(account) = account {
             let replica = &app.replica;

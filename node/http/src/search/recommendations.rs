@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::response::Response;
 use jiff::Timestamp;
 use marquee_cluster::geo::IpPrefix;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_search::places::Point;
 use marquee_services::search::SearchError;
@@ -16,7 +17,6 @@ use marquee_services::selling::order_lists::GROUP_TIMEOUT;
 use marquee_state::accounts::FollowTarget;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::body::{AvailabilityLookup, MatchingPerformance, PriceRangeBody};
 use super::params::{account_location, parse_near};
@@ -28,6 +28,7 @@ use crate::cluster::nearest::locate_zip;
 use crate::extract::{Caller, ClientIp, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::shared_cache::private_response;
 use crate::{App, routes};
 
@@ -186,6 +187,7 @@ async fn read_feed(
 ///
 /// # Errors
 /// `invalid-query` or `unknown-zip` for invalid parameters.
+#[compile_once]
 pub async fn build_feed(
     app: &App,
     account: Option<AccountId>,

@@ -6,6 +6,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::accounting::JournalTotals;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalEntry};
 use marquee_ledger::{
     AccountId, BookingNumber, Currency, EventId, OrderId, PerformanceId, RequestKey, VenueId,
@@ -15,13 +16,13 @@ use marquee_services::outbox::{ComparisonError, GatewayComparison};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::venues::{invalid_param, non_empty_param};
 use crate::extract::{Access, Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
 use crate::office::reports::{ReportPeriod, time_of_days};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 /// Maximum number of differing orders in an API response.
@@ -83,6 +84,7 @@ impl PeriodChoice {
     ///
     /// # Errors
     /// If a parameter is invalid, the period does not exist, or its venue does not respond.
+    #[compile_once]
     pub async fn select(
         &self,
         app: &App,
@@ -139,6 +141,7 @@ pub struct Settlement {
 
 impl Settlement {
     /// Reads the report.
+    #[compile_once]
     pub async fn load(app: &App, mut books: Books, compares: bool) -> Self {
         let (totals, unreachable) = books.totals().await;
         books.venues.retain(|venue| unreachable.iter().all(|(missing, _failure)| missing.id != venue.id));
@@ -171,6 +174,7 @@ impl PeriodClosingForm {
     ///
     /// # Errors
     /// If the caller may not close the venue's periods, the day is invalid, or there is nothing to close.
+    #[compile_once]
     pub async fn submit(
         &self,
         app: &App,

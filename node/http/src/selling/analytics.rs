@@ -16,12 +16,12 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Grant, OrganizationId, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::catalog::venues::{invalid_param, non_empty_param};
 use crate::extract::{Access, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 /// Maximum number of events reported, best-selling first.

@@ -6,13 +6,13 @@ use marquee_ledger::marketing::MarketingChoice;
 use marquee_services::selling::reports::customers::Customer;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Pagination, Query, encode_cursor};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 /// Longer search texts are cut to this number of characters.

@@ -3,6 +3,7 @@
 use axum::extract::{Path, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
+use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentNumber};
 use marquee_ledger::{BookingNumber, Order, OrderId, OrganizationId, VenueId};
@@ -12,7 +13,6 @@ use marquee_state::sanitize::strip_invisible;
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::bookings::load_authorized_order;
 use super::document_pdf::document_response;
@@ -21,6 +21,7 @@ use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, kinds, routes};
 
 pub(super) fn router(app: &App) -> Routes {
@@ -193,6 +194,7 @@ async fn list_venue_documents(
 ///
 /// # Errors
 /// 404 if the order has no such document, or the caller may not read the order.
+#[compile_once]
 pub async fn document_pdf_response(
     app: &App,
     order: &str,
@@ -227,6 +229,7 @@ async fn load_documents(
 ///
 /// # Errors
 /// See [`App::authorize`].
+#[compile_once]
 pub async fn authorize_document_list(
     app: &App,
     caller: &Caller,

@@ -9,10 +9,10 @@ use marquee_state::accounts::email::NotAnEmailAddress;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::load_authorized_order;
 use crate::selling::tickets::load_authorized_ticket;
 use crate::{App, Problem, routes, selling::guest_tokens};

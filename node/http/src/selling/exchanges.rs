@@ -11,7 +11,6 @@ use marquee_services::selling::exchanges::exchange_holder;
 use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::bookings::body::order_status_name;
 use super::bookings::load_authorized_order;
@@ -22,6 +21,7 @@ use crate::api::references::MoneyBody;
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes, selling::guest_tokens};
 
 pub(crate) fn router(app: &App) -> Routes {

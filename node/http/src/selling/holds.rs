@@ -9,7 +9,6 @@ use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{Currency, Hold, HoldId, OrderId, PerformanceId};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::created::created_response;
 use crate::api::references::MoneyBody;
@@ -17,6 +16,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options};
 use crate::selling::exchanges::ExchangeBody;
 use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{Command, PerformanceId, Request, RequestKey};
 use marquee_services::catalog::REASON_CHARS_MAX;
@@ -10,12 +11,12 @@ use marquee_services::selling::hall::SeatIdPrefix;
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -107,6 +108,7 @@ async fn kill_seats(
 ///
 /// # Errors
 /// If the reason is invalid, a seat is not free, or the venue's group does not respond.
+#[compile_once]
 pub async fn submit_kill(
     app: &App,
     key: Option<RequestKey>,

@@ -22,7 +22,6 @@ use marquee_state::accounts::Role;
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::debts::{LegacyFaultBody, UnpaidRefundBody};
 use super::lost_payments::{self, LostPaymentBody};
@@ -31,6 +30,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 /// Maximum number of payments listed.

@@ -11,6 +11,7 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::load::WorkClass;
 use marquee_cluster::queue::{QueueAnswer, QueueError, QueueKey, RoomMode, RoomStatus, SaleState};
 use marquee_cluster::waiting_room::{self, GateRequest, Verdict};
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::waiting_room::RoomPass;
@@ -19,12 +20,12 @@ use marquee_state::levels;
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, RawBody, parse_json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::web::{cookies, shedding};
 use crate::{App, kinds, routes};
 
@@ -204,6 +205,7 @@ pub(crate) fn place_response(answer: QueueAnswer) -> Response {
 /// # Errors
 /// `queue-token-invalid` or `queue-token-expired` for an unusable token; `unauthenticated` or `email-unconfirmed` if
 /// the room requires an account; `sold-out`, `sale-over` or `performance-cancelled` if waiting is pointless.
+#[compile_once]
 pub async fn enter_queue(
     app: &App,
     caller: &Caller,
@@ -236,6 +238,7 @@ pub async fn enter_queue(
 /// # Errors
 /// `unknown-performance`; `update-unfinished` if the leader runs an older release; or a transient error if the
 /// leader is unreachable and no status is cached.
+#[compile_once]
 pub async fn room_status(
     app: &App,
     id: PerformanceId,

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use marquee_compile_once::compile_once;
 use marquee_formats::calendar;
 use marquee_ledger::BookingNumber;
 use marquee_ledger::Order;
@@ -55,6 +56,7 @@ impl PaperSizeQuery {
 ///
 /// # Errors
 /// `unknown-ticket` if there is no such ticket; `invalid-query` for an unknown paper format.
+#[compile_once]
 pub async fn tickets_pdf_response(
     app: &App,
     order: &Order,

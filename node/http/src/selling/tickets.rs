@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::{Buyer, Order};
 use marquee_ledger::{EventId, OrderId, PerformanceId, RequestKey, TicketId};
@@ -16,7 +17,6 @@ use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::references::format_local_time;
 use crate::api::timestamps::format_timestamp;
@@ -27,6 +27,7 @@ use crate::extract::{
 use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::bookings::{OrderRenderer, TicketBody, buyer_language, resolve_buyer, validate_contact};
 use crate::selling::ticket_pdf::{self, PaperSizeQuery};
 use crate::web::rate_limits::ClientNetwork;
@@ -390,6 +391,7 @@ pub async fn complete_transfer(
 ///
 /// # Errors
 /// `unknown-ticket` if the token does not match a pending transfer, or `message-quota`.
+#[compile_once]
 pub async fn complete_transfer_from(
     app: &App,
     network: Option<ClientNetwork>,

@@ -5,6 +5,7 @@ use axum::http::StatusCode;
 use marquee_cluster::queue::{RoomMode, RoomStatus};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::waiting_room::publish_status;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, RoomCommand, RoomSettings, SHARING_PERFORMANCES_MAX,
@@ -13,13 +14,13 @@ use marquee_ledger::{Command, PerformanceId, Refusal, Request, RequestKey};
 use marquee_state::organizations::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::kills::authorize_performance;
 use super::queue::WaitingRoomBody;
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -127,6 +128,7 @@ async fn delete_room(
 ///
 /// # Errors
 /// If the caller does not own every affected performance, the form is invalid, or the ledger rejects the command.
+#[compile_once]
 pub async fn schedule_room(
     app: &App,
     caller: &Caller,
@@ -158,6 +160,7 @@ pub async fn schedule_room(
 ///
 /// # Errors
 /// If the caller does not own the room's performances, the message is invalid, or there is no room.
+#[compile_once]
 pub async fn control_room(
     app: &App,
     caller: &Caller,

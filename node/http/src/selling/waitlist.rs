@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
+use marquee_compile_once::compile_once;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::selling::waitlist;
@@ -10,12 +11,12 @@ use marquee_state::messages::WaitlistMember;
 use marquee_texts::Language;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::messaging::announcements::require_email_enabled;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -38,6 +39,7 @@ struct JoinWaitlistForm {
 /// # Errors
 /// `not-sold-out` while tickets are available; `line-full` if the waitlist is full; `invalid` for an invalid
 /// e-mail address; `rate-limited` after too many guest requests from one network.
+#[compile_once]
 pub async fn add_to_waitlist(
     app: &App,
     (caller, ClientIp(address)): (&Caller, ClientIp),

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::Buyer;
@@ -15,12 +16,12 @@ use marquee_state::messages::MessageId;
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::guest_tokens;
 use crate::{App, kinds, routes};
 
@@ -99,6 +100,7 @@ impl From<EntryStatus> for WaitlistEntryBody {
 /// # Errors
 /// `waitlist-closed` if the performance takes no parties; `not-sold-out` if the party can be seated; `line-full`;
 /// `ticket-limit`; `unknown-price`; `invalid`; `rate-limited` after too many requests from one network.
+#[compile_once]
 pub async fn add_party(
     app: &App,
     (caller, ClientIp(address)): (&Caller, ClientIp),
@@ -160,6 +162,7 @@ pub async fn load_entry(app: &App, performance: PerformanceId, token: &str) -> R
 ///
 /// # Errors
 /// If the venue's group does not respond.
+#[compile_once]
 pub async fn remove_entry(app: &App, performance: PerformanceId, token: &str) -> Result<(), Problem> {
     // Reading first keeps wrong tokens out of the log.
     if let Some(token) = decode_token(token)

@@ -17,12 +17,12 @@ use marquee_state::webhooks::{
 use marquee_webhooks::{DestinationPolicy, format_secret};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Caller, IdempotencyKey, Json, PagedList, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

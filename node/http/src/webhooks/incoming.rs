@@ -6,12 +6,12 @@ use axum::http::{HeaderMap, StatusCode};
 use data_encoding::BASE64;
 use marquee_services::messaging::bounces;
 use marquee_services::outbox::GatewayWebhookError;
-use utoipa_axum::routes;
 
 use crate::extract::RawBody;
 use crate::organizations::payouts::activate_account;
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

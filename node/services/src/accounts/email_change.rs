@@ -5,6 +5,7 @@
 //! bookings. The owner resets the password by e-mail instead, which also verifies the address.
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
 use marquee_state::accounts::command::{Command, Outcome, Refusal};
 use marquee_state::accounts::{Account, Claims, EmailAddress, Password};
@@ -23,6 +24,7 @@ const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
 ///
 /// # Errors
 /// If the group does not respond.
+#[compile_once]
 pub async fn send_verification_email(
     replica: &Replica,
     account: &Account,
@@ -85,6 +87,7 @@ impl AccountService<'_> {
     /// # Errors
     /// [`Error::LinkOver`]; [`Error::LinkOfAnother`]; [`Refusal::EmailTaken`] if another account has taken
     /// the new address in the meantime.
+    #[compile_once]
     pub async fn verify_email(&self, by: &Claims, link: Option<AccountLink>) -> Result<Account, Error> {
         let link = link.ok_or(Error::LinkOver)?;
         if link.account != by.account {
@@ -114,6 +117,7 @@ impl AccountService<'_> {
     ///
     /// # Errors
     /// [`Error::LinkOver`], [`Error::UnfitPassword`].
+    #[compile_once]
     pub async fn revert_email_change(
         &self,
         link: Option<AccountLink>,

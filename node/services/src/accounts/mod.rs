@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
 use marquee_state::accounts::command::{
@@ -164,6 +165,7 @@ pub struct SessionTokens {
 ///
 /// # Errors
 /// [`Refusal::EmailTaken`] if the e-mail address is in use; [`Error::UnfitPassword`].
+#[compile_once]
 pub async fn create_account(
     replica: &Replica,
     passwords: &PasswordHasher,
@@ -329,6 +331,7 @@ impl<'a> AccountService<'a> {
     ///
     /// # Errors
     /// [`Error::RefreshInvalid`] if the token belongs to no active session. Reusing a token ends its session.
+    #[compile_once]
     pub async fn refresh(
         &self,
         key: Option<RequestKey>,
@@ -406,6 +409,7 @@ impl<'a> AccountService<'a> {
     ///
     /// # Errors
     /// [`Error::Forbidden`] unless the caller may [`read`](Self::read) every account; or if a group does not respond.
+    #[compile_once]
     pub async fn find_by_email(&self, by: &Claims, forms: &[EmailAddress]) -> Result<Option<Account>, Error> {
         if !by.roles.may_act_as(Role::Support) {
             return Err(forbidden(by, "only support and operators can search for accounts"));
@@ -424,6 +428,7 @@ impl<'a> AccountService<'a> {
     /// # Errors
     /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::UnfitPassword`]; [`Refusal::Stale`] and
     /// [`Refusal::EmailTaken`].
+    #[compile_once]
     pub async fn update(
         &self,
         by: &Claims,
@@ -555,6 +560,7 @@ impl<'a> AccountService<'a> {
     ///
     /// # Errors
     /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::Sells`], [`Error::LastOwner`].
+    #[compile_once]
     pub async fn delete(
         &self,
         by: &Claims,
@@ -663,6 +669,7 @@ impl<'a> AccountService<'a> {
     ///
     /// # Errors
     /// [`Error::Forbidden`].
+    #[compile_once]
     pub async fn set_roles(
         &self,
         by: &Claims,

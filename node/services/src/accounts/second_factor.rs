@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::command::{Command, Outcome, Refusal};
 use marquee_state::accounts::second_factor::{
@@ -60,6 +61,7 @@ impl AccountService<'_> {
     ///
     /// # Errors
     /// [`Error::PasswordWrong`], [`Refusal::SecondFactorEnabled`].
+    #[compile_once]
     pub async fn enrollment_key(
         &self,
         by: &Claims,
@@ -88,6 +90,7 @@ impl AccountService<'_> {
     ///
     /// # Errors
     /// [`Error::PasswordWrong`], [`Error::CodeWrong`], [`Refusal::SecondFactorEnabled`].
+    #[compile_once]
     pub async fn enable_second_factor(
         &self,
         request: ChangeRequest<'_>,
@@ -125,6 +128,7 @@ impl AccountService<'_> {
     ///
     /// # Errors
     /// [`Error::PasswordWrong`], [`Error::CodeWrong`], [`Refusal::NoSecondFactor`].
+    #[compile_once]
     pub async fn disable_second_factor(
         &self,
         request: ChangeRequest<'_>,
@@ -145,6 +149,7 @@ impl AccountService<'_> {
 ///
 /// # Errors
 /// [`Refusal::CodeRequired`], [`Error::CodeWrong`], [`Refusal::TooManyWrongCodes`].
+#[compile_once]
 pub async fn confirm(replica: &Replica, request: ChangeRequest<'_>) -> Result<(), Error> {
     let ChangeRequest { by, key, code } = request;
     if by.account == LOCAL_OPERATOR {
@@ -190,6 +195,7 @@ pub async fn reset_by_email(replica: &Replica, email: &EmailAddress) -> Result<A
 ///
 /// # Errors
 /// If the group does not respond.
+#[compile_once]
 pub async fn notify_owner(
     replica: &Replica,
     id: AccountId,

@@ -1,5 +1,6 @@
 //! Signing in with a password and, if the account has a second factor, a one-time code.
 
+use marquee_compile_once::compile_once;
 use marquee_ledger::RequestKey;
 use marquee_state::accounts::command::{Command, OpenSession, Outcome, Refusal};
 use marquee_state::accounts::passwords::{PasswordCheck, PasswordHash};
@@ -44,6 +45,7 @@ impl AccountService<'_> {
     /// # Errors
     /// [`Error::CredentialsWrong`] for both an unknown e-mail address and a wrong password. After a correct
     /// password, [`Error::CodeRequired`], [`Error::CodeWrong`] or [`Refusal::TooManyWrongCodes`].
+    #[compile_once]
     pub async fn sign_in_with(
         &self,
         request: SessionRequest,

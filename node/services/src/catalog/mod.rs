@@ -13,6 +13,7 @@ pub use crate::compat::catalog::*;
 use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::cache::CatalogUsage;
@@ -108,6 +109,7 @@ impl CatalogWriter {
     /// # Errors
     /// If the action is invalid or rejected, or there is no response. Only in the last case may it have been
     /// applied.
+    #[compile_once]
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
         let by = self.authorize(&action)?;
         let mut faults = FieldFaults::default();
@@ -365,6 +367,7 @@ impl CatalogWriter {
     ///
     /// # Errors
     /// See [`write`](Self::write).
+    #[compile_once]
     pub async fn create(&self, key: Option<RequestKey>, action: Action) -> Result<CreatedEntity, WriteError> {
         match self.write(key, action).await? {
             Outcome::Created(made) if made.len() == 1 => Ok(made[0]),

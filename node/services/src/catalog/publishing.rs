@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use marquee_cluster::replica::Replica;
 use marquee_cluster::workers::Worker;
+use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 use marquee_state::catalog::publication::PublicationAction;
@@ -50,6 +51,7 @@ async fn publish_on_time(worker: &Worker, replica: &Replica) {
 ///
 /// # Errors
 /// If the group does not respond. It is safe to retry.
+#[compile_once]
 pub async fn publish_due(replica: &Replica) -> Result<(), WriteError> {
     let now_ms = replica.now_ms();
     let due: BTreeSet<_> = {

@@ -1,6 +1,7 @@
 //! Authorization and commands for event reviews.
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::{self, Claims, PersonName, Role};
@@ -42,6 +43,7 @@ pub enum Error {
 ///
 /// # Errors
 /// See [`Error`].
+#[compile_once]
 pub async fn write(
     replica: &Replica,
     by: &Claims,
@@ -86,6 +88,7 @@ pub async fn remove(replica: &Replica, by: &Claims, event: EventId) -> Result<()
 ///
 /// # Errors
 /// See [`Error`].
+#[compile_once]
 pub async fn set_reply(
     replica: &Replica,
     by: &Claims,

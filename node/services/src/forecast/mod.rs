@@ -21,6 +21,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use marquee_cluster::queries::demand::{DemandInputs, DemandQuery, ON_SALES_MAX, OnSaleSources, SOURCES_MAX};
 use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
 use marquee_ledger::on_sales::OnSaleRecord;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
@@ -104,6 +105,7 @@ pub struct Forecast {
 
 /// Sends one query to each group that has account shards or one of the venues. A group that does not respond, is below
 /// feature level 10 or belongs to a confined box office is left out, which makes the forecast less precise.
+#[compile_once]
 pub async fn collect_forecast(replica: &Replica, sales: &[OnSale]) -> Forecast {
     let sources: Vec<OnSaleSources> = {
         let catalog = replica.catalog_cache().read();

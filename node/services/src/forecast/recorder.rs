@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use marquee_cluster::load::WorkClass;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::on_sales::OnSaleRecord;
 use marquee_ledger::{Command, Request, VenueId};
 use marquee_state::levels;
@@ -42,6 +43,7 @@ impl OnSaleRecorder {
     ///
     /// # Errors
     /// If storage fails or the group does not respond. The next call retries.
+    #[compile_once]
     pub async fn run_round(
         &mut self,
         replica: &Replica,

@@ -7,6 +7,7 @@
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::queries::messages::OptOutsQuery;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::keys::SecretKey;
@@ -119,6 +120,7 @@ pub(crate) async fn opt_outs_at_current_email(
 ///
 /// # Errors
 /// If the group does not respond.
+#[compile_once]
 pub async fn set_opt_outs(
     replica: &Replica,
     at: MailboxId,

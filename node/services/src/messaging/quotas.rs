@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_state::levels;
 use marquee_state::messages::quotas::QuotaCharge;
 use marquee_state::messages::{Command, Outcome, Refusal};
@@ -26,6 +27,7 @@ pub struct QuotaExceeded {
 ///
 /// # Errors
 /// If a charge exceeds its quota.
+#[compile_once]
 pub async fn count(
     replica: &Replica,
     action: u128,

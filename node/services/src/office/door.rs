@@ -4,6 +4,7 @@
 use data_encoding::BASE64URL_NOPAD;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::office::closing::CLOSING_AFTER_END_MS;
 use marquee_ledger::office::door::{AdmissionRules, Denial, DoorCommand, Scan, ScanResult, ScanUndo};
 use marquee_ledger::office::till::{DeskCommand, DoorNote};
@@ -132,6 +133,7 @@ pub fn venue_time_zone(replica: &Replica, performance: PerformanceId) -> TimeZon
 
 /// Submits a scan to the ledger and returns its verdict. Sets [`Scan::day`], and omits the fields that the
 /// venue's group cannot store yet.
+#[compile_once]
 pub async fn submit_scan(replica: &Replica, mut scan: Scan) -> Result<ScanResult, SalesError> {
     let office = scan.performance.office();
     if office_level(replica, office) >= levels::END_BASED_WINDOWS {

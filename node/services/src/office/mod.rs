@@ -22,6 +22,7 @@ pub mod terminal;
 pub mod tills;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Command, FatalError, OfficeId, Outcome, Request, RequestKey};
@@ -35,6 +36,7 @@ use crate::organizations::suspension;
 use crate::selling::SalesError;
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
+#[compile_once]
 pub async fn submit_action(
     replica: &Replica,
     key: Option<RequestKey>,

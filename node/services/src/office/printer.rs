@@ -11,6 +11,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::office::printer::*;
+use marquee_compile_once::compile_once;
 use marquee_print::escpos::{
     PROGRESS_REQUEST, PrinterStatus, STATUS_REQUEST, STATUS_RESPONSE_LEN, is_progress_response,
 };
@@ -59,6 +60,7 @@ pub struct Printer {
 
 impl Printer {
     /// Connects to a printer and checks that it is ready.
+    #[compile_once]
     pub async fn connect(address: SocketAddr) -> Result<Self, PrinterFault> {
         let call = async {
             let line = TcpStream::connect(address).await?;
@@ -71,6 +73,7 @@ impl Printer {
     }
 
     /// Sends a job and waits until the printer has processed it.
+    #[compile_once]
     pub async fn print(&mut self, bytes: &[u8]) -> Result<(), PrinterFault> {
         let job = async {
             self.progress_responses = 0;

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use marquee_compile_once::compile_once;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
@@ -16,6 +17,7 @@ const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 const SIGNATURE_BYTES_MAX: usize = 700;
 
 /// Runs the signing executable for a receipt and returns the signature.
+#[compile_once]
 pub async fn sign(program: &Path, receipt: &[u8]) -> io::Result<String> {
     let mut child = Command::new(program)
         .env_clear()

@@ -1,6 +1,7 @@
 //! Till operations, card payments and the progress of device jobs.
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_config::{TerminalKind, TillDevices};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
@@ -35,6 +36,7 @@ pub enum CardSettlement {
 
 /// Performs an operation and returns the number of its receipt. If the till has `devices`, the receipt is queued
 /// for signing, and for printing in `language`.
+#[compile_once]
 pub async fn submit_operation(
     replica: &Replica,
     key: Option<RequestKey>,

@@ -1,6 +1,7 @@
 //! API keys. A key's text is [`PREFIX`], its id and its secret, so a node finds the record without a scan.
 
 use data_encoding::HEXLOWER;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId, RequestKey};
 use marquee_state::accounts::Claims;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -71,6 +72,7 @@ impl OrganizationService<'_> {
     ///
     /// # Errors
     /// See [`Error`].
+    #[compile_once]
     pub async fn create_api_key(
         &self,
         key: Option<RequestKey>,

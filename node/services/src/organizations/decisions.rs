@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
@@ -17,6 +18,7 @@ impl OrganizationService<'_> {
     ///
     /// # Errors
     /// See [`Error`].
+    #[compile_once]
     pub async fn set_status(
         &self,
         by: &Claims,

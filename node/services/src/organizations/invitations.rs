@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::accounts::{Claims, EmailAddress};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
@@ -70,6 +71,7 @@ impl OrganizationService<'_> {
     ///
     /// # Errors
     /// See [`Error`].
+    #[compile_once]
     pub async fn invite(
         &self,
         key: Option<RequestKey>,
@@ -94,6 +96,7 @@ impl OrganizationService<'_> {
     ///
     /// # Errors
     /// [`Refusal::InvitationOver`], [`Refusal::OtherEmail`], [`Refusal::AlreadyMember`], or if a limit is reached.
+    #[compile_once]
     pub async fn accept_invitation(
         &self,
         key: Option<RequestKey>,

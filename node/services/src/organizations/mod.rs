@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_config::{OrganizationSettings, SignUpMode};
 use marquee_ledger::{AccountId, OrganizationId, RequestKey, VenueId};
 use marquee_state::accounts::{Claims, Role};
@@ -142,6 +143,7 @@ impl<'a> OrganizationService<'a> {
     ///
     /// # Errors
     /// [`Refusal::UnknownOrganization`], or if the account's group does not respond.
+    #[compile_once]
     pub async fn find(&self, by: Option<&Claims>, id: OrganizationId) -> Result<Arc<Organization>, Error> {
         let has_catalog = {
             let catalog = self.replica.catalog_cache().read();
@@ -165,6 +167,7 @@ impl<'a> OrganizationService<'a> {
     ///
     /// # Errors
     /// See [`Error`]. The profile must include a name.
+    #[compile_once]
     pub async fn create(
         &self,
         key: Option<RequestKey>,

@@ -12,6 +12,7 @@ use http::HeaderMap;
 use jiff::Timestamp;
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::order::PaymentStatus;
 use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_payments::{EventKind, GatewayEvent, IntentId, IntentStatus, WebhookError};
@@ -66,6 +67,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the delivery is invalid, in which case none of it was used, or if it must be redelivered.
+    #[compile_once]
     pub async fn handle_delivery(
         &self,
         gateway: &str,

@@ -4,6 +4,7 @@
 //! the operator's decision. It comes second, because a lost refund may have freed its seats.
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery, Purchase};
 use marquee_ledger::order::OrderStatus;
@@ -99,6 +100,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway or a group does not respond.
+    #[compile_once]
     pub async fn recover_account_payment(
         &self,
         gateway: &str,

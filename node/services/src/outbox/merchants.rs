@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::{OrderId, OrganizationId, PerformanceId};
 use marquee_payments::{
@@ -49,6 +50,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway is not configured, rejects a request or does not respond. The call is safe to repeat.
+    #[compile_once]
     pub async fn start_onboarding(
         &self,
         gateway: &str,
@@ -85,6 +87,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway is not configured, or fails for the operator's account.
+    #[compile_once]
     pub async fn register_domain(&self, gateway: &str, domain: String) -> Result<DomainStatus, GatewayError> {
         let client = self.require_client(Merchant::operator(gateway))?;
         let mut status = client.register_domain(domain.clone()).await?;

@@ -13,6 +13,7 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::debts::LegacyFault;
 use marquee_ledger::order::{GatewayRefundState, PaymentStatus, RefundStatus};
 use marquee_ledger::{Order, OrderId, OrganizationId};
@@ -118,6 +119,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway does not return the events of the operator's account.
+    #[compile_once]
     pub async fn reconcile(
         &self,
         gateway: &str,

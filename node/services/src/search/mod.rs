@@ -34,6 +34,7 @@ use std::time::Duration;
 
 use jiff::tz::TimeZone;
 use marquee_cluster::public_cache::PublicCache;
+use marquee_compile_once::compile_once;
 use marquee_search::TantivyError;
 use marquee_search::feed::{Candidate, Interests};
 use marquee_search::index::{Index, IndexError, Options};
@@ -229,6 +230,7 @@ impl SearchService {
     ///
     /// # Errors
     /// [`SearchError`].
+    #[compile_once]
     pub async fn feed_candidates(
         self: &Arc<Self>,
         mut interests: Interests,

@@ -1,5 +1,6 @@
 //! Complimentary tickets that an organizer issues.
 
+use marquee_compile_once::compile_once;
 use marquee_ledger::comps::CompRequest;
 use marquee_ledger::{Command, OrderId, Outcome, RequestKey};
 
@@ -11,6 +12,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the seller is suspended, or the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn issue_comps(
         &self,
         key: Option<RequestKey>,

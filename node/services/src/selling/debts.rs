@@ -1,6 +1,7 @@
 //! Settling debts and invoices, and listing the orders that need the organizer's attention.
 
 use marquee_cluster::replica::{Failure, Snapshot};
+use marquee_compile_once::compile_once;
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{Command, Order, OrderId, Outcome, RequestKey, VenueId};
 
@@ -12,6 +13,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the group is below feature level 9, or the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn settle_debt(
         &self,
         key: Option<RequestKey>,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::documents::{
     Document, DocumentCommand, DocumentHeading, DocumentNumber, DocumentRequest, TicketLabel,
@@ -40,6 +41,7 @@ impl SalesService {
     ///
     /// # Errors
     /// See [`issue_document`](Self::issue_document).
+    #[compile_once]
     pub async fn request_document(
         &self,
         key: Option<RequestKey>,

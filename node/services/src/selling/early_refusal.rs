@@ -11,6 +11,7 @@ use std::collections::HashSet;
 
 use futures_util::FutureExt as _;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{Command, HoldPreview, Outcome, PerformanceId, Refusal, Request, RequestKey};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
@@ -50,6 +51,7 @@ impl SalesService {
 
     /// Returns whether no earlier request with `key` has taken effect or still can, so that a request for seats of
     /// `performance` may be rejected without a log entry. Returns `false` in case of doubt.
+    #[compile_once]
     pub async fn is_key_unused(&self, performance: PerformanceId, key: RequestKey) -> bool {
         let (group, venue) = (self.0.replica.group(), performance.partition());
         let is_being_previewed = self.0.previews.keys.lock().contains(&key.id);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_cluster::queries::messages::GuestOrdersQuery;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR};
+use marquee_compile_once::compile_once;
 use marquee_ledger::erasure::{Erasure, ErasureObstacle, ErasureScope};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal};
@@ -36,6 +37,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the group does not respond, or the ticket or the buyer has changed since `order` was read.
+    #[compile_once]
     pub async fn erase(
         &self,
         order: &Order,

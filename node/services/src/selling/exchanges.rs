@@ -1,6 +1,7 @@
 //! Exchanges of tickets, and the purchases that they create. [`SalesService::place_order`] completes an exchange.
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::{Holder, PlacedHold};
 use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::purchase::PurchaseRecord;
@@ -16,6 +17,7 @@ impl SalesService {
     /// # Errors
     /// If the performances have different sellers or the network is over its limit, or if the ledger rejects the
     /// command or does not respond.
+    #[compile_once]
     pub async fn start_exchange(
         &self,
         from: Option<ClientNetwork>,

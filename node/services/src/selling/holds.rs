@@ -1,6 +1,7 @@
 //! Holds: seats reserved temporarily while a buyer checks out.
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey};
@@ -28,6 +29,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the network is over its limit, or the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn place_hold_with_pass(
         &self,
         from: Option<ClientNetwork>,

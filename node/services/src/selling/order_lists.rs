@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
@@ -93,6 +94,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the account's own group does not respond.
+    #[compile_once]
     pub async fn list_account_orders_within(
         &self,
         account: AccountId,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::{
     BuyerChange, Cancellation, CancellingParty, HoldRequest, OrderRequest, PaymentChoice,
 };
@@ -37,6 +38,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn place_order(
         &self,
         key: Option<RequestKey>,
@@ -92,6 +94,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the network is over its limit, or the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn buy_with_pass(
         &self,
         from: Option<ClientNetwork>,
@@ -146,6 +149,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If storage fails or the order's venue is moving to another group.
+    #[compile_once]
     pub async fn await_payment(
         &self,
         id: OrderId,
@@ -238,6 +242,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the account's group does not respond.
+    #[compile_once]
     pub async fn default_buyer(&self, account: AccountId, name: Option<String>) -> Result<Buyer, Failure> {
         let replica = &self.0.replica;
         let known = replica.context().account(replica.id(), account).await?;
@@ -271,6 +276,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn submit_cancellation(
         &self,
         key: Option<RequestKey>,

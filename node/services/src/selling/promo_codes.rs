@@ -10,6 +10,7 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::promo_codes::{MAX_CODES_PER_PAGE, PromoCodesQuery, StoredCodes};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
+use marquee_compile_once::compile_once;
 use marquee_ledger::promo_codes::{
     CodeChange, CodeUsage, MAX_LIMITED_CODES, PromoAction, PromoCode, PromoCommand, PromoRefusal,
     UnlimitedCodes, code_key,
@@ -64,6 +65,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the event's group does not respond.
+    #[compile_once]
     pub async fn promo_codes(&self, event: EventId, only: Option<&str>) -> Result<CodeList, SalesError> {
         let replica = &self.0.replica;
         let mut list = CodeList::default();
@@ -103,6 +105,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If a code exists or is invalid, or the group that would store it does not respond.
+    #[compile_once]
     pub async fn create_promo_codes(
         &self,
         key: Option<RequestKey>,

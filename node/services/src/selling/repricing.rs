@@ -1,6 +1,7 @@
 //! Repricing holds, and the parts of a checkout that the node decides.
 
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::Repricing;
 use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
@@ -22,6 +23,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the seller is suspended, the hold was changed too often, or the ledger rejects the command or does not respond.
+    #[compile_once]
     pub async fn reprice_hold(
         &self,
         key: Option<RequestKey>,

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{Command, PerformanceId, Request};
 use parking_lot::Mutex;
 
@@ -30,6 +31,7 @@ impl ViewCounter {
     }
 
     /// Flushes the accumulated views to the ledger.
+    #[compile_once]
     pub async fn flush(&self, replica: &Replica) {
         let gathered = std::mem::take(&mut *self.0.lock());
         let counted =

@@ -12,6 +12,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::queries::messages::StillWaitlistedQuery;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_replication::NodeId;
@@ -44,6 +45,7 @@ const MAX_CONCURRENT_CHECKS: usize = 16;
 ///
 /// # Errors
 /// If a group does not respond.
+#[compile_once]
 pub async fn join_waitlist(
     replica: &Replica,
     performance: PerformanceId,

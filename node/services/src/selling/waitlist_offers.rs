@@ -9,6 +9,7 @@ use futures_util::{StreamExt, stream};
 use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::queries::waitlist::{WaitlistEntryQuery, WaitlistMessagesQuery};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::Buyer;
@@ -68,6 +69,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the list is closed, the ledger rejects the party, or a group does not respond. It is safe to retry.
+    #[compile_once]
     pub async fn join_as_party(
         &self,
         performance: PerformanceId,
@@ -96,6 +98,7 @@ impl SalesService {
 ///
 /// # Errors
 /// If the recipient's group does not respond.
+#[compile_once]
 pub async fn request_confirmation(
     replica: &Replica,
     performance: PerformanceId,
@@ -196,6 +199,7 @@ fn has_sale_ended(replica: &Replica, id: PerformanceId) -> bool {
 
 /// Serves the group's waitlists whenever this node is its leader. Runs until the replica closes. Without e-mail, it
 /// closes the lists that are left.
+#[compile_once]
 pub async fn run_offer_worker(replica: Replica, has_mail: bool) {
     let worker = replica.register_worker("waitlist-offers");
     let pause = |round: Result<bool, Failure>| {

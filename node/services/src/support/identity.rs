@@ -5,6 +5,7 @@
 //! in a conversation is never evidence.
 
 use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
 use marquee_ledger::order::Buyer;
 use marquee_state::accounts::EmailAddress;
@@ -35,6 +36,7 @@ pub enum BookingOwnership {
 
 impl RequesterIdentity {
     /// Looks up the requester's account. If it is deleted or unreachable, the e-mail address is unverified.
+    #[compile_once]
     pub async fn load(replica: &Replica, requester: &Requester) -> Self {
         let account = match requester.account {
             Some(id) => replica.context().account(replica.id(), id).await.ok().flatten(),

@@ -19,6 +19,7 @@ use marquee_cluster::queries::support::{
     ConversationThread,
 };
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{Claims, EmailAddress, Role, Roles};
@@ -130,6 +131,7 @@ fn may_answer_for(replica: &Replica, by: &Claims, organization: OrganizationId) 
 ///
 /// # Errors
 /// [`Error::UnknownOrder`]; [`Refusal::Unfit`], [`Refusal::TooMany`], [`Refusal::WrittenEnough`].
+#[compile_once]
 pub async fn open_conversation(
     replica: &Replica,
     key: Option<RequestKey>,
@@ -168,6 +170,7 @@ async fn fetch_conversation(replica: &Replica, id: ConversationId) -> Result<Con
 ///
 /// # Errors
 /// [`Error::Unknown`], also if the caller may not see it.
+#[compile_once]
 pub async fn read_as_requester(
     replica: &Replica,
     id: ConversationId,
@@ -190,6 +193,7 @@ pub async fn read_as_requester(
 ///
 /// # Errors
 /// [`Error::Forbidden`]; [`Error::Unknown`], also if the conversation is outside the agent's scope.
+#[compile_once]
 pub async fn read_as_agent(
     replica: &Replica,
     id: ConversationId,
@@ -295,6 +299,7 @@ pub async fn remove(replica: &Replica, id: ConversationId, by: &Claims) -> Resul
 ///
 /// # Errors
 /// If the group does not respond.
+#[compile_once]
 pub async fn list_for_requester(
     replica: &Replica,
     account: AccountId,
@@ -324,6 +329,7 @@ pub struct SupportQueuePage {
 ///
 /// # Errors
 /// [`Error::Forbidden`].
+#[compile_once]
 pub async fn list_for_agent(
     replica: &Replica,
     by: &Claims,

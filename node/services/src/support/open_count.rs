@@ -6,6 +6,7 @@ use std::time::Duration;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::reports::order_search::Keywords;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;
 use marquee_state::support::ConversationStatus;
@@ -44,6 +45,7 @@ impl OpenCountCache {
     ///
     /// # Errors
     /// If the conversations cannot be listed.
+    #[compile_once]
     pub async fn count_for(
         &self,
         replica: &Replica,

@@ -9,6 +9,7 @@ mod prices;
 #[doc(hidden)]
 pub use crate::compat::webhooks::*;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, FatalError};
 use marquee_state::keys::random_bytes;
 use marquee_state::webhooks::{
@@ -132,6 +133,7 @@ impl<'r> WebhookEndpoints<'r> {
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
+    #[compile_once]
     pub async fn send_test_event(self, id: EndpointId) -> Result<DeliveryId, Error> {
         let (delivery, at_ms) = (DeliveryId(u128::from_be_bytes(random_bytes())), self.replica.now_ms());
         let happening = WebhookEvent {
@@ -159,6 +161,7 @@ impl<'r> WebhookEndpoints<'r> {
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
+    #[compile_once]
     pub async fn replay_since(self, id: EndpointId, since_ms: u64) -> Result<u32, Error> {
         let (mut count, mut after) = (0, (since_ms.saturating_sub(1), DeliveryId(u128::MAX)));
         loop {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use marquee_ledger::record::encode_without_checksum;
 
-use super::Command;
+use super::{Answer, Command};
 
 /// Encodes a command for the log as positional MessagePack.
 #[must_use]
@@ -16,4 +16,15 @@ pub fn encode_command(command: &Command) -> Bytes {
 #[must_use]
 pub fn decode_command(command: &Bytes) -> Option<Command> {
     rmp_serde::from_slice(command).ok()
+}
+
+impl Answer {
+    /// Decodes the response to a forwarded command.
+    ///
+    /// # Errors
+    /// If this version cannot read it.
+    #[inline(never)]
+    pub fn decode(bytes: &[u8]) -> Result<Self, rmp_serde::decode::Error> {
+        rmp_serde::from_slice(bytes)
+    }
 }

@@ -16,9 +16,9 @@ use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 pub(crate) use serving::{is_image_path, serve_image};
 use utoipa_axum::router::UtoipaMethodRouter;
-use utoipa_axum::routes;
 
 use crate::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
+use crate::routing::erased_handler::routes;
 use crate::routing::{self, Route, Routes};
 use crate::{App, Problem, kinds, routes};
 

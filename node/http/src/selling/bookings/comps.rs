@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::comps::CompRequest;
 use marquee_ledger::order::Buyer;
@@ -12,7 +13,6 @@ use marquee_state::organizations::Permission;
 use marquee_texts::Language;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::body::OrderBody;
 use super::{order_response, validate_contact, validate_required_reason};
@@ -20,6 +20,7 @@ use crate::api::created::created_response;
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::messaging::quotas::Quotas;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::guest_tokens;
 use crate::selling::kills::authorize_performance;
 use crate::selling::selection::{
@@ -83,6 +84,7 @@ async fn create_comps(
 ///
 /// # Errors
 /// If the form is invalid, a message quota is used up, or the ledger rejects the order.
+#[compile_once]
 pub async fn issue_comps(
     app: &App,
     (key, secret): (Option<RequestKey>, Secret),

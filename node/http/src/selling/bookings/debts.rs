@@ -9,7 +9,6 @@ use marquee_state::accounts::Role;
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::body::{BankTransferBody, OrderBody};
 use super::history::HistoryEntryBody;
@@ -20,6 +19,7 @@ use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {

@@ -1,6 +1,7 @@
 //! Places orders within the quotas for free bookings. The unpaid-seat limit does not bound them, because a free
 //! order is booked at once.
 
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Selection};
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::waiting_room::RoomPass;
@@ -17,6 +18,7 @@ use crate::web::rate_limits::ClientNetwork;
 /// # Errors
 /// `free-seat-limit` or `message-quota` if the hold is free and a quota is used up. Also fails if the ledger
 /// rejects the order.
+#[compile_once]
 pub async fn place_order(
     app: &App,
     network: Option<ClientNetwork>,

@@ -31,7 +31,6 @@ use marquee_state::sanitize::strip_invisible;
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::created::created_response;
 use crate::extract::{
@@ -39,6 +38,7 @@ use crate::extract::{
 };
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options, validate_checkout};
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,

@@ -8,6 +8,7 @@ use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 pub use form::{PercentInput, PromoCodeForm, WaivedFees};
+use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::Reduction;
 use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode, PromoRefusal, normalize_code};
 use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
@@ -16,12 +17,12 @@ use marquee_services::selling::promo_codes::random_codes;
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -286,6 +287,7 @@ async fn look_up_code(
 ///
 /// # Errors
 /// If the caller may not edit the event, the form is invalid, or a code already exists.
+#[compile_once]
 pub async fn create_codes(
     app: &App,
     caller: &Caller,
@@ -309,6 +311,7 @@ pub async fn create_codes(
 ///
 /// # Errors
 /// If the caller may not edit the event, there is no such code, or a venue that may have it does not respond.
+#[compile_once]
 pub async fn change_code(
     app: &App,
     caller: &Caller,

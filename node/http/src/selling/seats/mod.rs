@@ -17,13 +17,13 @@ use marquee_state::catalog::EventKind;
 use marquee_state::catalog::query::TimeBound;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{DraftAccess, Id, IfNoneMatch, PagedList, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {

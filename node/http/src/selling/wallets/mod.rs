@@ -7,6 +7,7 @@ mod pass_content;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
+use marquee_compile_once::compile_once;
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::wallets::{PassComposer, pass_auth_token, timestamp_from_ms};
@@ -15,10 +16,10 @@ use marquee_texts::Language;
 use marquee_wallets::{AppleWalletClient, Pass, WalletError};
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use crate::extract::{Caller, Id};
 use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
 use crate::{App, Problem, kinds, routes, selling::guest_tokens};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -53,6 +54,7 @@ pub async fn apple_pass_response(
 ///
 /// # Errors
 /// The errors of [`apple_pass_response`], and `wallet-failed`.
+#[compile_once]
 pub async fn create_google_link(
     app: &App,
     ticket: TicketId,

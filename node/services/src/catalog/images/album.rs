@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::images::ImageStore;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_pictures::MasterImage;
 use marquee_state::catalog::cache::CatalogUsage;
@@ -39,6 +40,7 @@ struct AlbumSnapshot {
 impl Album {
     /// Opens an event's or venue's images. Fails if it does not exist or the caller is neither its owner nor
     /// an operator.
+    #[compile_once]
     pub async fn open(writer: CatalogWriter, of: ImageOwner) -> Result<Self, WriteError> {
         let copied = AlbumSnapshot::await_version(&writer, of, 1).await.ok_or(match of {
             ImageOwner::Event(_) => Refusal::UnknownEvent,
@@ -76,6 +78,7 @@ impl Album {
     /// Replicates the file to a majority of the group, then adds the image through the log. Without an
     /// explicit role, the image gets the role for its shape if that role is vacant. For an existing image,
     /// only updates the caption and replicates the file again.
+    #[compile_once]
     pub async fn add(
         &mut self,
         store: &Arc<ImageStore>,

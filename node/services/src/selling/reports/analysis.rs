@@ -13,6 +13,7 @@ use jiff::civil::Date;
 use marquee_cluster::queries::sales::{SalesQuery, SeatSalesQuery};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::sales::{DayRange, SalesSummary, SeatSalesCounts};
+use marquee_compile_once::compile_once;
 use marquee_ledger::sales_totals::{Day, DaySales, TicketTypeSales};
 use marquee_ledger::{Currency, EventId, HallId, PerformanceId};
 use marquee_replication::GroupId;
@@ -78,6 +79,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If no group responds, or storage fails.
+    #[compile_once]
     pub async fn analyze_sales(
         &self,
         performances: &[Arc<Performance>],

@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::queries::orders::UsedTicketsQuery;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, Command, Currency, Order, OrderId, PerformanceId, TicketId};
@@ -139,6 +140,7 @@ impl CustomerList {
 impl SalesService {
     /// Lists the customers of the grant's organization at the venues that it covers. `search` matches names and e-mail
     /// addresses, and `consent` keeps only the customers with or without marketing consent.
+    #[compile_once]
     pub async fn customers(&self, grant: &Grant, search: &str, consent: Option<bool>) -> CustomerList {
         let Ok(Ok(_permit)) = tokio::time::timeout(SCAN_TIMEOUT, LIST_PERMITS.acquire()).await else {
             return CustomerList { customers: Vec::new(), is_partial: true };
@@ -208,6 +210,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the ledger rejects the command for `order` or does not respond.
+    #[compile_once]
     pub async fn withdraw_marketing_consent(
         &self,
         order: &Order,

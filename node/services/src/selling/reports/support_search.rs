@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::messages::OrdersByEmailQuery;
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{EmailAddress, shard_of};
@@ -45,6 +46,7 @@ pub struct OrderMatches {
 impl SalesService {
     /// Finds the orders whose name, e-mail address or seats contain all words of `text`. `seller` restricts
     /// the search to one organizer's events.
+    #[compile_once]
     pub async fn search_orders(&self, text: &str, seller: Option<AccountId>) -> OrderMatches {
         let words = Keywords::new(text);
         if words.is_empty() {
@@ -65,6 +67,7 @@ impl SalesService {
 
     /// Finds the orders placed with an e-mail address. `seller` restricts the search to one organizer's
     /// events.
+    #[compile_once]
     pub async fn orders_by_email(&self, address: &EmailAddress, seller: Option<AccountId>) -> OrderMatches {
         let (replica, to) = (&self.0.replica, address.clone());
         let context = replica.context();

@@ -17,6 +17,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use marquee_compile_once::compile_once;
 use marquee_ledger::change::{SeatChange, SeatStatus};
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::read::Availability;
@@ -491,6 +492,7 @@ impl SeatWatch {
     }
 
     /// Returns the next item, or `None` after a [`SeatStreamItem::Reset`].
+    #[compile_once]
     pub async fn next(&mut self) -> Option<SeatStreamItem> {
         if self.is_over {
             return None;

@@ -1,0 +1,47 @@
+//! Hides a handler's type from axum, which would otherwise compile its service adapters for each of the routes.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::handler::Handler;
+use axum::response::Response;
+use futures_util::future::BoxFuture;
+
+use crate::App;
+
+pub(crate) type HandlerFn = dyn Fn(Request, App) -> BoxFuture<'static, Response> + Send + Sync;
+
+/// A handler behind the pointer `P`.
+#[derive(Clone, Copy)]
+pub(crate) struct ErasedHandler<P = Arc<HandlerFn>>(pub(crate) P);
+
+impl ErasedHandler {
+    pub(super) fn new<T: 'static>(handler: impl Handler<T, App>) -> Self {
+        Self(Arc::new(move |request, app| Box::pin(handler.clone().call(request, app))))
+    }
+}
+
+impl<P: Deref<Target = HandlerFn> + Clone + Send + Sync + 'static> Handler<(), App> for ErasedHandler<P> {
+    type Future = BoxFuture<'static, Response>;
+
+    fn call(self, request: Request, app: App) -> Self::Future {
+        (self.0)(request, app)
+    }
+}
+
+/// Pairs an API handler with its OpenAPI documentation, like [`utoipa_axum::routes!`], and erases its type.
+macro_rules! routes {
+    ($module:ident::$($path:ident)::+) => {{
+        // Also imports the type that `utoipa::path` generated for the handler.
+        use $module::*;
+        routes!($($path)::+)
+    }};
+    ($handler:ident) => {{
+        use $crate::routing::erased_handler::{ErasedHandler, HandlerFn};
+        let $handler: ErasedHandler<&'static HandlerFn> =
+            ErasedHandler(&|request, app| axum::handler::Handler::call($handler, request, app));
+        utoipa_axum::routes!($handler)
+    }};
+}
+pub(crate) use routes;
