@@ -13,23 +13,23 @@ use tokio::sync::oneshot;
 
 use super::super::consensus::{Consensus, ConsensusVote, decode_membership, to_log_point};
 use super::super::network::wire::{InvalidMessage, PeerRejection, WireVote};
-use super::super::state::{GroupState, RunningMachine};
+use super::super::state::{GroupState, GroupStatus, RunningMachine};
 use super::sending::{SendError, SnapshotExport, send_snapshot};
 use super::tables::{SnapshotTable, SnapshotTables, next_row};
 use super::{CHUNK_TIMEOUT, END_CHUNK_TAG, GroupSnapshot, ROWS_CHUNK_TAG, SnapshotHeader, SnapshotResult};
 use crate::identity::{GroupId, Level, NodeId};
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{Store, StoreError};
 use crate::transport::{DuplexStream, FrameReceiver, Transport, TransportError};
 
 /// Receives snapshots for a group, one at a time.
-pub(in crate::group) struct SnapshotReceiver<M: Machine> {
+pub(in crate::group) struct SnapshotReceiver {
     pub(in crate::group) store: Store,
     pub(in crate::group) group: GroupId,
     pub(in crate::group) tables: SnapshotTables,
-    pub(in crate::group) running: Arc<Mutex<RunningMachine<M>>>,
+    pub(in crate::group) running: Arc<Mutex<RunningMachine>>,
     /// Held from the first chunk of a snapshot until it is installed or abandoned.
     pub(in crate::group) busy: Arc<tokio::sync::Mutex<()>>,
     /// The peer from which a replacement state was requested, and the channel that signals the start of the
@@ -62,11 +62,13 @@ enum ReceiveError {
     Incomplete { came: u64, announced: u64 },
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error("timed out waiting for the log to be synced up to the snapshot")]
+    NotDurable,
     #[error("Raft has stopped")]
     Stopped,
 }
 
-impl<M: Machine> SnapshotReceiver<M> {
+impl SnapshotReceiver {
     /// Sends the group's state to a peer that requested it to replace its own.
     pub(in crate::group) async fn send_replacement(
         &self,
@@ -129,14 +131,15 @@ impl<M: Machine> SnapshotReceiver<M> {
     /// `parted` is the index at which the local state diverged from the sender's.
     pub(in crate::group) async fn receive(
         &self,
-        raft: &Raft<Consensus, GroupState<M>>,
+        raft: &Raft<Consensus, GroupState>,
+        status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
         stream: &mut DuplexStream,
         parted: Option<u64>,
     ) -> SnapshotResult {
         let _busy = self.busy.lock().await;
-        let taken = self.stage_and_install(raft, from, head, stream.receiver.as_mut(), parted).await;
+        let taken = self.stage_and_install(raft, status, from, head, stream.receiver.as_mut(), parted).await;
         self.build_response(from, taken)
     }
 
@@ -146,7 +149,9 @@ impl<M: Machine> SnapshotReceiver<M> {
             Err(error) => {
                 tracing::warn!(group = %self.group, %from, %error, "failed to receive a snapshot; the local state is unchanged");
                 SnapshotResult::Refused(match error {
-                    ReceiveError::Store(_) | ReceiveError::Stopped => PeerRejection::Stopped,
+                    ReceiveError::Store(_) | ReceiveError::NotDurable | ReceiveError::Stopped => {
+                        PeerRejection::Stopped
+                    }
                     ReceiveError::Garbage(_)
                     | ReceiveError::Transport(_)
                     | ReceiveError::Table(_)
@@ -159,7 +164,8 @@ impl<M: Machine> SnapshotReceiver<M> {
 
     async fn stage_and_install(
         &self,
-        raft: &Raft<Consensus, GroupState<M>>,
+        raft: &Raft<Consensus, GroupState>,
+        status: &GroupStatus,
         from: NodeId,
         head: SnapshotHeader,
         pieces: &mut dyn FrameReceiver,
@@ -172,16 +178,24 @@ impl<M: Machine> SnapshotReceiver<M> {
         if own_vote > vote {
             return Ok(own_vote);
         }
-        if meta.last_log_id <= committed {
-            return Ok(vote);
+        if meta.last_log_id > committed {
+            self.stage_tables(&head, pieces).await?;
+            let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
+            let installed = raft.install_full_snapshot(vote, snapshot).await;
+            let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
+            // Raft may have ignored the snapshot because it received the entries in the meantime.
+            self.run_import(ImportStep::Clear).await?;
+            if response.vote != vote {
+                return Ok(response.vote);
+            }
         }
-        self.stage_tables(&head, pieces).await?;
-        let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
-        let installed = raft.install_full_snapshot(vote, snapshot).await;
-        let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
-        // Raft may have ignored the snapshot because it received the entries in the meantime.
-        self.run_import(ImportStep::Clear).await?;
-        Ok(response.vote)
+        // The leader takes the response as proof that these entries are durable here. If the snapshot was skipped,
+        // they are committed, but possibly by other replicas alone. An entry is applied only once it is durable.
+        let (index, mut applied) = (head.at.to_log_id().index, status.applied.subscribe());
+        // `status` owns the sender, so the channel never closes.
+        let durable = async { _ = applied.wait_for(|applied| *applied >= index).await };
+        tokio::time::timeout(CHUNK_TIMEOUT, durable).await.map_err(|_elapsed| ReceiveError::NotDurable)?;
+        Ok(vote)
     }
 
     /// Writes the sender's tables to staging tables. Discards them all on failure.
@@ -305,15 +319,15 @@ enum ImportStep {
 }
 
 /// A job that writes to the staging tables and leaves the group's own tables unchanged.
-struct ImportJob<M> {
+struct ImportJob {
     group: GroupId,
-    running: Arc<Mutex<RunningMachine<M>>>,
+    running: Arc<Mutex<RunningMachine>>,
     tables: SnapshotTables,
     import: ImportStep,
     done: oneshot::Sender<()>,
 }
 
-impl<M: Machine> StateJob for ImportJob<M> {
+impl StateJob for ImportJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         match &mut self.import {
             ImportStep::Clear => {
