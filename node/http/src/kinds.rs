@@ -397,6 +397,8 @@ kinds! {
         "Add a node, or rejoin a drained one, and try again.";
     ONLY_REPLICA = 409 "only-replica", "The node holds the only replica of a group",
         "First add replicas to the groups in \"groups\" with PUT /v1/cluster/groups/{id}/replicas.";
+    NEEDED_FOR_QUORUM = 409 "needed-for-quorum", "A group has no quorum without the node",
+        "Start the voters that are down, or first move the replicas of the groups in \"groups\" off the node.";
     UNFIT_REPLICAS = 422 "unfit-replicas", "Invalid replica set",
         "List one to seven distinct nodes that have not been removed.";
     NOT_CONFINED = 409 "not-confined", "The node is not a confined box office",

@@ -10,7 +10,8 @@ use marquee_node::http::cluster::conditions::{Condition, ConditionKind};
 use marquee_node::http::cluster::status_types::{ClusterStatusBody, HealthFinding};
 use marquee_node::http::monitor::record_backup;
 use marquee_node::payments::sandbox::DEFAULT_API_KEY;
-use serde_json::json;
+use marquee_replication::{GroupId, NodeId};
+use serde_json::{Value, json};
 
 use crate::cluster::create_and_sign_in;
 use crate::pages::{Browser, body_text};
@@ -114,4 +115,43 @@ async fn conditions_and_backups_reach_other_nodes_by_gossip() {
         |status: &ClusterStatusBody| find(status, "disk-low").or(find(status, "backup-old")).is_none();
     wait_for_status("the end of both problems", asked, &is_cleared).await;
     town.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_voter_that_a_quorum_needs_cannot_be_removed() {
+    // The directory stays on node 1 alone, so it could record any removal.
+    let mut cluster = TestCluster::open(3, 1).await;
+    let replicas = json!({"nodes": ["n2", "n3"]});
+    assert_eq!(cluster.send(1, "PUT", "/v1/cluster/groups/g2/replicas", &replicas).await.status, 200);
+    let replicas = json!({"nodes": ["n1"]});
+    assert_eq!(cluster.send(1, "PUT", "/v1/cluster/groups/g3/replicas", &replicas).await.status, 200);
+    for (group, leader, voters) in [(2, 2, &[2, 3][..]), (3, 1, &[1])] {
+        let has_voters = |app: &App| {
+            let members =
+                app.replica.context().replica(GroupId(group)).map(|replica| replica.group().members());
+            members.is_some_and(|members| members.voters == voters.iter().copied().map(NodeId).collect())
+        };
+        cluster.wait_until("the voters have changed", leader, has_voters).await;
+    }
+    let removal = "/v1/cluster/nodes/n3/removal?force=true";
+    cluster.send(1, "POST", removal, &Value::Null).await.assert_problem(409, "needed-for-quorum");
+
+    // The directory drops the stopped node, but the group cannot follow without it.
+    cluster.stop(3).await;
+    let is_stopped = |status: &ClusterStatusBody| find(status, "no-quorum").is_some();
+    wait_for_status("the lost quorum", cluster.app(1), &is_stopped).await;
+    let replicas = json!({"nodes": ["n2"]});
+    assert_eq!(cluster.send(1, "PUT", "/v1/cluster/groups/g2/replicas", &replicas).await.status, 200);
+    assert!(is_stopped(&Box::pin(collect_cluster_status(cluster.app(1), 0)).await));
+    let refused = cluster.send(1, "POST", removal, &Value::Null).await;
+    refused.assert_problem(409, "needed-for-quorum");
+    assert_eq!(refused.json()["groups"], json!(["g2"]));
+
+    cluster.start(3).await;
+    let is_dropped = |app: &App| app.replica.group().members().voters.len() == 1;
+    cluster.wait_until("the group drops the voter", 2, is_dropped).await;
+    wait_for_status("the recovery", cluster.app(1), &|status| status.groups[1].replicas.len() == 1).await;
+    cluster.stop(3).await;
+    assert_eq!(cluster.send(1, "POST", removal, &Value::Null).await.status, 200);
+    cluster.stop_all().await;
 }

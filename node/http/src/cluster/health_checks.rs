@@ -1,10 +1,12 @@
 //! Health findings: problems in the cluster status that need an operator's attention.
 
+use std::collections::BTreeMap;
+
 use marquee_cluster::placement_check::PlacementProblem;
 use marquee_cluster::placement_rules::{RuleViolation, find_violation};
 use marquee_cluster::planning::rebalance::is_rebalance_advisable;
 use marquee_cluster::workers::WorkerId;
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, VoterCount};
 use marquee_state::directory::DirectoryView;
 use marquee_texts::{Language, Texts};
 
@@ -25,6 +27,9 @@ pub(super) const WARNING: &str = "warning";
 pub(super) const NOTICE: &str = "notice";
 /// The severities, from the highest.
 pub(super) const SEVERITIES: [&str; 3] = [CRITICAL, WARNING, NOTICE];
+
+/// The voters of each shared group, by group id.
+pub(super) type VoterCounts = BTreeMap<String, VoterCount>;
 
 /// Returns the severity of a finding's code, and the translation key of the recommended action.
 ///
@@ -57,14 +62,18 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
 }
 
 /// Runs all checks and returns their findings.
-pub(crate) fn run_health_checks(cluster: &ClusterStatusBody, now_ms: u64) -> Vec<HealthFinding> {
+pub(crate) fn run_health_checks(
+    cluster: &ClusterStatusBody,
+    voters: &VoterCounts,
+    now_ms: u64,
+) -> Vec<HealthFinding> {
     let mut findings: Vec<HealthFinding> = cluster.nodes.iter().filter_map(check_node_liveness).collect();
     findings.extend(cluster.nodes.iter().filter_map(|node| check_certificate_expiry(node, now_ms)));
     findings.extend(cluster.nodes.iter().filter_map(check_node_clock));
     findings.extend(cluster.groups.iter().filter_map(check_group_time));
     findings.extend(cluster.groups.iter().filter_map(check_paused_sales));
     for group in &cluster.groups {
-        check_group(cluster, group, &mut findings);
+        check_group(cluster, group, voters.get(&group.id).copied(), &mut findings);
     }
     findings.extend(cluster.groups.iter().filter_map(|group| check_hold_limits(cluster, group)));
     findings.extend(cluster.takeovers.iter().map(takeover_finding));
@@ -248,7 +257,12 @@ fn check_certificate_expiry(node: &NodeStatusBody, now_ms: u64) -> Option<Health
     })
 }
 
-fn check_group(cluster: &ClusterStatusBody, group: &GroupStatusBody, findings: &mut Vec<HealthFinding>) {
+fn check_group(
+    cluster: &ClusterStatusBody,
+    group: &GroupStatusBody,
+    voters: Option<VoterCount>,
+    findings: &mut Vec<HealthFinding>,
+) {
     let id = group.id.as_str();
     let named = ("group", id);
     let mut add = |finding: HealthFinding| findings.push(finding.with_group(id));
@@ -268,28 +282,30 @@ fn check_group(cluster: &ClusterStatusBody, group: &GroupStatusBody, findings: &
         let home = &group.preferred;
         add(new_finding("solo-away", "finding-solo-away", &[named, ("node", home)]).with_node(home));
     }
-    let voters: Vec<_> = group.replicas.iter().filter(|replica| replica.role == "voter").collect();
-    let there = voters.iter().filter(|replica| is_alive(&replica.node)).count();
-    let of = voters.len();
     let counted = |code: &str, key: &'static str, there: usize, all: usize| {
         new_finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])
     };
-    // A box office's (solo) group has a single voter, so its other replicas do not affect the quorum.
-    if !is_solo && of > 0 && there <= of / 2 {
+    let (there, of) = voters.map_or((0, 0), |voters| (voters.available, voters.total));
+    let is_stopped = voters.is_some_and(|voters| voters.spare().is_none());
+    if is_stopped {
         add(counted("no-quorum", "finding-no-quorum", there, of));
-    } else if !is_solo && there < of && there - 1 <= of / 2 {
+    } else if there < of && voters.and_then(VoterCount::spare) == Some(0) {
         add(counted("one-loss-away", "finding-one-loss-away", there, of));
     }
-    let replicas = group.replicas.iter().filter(|replica| replica.role != "leaving").count();
+    // A new replica adds fault tolerance only once it votes and the membership change is complete. The copies of a
+    // solo group never vote, and the roles are unknown if no replica has responded.
+    let roles = group.replicas.iter().map(|replica| replica.role.as_str());
+    let ready =
+        roles.filter(|role| *role == "voter" || (is_solo && *role == "learner") || group.told_by == "nobody");
+    let replicas = ready.count().min(voters.map_or(usize::MAX, |voters| voters.total));
     let nodes = cluster.nodes.iter().filter(|node| !node.confined || node.id == group.preferred);
     let nodes = nodes.filter(|node| node.status == "active" && is_alive(&node.id)).count();
     let possible = round_down_to_odd(cluster.replicas_wanted.min(nodes));
-    if replicas < possible {
+    if replicas < possible && !is_stopped {
         add(counted("too-few-replicas", "finding-too-few-replicas", replicas, possible));
-    } else if !is_solo && (of, there, replicas) == (2, 2, 2) {
+    } else if (of, there) == (2, 2) {
         add(new_finding("two-voters", "finding-two-voters", &[named]));
-    } else if !is_solo && (of, replicas) == (1, 1) && cluster.replicas_wanted > 1 && cluster.groups.len() > 1
-    {
+    } else if (of, replicas) == (1, 1) && cluster.replicas_wanted > 1 && cluster.groups.len() > 1 {
         // Every node creates a group, so a cluster with one group has never had a second node.
         add(new_finding("single-replica", "finding-single-replica", &[named]));
     }
@@ -338,6 +354,8 @@ const fn round_down_to_odd(number: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use marquee_replication::{NodeId, Quorum};
+
     use super::super::status_types::{FeedPositionBody, HoldLimitsBody, ReplicaStatusBody};
     use super::*;
 
@@ -374,12 +392,22 @@ mod tests {
         }
     }
 
+    fn count_voters(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> VoterCount {
+        let voters = group.replicas.iter().filter(|replica| replica.role != "learner");
+        let voters = voters.map(|replica| NodeId(replica.node[1..].parse().unwrap())).collect();
+        Quorum::new([voters].into()).count(&|voter| {
+            let node = cluster.nodes.iter().find(|node| node.id == voter.to_string());
+            node.is_some_and(|node| matches!(node.liveness.as_str(), "alive" | "suspect"))
+        })
+    }
+
     /// Applies `change` to the healthy cluster and asserts the codes of the findings.
     #[track_caller]
     fn assert_findings(change: impl FnOnce(&mut ClusterStatusBody), expected: &[&str]) {
         let mut cluster = healthy_cluster();
         change(&mut cluster);
-        let findings = run_health_checks(&cluster, 1_000_000);
+        let voters = cluster.groups.iter().map(|group| (group.id.clone(), count_voters(&cluster, group)));
+        let findings = run_health_checks(&cluster, &voters.collect(), 1_000_000);
         let codes: Vec<_> = findings.iter().map(|finding| finding.code.as_str()).collect();
         assert_eq!(codes, expected, "{findings:?}");
         for finding in &findings {
@@ -452,6 +480,24 @@ mod tests {
         assert_findings(keep(2, 1), &["two-voters"]);
         assert_findings(keep(1, 2), &["single-replica", "single-replica"]);
         assert_findings(keep(1, 1), &[]);
+    }
+
+    #[test]
+    fn learners_add_no_redundancy_and_removed_voters_still_count() {
+        assert_findings(
+            |cluster| cluster.groups[0].replicas[2].role = "learner".to_owned(),
+            &["too-few-replicas"],
+        );
+        let keep = |nodes: usize| {
+            move |cluster: &mut ClusterStatusBody| {
+                cluster.nodes.truncate(nodes);
+                for replica in &mut cluster.groups[0].replicas[nodes..] {
+                    replica.role = "leaving".to_owned();
+                }
+            }
+        };
+        assert_findings(keep(2), &["one-loss-away"]);
+        assert_findings(keep(1), &["no-quorum"]);
     }
 
     #[test]

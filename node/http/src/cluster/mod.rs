@@ -13,6 +13,7 @@ pub(crate) mod nearest;
 pub mod onsale_plan;
 mod paused_sales;
 pub mod placement_rules;
+mod quorums;
 pub mod rebalance;
 mod reconciliation;
 mod shard_moves;
@@ -304,6 +305,7 @@ async fn remove_node(
         return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
     }
     let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
+    Box::pin(quorums::check_removal(&app, node)).await?;
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
     office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await
 }

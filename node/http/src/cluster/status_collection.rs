@@ -16,6 +16,8 @@ use marquee_state::directory::{
 };
 use marquee_state::levels;
 
+use super::health_checks::VoterCounts;
+use super::quorums::GroupQuorum;
 use super::status_types::{
     ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, NetworkCounters, NodeStatusBody,
     ReplicaStatusBody, TakeoverBody, VenuePlacementBody,
@@ -30,7 +32,7 @@ pub(super) const LEADER_TIMEOUT: Duration = Duration::from_millis(800);
 type ConflictCounts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
 
 /// Maximum number of leaders queried concurrently.
-const MAX_CONCURRENT_QUERIES: usize = 64;
+pub(super) const MAX_CONCURRENT_QUERIES: usize = 64;
 /// Maximum number of findings about misplaced venues and account shards.
 const MAX_PLACEMENT_FINDINGS: usize = 100;
 
@@ -39,7 +41,7 @@ pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStat
     let context = app.replica.context();
     let view = context.views.current();
     let own = app.geo.local_node_id();
-    let (mut groups, conflicts) = collect_groups(app, &view).await;
+    let (mut groups, conflicts, voters) = collect_groups(app, &view).await;
     let (venues_total, venues) = collect_venues(app, &view, &mut groups, venues_max);
     let nodes = match view.nodes().is_empty() {
         true => vec![standalone_node_status(app, own)],
@@ -67,7 +69,7 @@ pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStat
         let has = |group: &&GroupStatusBody| group.replicas.iter().any(|replica| replica.node == node.id);
         node.replicas = cluster.groups.iter().filter(has).count();
     }
-    let mut findings = health_checks::run_health_checks(&cluster, app.now_ms());
+    let mut findings = health_checks::run_health_checks(&cluster, &voters, app.now_ms());
     health_checks::check_distribution(&view, cluster.replicas_wanted, &mut findings);
     for (id, failing) in failing_workers(app) {
         let Some(node) = cluster.nodes.iter().find(|node| node.id == id.to_string()) else { continue };
@@ -209,7 +211,10 @@ const fn liveness_name(state: Option<Liveness>) -> &'static str {
 }
 
 /// Returns the status of every group. A standalone node's group is not in the directory, so it is added here.
-async fn collect_groups(app: &App, view: &DirectoryView) -> (Vec<GroupStatusBody>, ConflictCounts) {
+async fn collect_groups(
+    app: &App,
+    view: &DirectoryView,
+) -> (Vec<GroupStatusBody>, ConflictCounts, VoterCounts) {
     let own = app.geo.local_node_id();
     let records: Vec<GroupRecord> = match view.groups().is_empty() {
         true => {
@@ -230,12 +235,15 @@ async fn collect_groups(app: &App, view: &DirectoryView) -> (Vec<GroupStatusBody
         // Only the leader's conflict counts are reliable.
         let conflicts = status.as_ref().filter(|(_status, by_home)| *by_home);
         let conflicts = conflicts.map(|(status, _by_home)| status.conflicts.clone());
-        (describe_group(&record, status, hint), conflicts)
+        let quorum = GroupQuorum::fetch(app, &record, status.as_ref()).await;
+        (describe_group(&record, status, hint), conflicts, quorum)
     });
     let told: Vec<_> = told.buffered(MAX_CONCURRENT_QUERIES).collect().await;
     let mut conflicts = ConflictCounts::new();
     let mut groups = Vec::with_capacity(told.len());
-    for ((id, group), told) in told {
+    let mut voters = VoterCounts::new();
+    for ((id, group), told, quorum) in told {
+        voters.extend(quorum.map(|quorum| (group.id.clone(), quorum.count())));
         conflicts.extend(told.map(|told| (id, told)));
         groups.push((id, group));
     }
@@ -248,7 +256,7 @@ async fn collect_groups(app: &App, view: &DirectoryView) -> (Vec<GroupStatusBody
             FeedPositionBody { epoch: head.epoch, index: head.index, silent_ms }
         });
     }
-    (groups.into_iter().map(|(_id, group)| group).collect(), conflicts)
+    (groups.into_iter().map(|(_id, group)| group).collect(), conflicts, voters)
 }
 
 /// Returns the takeovers that are in progress or have unresolved conflicts.
