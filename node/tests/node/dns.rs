@@ -2,7 +2,6 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::Duration;
 
 use hickory_server::proto::op::{Edns, Message, MessageType, OpCode, Query, ResponseCode};
 use hickory_server::proto::rr::rdata::opt::{ClientSubnet, EdnsCode, EdnsOption};
@@ -326,8 +325,8 @@ async fn replies_come_from_the_queried_ip_address() {
         let socket = UdpSocket::bind(from).await.unwrap();
         socket.connect(names.address).await.unwrap();
         socket.send(&build_query(ZONE, RecordType::SOA).to_vec().unwrap()).await.unwrap();
-        let answer = tokio::time::timeout(Duration::from_secs(5), receive_message(&socket)).await;
-        assert_eq!(answer.unwrap().answers.len(), 1, "{asked} at {listen}");
+        let answer = crate::test_cluster::with_timeout("a DNS response", receive_message(&socket)).await;
+        assert_eq!(answer.answers.len(), 1, "{asked} at {listen}");
         names.close().await;
     }
 }

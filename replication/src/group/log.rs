@@ -321,3 +321,25 @@ impl RaftLogStorage<Consensus> for GroupLog {
         self.write_change(LogChange::Purge { upto }).await
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::StoreOptions;
+
+    #[tokio::test]
+    async fn a_replication_read_that_a_purge_overtakes_returns_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Store::open(StoreOptions::new(folder.path())).unwrap();
+        let empty = LogMetadata { vote: None, purged: None, last: None, deleted: None };
+        let mut log = GroupLog::new(store.clone(), GroupId(1), &empty).unwrap();
+        let log_id = |index| to_log_id(LogPoint { term: 1, index });
+        let entries =
+            (0..4).map(|index| ConsensusEntry { log_id: log_id(index), payload: EntryPayload::Blank });
+        log.append(entries, IOFlushed::noop()).await.unwrap();
+        log.purge(log_id(1)).await.unwrap();
+        assert_eq!(log.limited_get_log_entries(1, 4).await.unwrap(), []);
+        assert_eq!(log.limited_get_log_entries(2, 4).await.unwrap().len(), 2);
+        store.close().await.unwrap();
+    }
+}

@@ -36,12 +36,13 @@ pub(crate) async fn with_timeout<T>(what: &str, wait: impl Future<Output = T>) -
     }
 }
 
-/// A [`PipelinePacer`] implementation that never delays the commit pipeline.
-struct NoDelayPacer;
+/// Holds back log writes while its flag is set, and never delays anything else.
+struct LogGate(watch::Receiver<bool>);
 
-impl PipelinePacer for NoDelayPacer {
-    fn reached(&self, _step: PipelineStep) -> BoxFuture<'static, ()> {
-        futures_util::future::ready(()).boxed()
+impl PipelinePacer for LogGate {
+    fn reached(&self, step: PipelineStep) -> BoxFuture<'static, ()> {
+        let mut is_stalled = self.0.clone();
+        async move { _ = is_stalled.wait_for(|is_stalled| !is_stalled || step != PipelineStep::LogTaken).await }.boxed()
     }
 }
 
@@ -51,7 +52,7 @@ pub(crate) struct Node {
     pub(crate) store: Store,
     pub(crate) network: Arc<GroupNetwork>,
     pub(crate) group: Group<JournalMachine>,
-    transport: Arc<MemoryTransport>,
+    pub(crate) transport: Arc<MemoryTransport>,
     _switch: Arc<Dispatcher>,
 }
 
@@ -66,6 +67,7 @@ pub(crate) struct Cluster {
     /// Per-node flags that make the state machine corrupt its next command, so that the node's state
     /// diverges.
     misreads: BTreeMap<NodeId, Arc<AtomicBool>>,
+    stalled_logs: BTreeMap<u64, watch::Sender<bool>>,
 }
 
 impl Cluster {
@@ -84,6 +86,7 @@ impl Cluster {
             log_entries_kept,
             nodes: BTreeMap::new(),
             misreads,
+            stalled_logs: BTreeMap::new(),
         }
     }
 
@@ -96,13 +99,21 @@ impl Cluster {
         JournalMachine::with_divergence_flag(GROUP_ID, &self.misreads[&NodeId(id)])
     }
 
-    /// Creates a cluster with this one-way delay between nodes.
-    pub(crate) fn with_link_delay(delay: Duration) -> Self {
+    /// Starts three voters on simulated disks, with this one-way delay between them. They use no threads, so the
+    /// test can run in virtual time.
+    pub(crate) async fn simulated(delay: Duration) -> Self {
         let links = MemoryNetwork::with_conditions(NetworkConditions::new(
             1,
             LinkConditions { delay, ..LinkConditions::default() },
         ));
-        Self { links, ..Self::new() }
+        let mut cluster = Self { links, ..Self::new() };
+        let store = cluster.simulated_store(1, InjectedBugs::default());
+        cluster.found_group(1, store).await;
+        for id in [2, 3] {
+            cluster.start_with_bugs(id, InjectedBugs::default()).await;
+        }
+        cluster.set_voters(1, 1..=3).await;
+        cluster
     }
 
     /// Starts `count` voters. Node 1 founds the group and the others join.
@@ -148,6 +159,10 @@ impl Cluster {
 
     pub(crate) async fn start_first_node(&mut self, id: u64) {
         let store = Store::open(self.store_options(id)).unwrap();
+        self.found_group(id, store).await;
+    }
+
+    async fn found_group(&mut self, id: u64, store: Store) {
         let (transport, switch, network) = self.join_network(id);
         let group =
             Group::open_or_create(&store, &network, self.group_options(id), self.new_state_machine(id))
@@ -165,10 +180,20 @@ impl Cluster {
 
     /// Starts a node with empty storage and an injected bug.
     pub(crate) async fn start_with_bugs(&mut self, id: u64, sabotage: InjectedBugs) {
-        let disk = || SimulatedDisk::new(Vec::new(), &PowerSupply::default());
-        let tasks = SimulationOptions { pace: Arc::new(NoDelayPacer), sabotage };
-        let store = Store::open_simulated(disk(), disk(), self.store_options(id), tasks).unwrap();
+        let store = self.simulated_store(id, sabotage);
         self.start_with_store(id, store).await;
+    }
+
+    fn simulated_store(&mut self, id: u64, sabotage: InjectedBugs) -> Store {
+        let disk = || SimulatedDisk::new(Vec::new(), &PowerSupply::default());
+        let gate = LogGate(self.stalled_logs.entry(id).or_default().subscribe());
+        let tasks = SimulationOptions { pace: Arc::new(gate), sabotage };
+        Store::open_simulated(disk(), disk(), self.store_options(id), tasks).unwrap()
+    }
+
+    /// Stalls or resumes the log writes of a node on simulated disks.
+    pub(crate) fn stall_log(&self, id: u64, is_stalled: bool) {
+        self.stalled_logs[&id].send_replace(is_stalled);
     }
 
     async fn start_with_store(&mut self, id: u64, store: Store) {
@@ -233,7 +258,7 @@ impl Cluster {
         let hand_over = async {
             while let Err(error) = self.node(home).group.transfer_leadership(NodeId(to)).await {
                 assert!(matches!(error, LeaderTransferError::Behind { .. }), "{error}");
-                tokio::task::yield_now().await;
+                tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
         with_timeout("a leadership transfer", hand_over).await;
@@ -259,7 +284,7 @@ impl Cluster {
                 match self.node(home).propose(command).await {
                     Ok(written) => return written,
                     Err(ProposeError::NotHome { .. } | ProposeError::OutcomeUnknown) => {
-                        tokio::task::yield_now().await;
+                        tokio::time::sleep(Duration::from_millis(1)).await;
                     }
                     Err(error) => panic!("{error}"),
                 }

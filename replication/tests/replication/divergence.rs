@@ -1,9 +1,10 @@
 //! Tests of divergence: replicas with identical logs but different states.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use marquee_replication::{DivergenceStatus, InjectedBugs, NodeId, ProposeError};
 use redb::TableHandle;
+use tokio::time::Instant;
 
 use crate::cluster::{Cluster, GROUP_ID, with_timeout};
 use crate::groups_snapshot::write_until_purged;
@@ -13,9 +14,9 @@ fn has_no_majority(standing: DivergenceStatus) -> bool {
     matches!(standing, DivergenceStatus::NoMajority { .. })
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn agreeing_replicas_stop_comparing_when_idle() {
-    let cluster = Cluster::with_voters(3).await;
+    let cluster = Cluster::simulated(Duration::from_millis(1)).await;
     for number in 0..50 {
         cluster.write(&number.to_string()).await;
     }
@@ -71,9 +72,9 @@ async fn diverged_replica_replaces_its_state_and_keeps_the_old_one() {
     cluster.stop_all().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn diverged_leader_is_replaced() {
-    let cluster = Cluster::with_voters(3).await;
+    let cluster = Cluster::simulated(Duration::from_millis(1)).await;
     cluster.write("before").await;
     let old = cluster.wait_for_leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != old).collect();
@@ -128,11 +129,10 @@ async fn no_replica_serves_until_a_divergence_tie_is_broken() {
     cluster.stop_all().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn new_leader_serves_one_round_trip_after_its_first_entry() {
     const DELAY: Duration = Duration::from_millis(60);
-    let mut cluster = Cluster::with_link_delay(DELAY);
-    cluster.start_voters(3).await;
+    let cluster = Cluster::simulated(DELAY).await;
     cluster.write("before").await;
     let mut took = Vec::new();
     for _ in 0..5 {
@@ -148,10 +148,8 @@ async fn new_leader_serves_one_round_trip_after_its_first_entry() {
         let ((), elapsed) = tokio::join!(cluster.transfer_leadership(home, next), serves);
         took.push(elapsed);
     }
-    took.sort_unstable();
-    // Followers learn of the commit immediately, so they respond to the digest request without waiting. Use
-    // the fastest run, because a busy machine is sometimes slower.
-    assert!(took[0] >= 2 * DELAY && took[0] < 4 * DELAY, "{took:?}");
+    // Followers learn of the commit immediately, so they respond to the digest request without waiting.
+    assert!(took.iter().all(|took| (2 * DELAY..4 * DELAY).contains(took)), "{took:?}");
     cluster.stop_all().await;
 }
 

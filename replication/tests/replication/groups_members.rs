@@ -9,7 +9,7 @@ use marquee_replication::{
     LeaderTransferError, Members, MembershipChangeError, NodeId, timeouts_for_round_trip,
 };
 
-use crate::cluster::{Cluster, with_timeout};
+use crate::cluster::{Cluster, GROUP_ID, with_timeout};
 
 fn node_ids(ids: impl IntoIterator<Item = u64>) -> BTreeSet<NodeId> {
     ids.into_iter().map(NodeId).collect()
@@ -225,5 +225,22 @@ async fn invalid_membership_changes_and_transfers_are_rejected() {
     })
     .await;
     cluster.write("still there").await;
+    cluster.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn quorum_includes_an_uncommitted_change_and_the_leaders_contact() {
+    let mut cluster = Cluster::simulated(Duration::from_millis(1)).await;
+    // The leader has not noticed the failure yet, so it appends a joint configuration that cannot commit.
+    cluster.kill(3).await;
+    let change = cluster.node(1).group.set_members(node_ids([1, 3]), node_ids([]));
+    tokio::time::timeout(Duration::from_secs(30), change).await.unwrap_err();
+    assert_eq!(cluster.node(1).group.members(), stable_members(node_ids(1..=3), node_ids([])));
+    for asking in [1, 2] {
+        let network = &cluster.node(asking).network;
+        let quorum = network.request_quorum(NodeId(1), GROUP_ID, Duration::from_secs(1)).await.unwrap();
+        let count = quorum.count(&|_node| true);
+        assert_eq!((quorum.voters(), count.available, count.spare()), (node_ids(1..=3), 1, None));
+    }
     cluster.stop_all().await;
 }

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_replication::testing::{PowerSupply, SeededRng, SimulatedDisk};
-use marquee_replication::transport::Dispatcher;
+use marquee_replication::transport::{Dispatcher, TrafficKind, call};
 use marquee_replication::{Group, GroupNetwork, NodeId, Store, StoreOptions};
+use serde::Serialize;
 
-use crate::cluster::{Cluster, GROUP_ID, with_timeout};
+use crate::cluster::{Cluster, GROUP_ID, TEST_TIMEOUT, with_timeout};
 use crate::journal::{JournalLine, JournalMachine, read_lines};
 
 /// Writes commands until the leader has purged every entry that its log had before the call.
@@ -74,6 +75,55 @@ async fn lagging_replica_gets_a_snapshot_over_its_old_state() {
     cluster.start_node(3).await;
     cluster.write("after").await;
     assert_eq!(cluster.assert_converged().await.len(), lines.len() + 1);
+    cluster.stop_all().await;
+}
+
+/// Encodes the first frame of a snapshot from node 1, with the fields that released versions send.
+fn snapshot_header(term: u64, index: u64) -> Bytes {
+    #[derive(Serialize)]
+    struct Vote {
+        term: u64,
+        node: u64,
+        committed: bool,
+    }
+    #[derive(Serialize)]
+    struct LogId {
+        term: u64,
+        index: u64,
+    }
+    #[derive(Serialize)]
+    struct Header {
+        group: u64,
+        vote: Vote,
+        at: LogId,
+        now_ms: u64,
+        membership: Bytes,
+        tables: Vec<()>,
+    }
+    let (vote, at) = (Vote { term, node: 1, committed: true }, LogId { term, index });
+    let header =
+        Header { group: GROUP_ID.0, vote, at, now_ms: 0, membership: Bytes::new(), tables: Vec::new() };
+    [vec![1], rmp_serde::to_vec_named(&header).unwrap()].concat().into()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_skipped_snapshot_is_acknowledged_only_once_its_entries_are_durable() {
+    let cluster = Cluster::simulated(Duration::from_millis(1)).await;
+    cluster.assert_converged().await;
+    cluster.stall_log(3, true);
+    cluster.write("committed by the other two").await;
+    let leader = cluster.node(1).group.metrics();
+    cluster.write("carries the commit index").await;
+    {
+        let header = snapshot_header(leader.term, leader.last_index);
+        let transport = &*cluster.node(1).transport;
+        let mut response =
+            std::pin::pin!(call(transport, NodeId(3), TrafficKind::Snapshot, header, TEST_TIMEOUT));
+        let early = tokio::time::timeout(Duration::from_secs(10), &mut response).await;
+        assert!(early.is_err(), "responded before the log was synced: {early:?}");
+        cluster.stall_log(3, false);
+        assert!(response.await.unwrap().starts_with(b"\x81\xa4Done"));
+    }
     cluster.stop_all().await;
 }
 

@@ -1,9 +1,8 @@
 //! Very long lists of performances.
 
 use std::io::Read;
-use std::time::{Duration, Instant};
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use flate2::read::GzDecoder;
 use futures_util::StreamExt;
 use http_body_util::{BodyExt, Full};
@@ -20,8 +19,8 @@ use crate::test_node::{TestNode, TestResponse, build_request};
 
 const PERFORMANCE_COUNT: u64 = 13_000;
 
-/// Adds `PERFORMANCE_COUNT` performances to the fixture's event, two hours apart. Returns the time taken.
-async fn create_performances(show: &SalesFixture) -> Duration {
+/// Adds `PERFORMANCE_COUNT` performances to the fixture's event, two hours apart.
+async fn create_performances(show: &SalesFixture) {
     let now_ms = show.house.app.now_ms();
     let house = &show.house;
     let hall = {
@@ -37,16 +36,14 @@ async fn create_performances(show: &SalesFixture) -> Duration {
         let (event, event_owner) = (show.event, None);
         writer.write(None, Action::CreatePerformance { key: None, event, event_owner, hall, offer })
     });
-    let began = Instant::now();
     let made: Vec<_> = made.buffered(512).collect().await;
     assert!(made.iter().all(Result::is_ok));
-    began.elapsed()
 }
 
 #[tokio::test]
 async fn thirteen_thousand_performances_are_listed_in_pages() {
     let show = SalesFixture::open().await;
-    println!("created {PERFORMANCE_COUNT} performances in {:?}", create_performances(&show).await);
+    create_performances(&show).await;
     let house = &show.house;
     let mut browser = organizer_browser(house);
     let event: EventId = show.event;
@@ -67,7 +64,7 @@ async fn thirteen_thousand_performances_are_listed_in_pages() {
     }
     let last = browser.get(&format!("/organizer/events/{event}?show=all&from=2031-01-01")).await;
     assert!(!body_text(&last).contains("data-testid=\"date\""), "no performance is that late");
-    assert_lists_stream(&show).await.iter().for_each(|words| println!("{words}"));
+    assert_lists_stream(&show).await;
     show.close().await;
 }
 
@@ -77,53 +74,33 @@ async fn fetch_page(browser: &mut Browser<'_>, path: &str) -> TestResponse {
     page
 }
 
-/// A streamed response and its timing.
-struct StreamedResponse {
-    /// Time until the first readable bytes arrived. `all` is the time until the last.
-    first: Duration,
-    all: Duration,
-    text: String,
-    /// A summary for printing.
-    words: String,
-}
-
-/// Reads a long gzip-compressed response incrementally, as a browser would.
-async fn read_streamed(house: &TestNode, browser: &Browser<'_>, path: &str) -> StreamedResponse {
+/// Reads a long gzip-compressed response, and asserts that a browser can show its start without the rest.
+async fn read_streamed(house: &TestNode, browser: &Browser<'_>, path: &str) -> String {
     let stream = TcpStream::connect(house.address).await.unwrap();
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
     let connection = tokio::spawn(connection);
     let cookie = format!("marquee_access={}", browser.cookies["marquee_access"]);
     let request = build_request("GET", path).header("cookie", cookie).header("accept-encoding", "gzip");
-    let began = Instant::now();
     let answer = sender.send_request(request.body(Full::<Bytes>::default()).unwrap()).await.unwrap();
     assert_eq!(
         (answer.status().as_u16(), &answer.headers()["content-encoding"]),
         (200, &"gzip".parse().unwrap())
     );
-    let (mut first, mut packed, mut body) = (None, BytesMut::new(), answer.into_body());
-    while let Some(frame) = body.frame().await {
-        packed.extend_from_slice(frame.unwrap().data_ref().unwrap());
-        // The compressed bytes received so far must already be decodable.
-        if first.is_none() && GzDecoder::new(&packed[..]).read(&mut [0; 64]).is_ok_and(|read| read > 0) {
-            first = Some(began.elapsed());
-        }
-    }
-    let all = began.elapsed();
+    let packed = answer.into_body().collect().await.unwrap().to_bytes();
+    connection.abort();
+    // The compressor ends its output with this marker whenever it has to wait for more of the body.
+    let first_flush = packed.windows(4).position(|bytes| bytes == [0, 0, 0xff, 0xff]);
+    assert!(
+        first_flush.is_some_and(|offset| offset * 4 < packed.len()),
+        "{path}: first flush at {first_flush:?}"
+    );
     let mut text = String::new();
     GzDecoder::new(&packed[..]).read_to_string(&mut text).unwrap();
-    connection.abort();
-    let words = format!(
-        "{path}: {} kB, {} compressed; first bytes after {:?}, complete after {all:?}",
-        text.len() >> 10,
-        packed.len() >> 10,
-        first.unwrap()
-    );
-    StreamedResponse { first: first.unwrap(), all, text, words }
+    text
 }
 
-/// Asserts that unpaginated lists are streamed: they start arriving long before they are complete.
-async fn assert_lists_stream(show: &SalesFixture) -> Vec<String> {
-    let mut words = Vec::new();
+/// Asserts that unpaginated lists are complete and streamed.
+async fn assert_lists_stream(show: &SalesFixture) {
     let browser = organizer_browser(&show.house);
     let event = show.event;
     // The fixture already had two performances.
@@ -148,13 +125,9 @@ async fn assert_lists_stream(show: &SalesFixture) -> Vec<String> {
             "END:VEVENT\r\nEND:VCALENDAR\r\n",
         ),
     ] {
-        let arrived = read_streamed(&show.house, &browser, &path).await;
-        assert_eq!(arrived.text.matches(row).count(), all, "{path}");
-        assert!(arrived.text.starts_with(begin) && arrived.text.ends_with(end), "{path}");
-        assert!(!arrived.text.contains("<!--rows-->"), "{path}");
-        let (first, all) = (arrived.first, arrived.all);
-        assert!(first * 4 < all, "{path}: first bytes after {first:?}, complete after {all:?}");
-        words.push(arrived.words);
+        let text = read_streamed(&show.house, &browser, &path).await;
+        assert_eq!(text.matches(row).count(), all, "{path}");
+        assert!(text.starts_with(begin) && text.ends_with(end), "{path}");
+        assert!(!text.contains("<!--rows-->"), "{path}");
     }
-    words
 }

@@ -411,3 +411,39 @@ fn length_as_u32(length: usize) -> u32 {
     // Entry and frame sizes are limited to far less than 4 GiB.
     u32::try_from(length).expect("frame lengths fit in 32 bits")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::fuzz::{check_group_frame, sample_group_frames};
+    use super::*;
+
+    /// Nodes of earlier releases send and expect exactly these bytes.
+    #[test]
+    fn frames_keep_their_released_encoding() {
+        let vote = WireVote { term: 3, node: 2, committed: false };
+        let last = Some(WireLogId { term: 2, index: 7 });
+        let mut request = VoteRequest::new(vote.to_vote().unwrap(), last.map(WireLogId::to_log_id));
+        request.leadership_transfer = true;
+        let requests = [
+            RequestBody::from_vote(&request),
+            RequestBody::from_pre_vote(&request),
+            RequestBody::HandOver { from_leader: vote, to: 1, last },
+            RequestBody::Digest { index: 7 },
+            RequestBody::Renewal { index: 7 },
+        ];
+        let responses = [
+            GroupResponse::HandOver { taken: true },
+            GroupResponse::Renewal { begins: true },
+            GroupResponse::Behind { applied: 6 },
+            GroupResponse::Refused(PeerRejection::Unreadable),
+        ];
+        let mut frames = sample_group_frames();
+        frames
+            .extend(requests.map(|ask| encode_first_frame(CALL_STREAM_TAG, &GroupRequest { group: 1, ask })));
+        frames.extend(responses.iter().map(encode_message));
+        frames.push(encode_message(&AppendResponse::Conflict));
+        assert!(frames.iter().all(|frame| check_group_frame(frame)));
+        let lines: Vec<String> = frames.iter().map(|frame| frame.escape_ascii().to_string()).collect();
+        assert!(include_str!("released_frames.txt").lines().eq(&lines), "encoded:\n{}", lines.join("\n"));
+    }
+}
