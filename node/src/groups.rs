@@ -3,6 +3,8 @@
 //! A [`GroupServer`] is a replica together with the services built on it. Its outbox runs only while this
 //! node is the group's leader.
 
+mod workers;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,9 +17,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_cluster::workers::Worker;
-use marquee_cluster::{
-    adaptive_timeouts, dead_leaders, divergence_repair, migration, rebalancer, waiting_room,
-};
+use marquee_cluster::{adaptive_timeouts, dead_leaders, waiting_room};
 use marquee_http::office::devices;
 use marquee_http::selling::seats::SeatMapCache;
 use marquee_http::web::group_servers::{GroupServer, GroupServers};
@@ -32,16 +32,14 @@ use marquee_replication::{
     stored_groups,
 };
 use marquee_services::messaging::email_delivery::{self, MessageSignal};
-use marquee_services::office::branches;
 use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::codes::TicketKeys;
 use marquee_services::selling::live::LiveUpdates;
+use marquee_services::selling::retention;
 use marquee_services::selling::sales_totals::{self, ChangedPerformances};
 use marquee_services::selling::unpaid_limit::UnpaidSeatLimiter;
-use marquee_services::selling::waitlist_offers;
 use marquee_services::selling::wallets::pass_updates;
-use marquee_services::selling::{promo_codes, retention};
 use marquee_services::support::emails::{self, SupportEmailSignal};
 use marquee_services::webhooks::delivery;
 use marquee_services::{
@@ -57,6 +55,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+pub use self::workers::GroupWorkers;
 use crate::replica_deletion::{is_unneeded, record_divergence, was_diverged};
 
 /// Interval at which a group's leader publishes seat availability to the other nodes.
@@ -100,14 +99,6 @@ pub struct GroupManager {
     workers: Mutex<BTreeMap<GroupId, (TaskTracker, CancellationToken)>>,
     /// Read-locked while a group opens, so that its data is not deleted at the same time.
     opening: tokio::sync::RwLock<()>,
-    stopping: CancellationToken,
-}
-
-/// Starts the background workers of one group.
-struct GroupWorkers<'m> {
-    resources: &'m GroupResources,
-    tasks: TaskTracker,
-    /// Cancelled when the group's replica closes.
     stopping: CancellationToken,
 }
 
@@ -273,17 +264,12 @@ impl GroupManager {
         let composer = Arc::new(MessageComposer(app.clone()));
         let server = GroupServer { router: marquee_pages::router(app.clone())?, app };
         self.servers.add(server.clone());
-        let workers =
-            GroupWorkers { resources, tasks: TaskTracker::new(), stopping: self.stopping.child_token() };
-        workers.start_workers(&replica, outbox, composer, bells, net);
-        self.workers.lock().insert(group, (workers.tasks, workers.stopping));
+        self.start_workers(&replica, outbox, composer, bells, net);
         Ok(server)
     }
-}
 
-impl GroupWorkers<'_> {
-    /// Starts a group's background workers. This is a separate function because each future is built on the
-    /// stack, which would overflow if combined with opening the group.
+    /// Starts a group's background workers: those that the simulator runs too, and then the rest. This is a separate
+    /// function because each future is built on the stack, which would overflow if combined with opening the group.
     fn start_workers(
         &self,
         replica: &Replica,
@@ -292,82 +278,74 @@ impl GroupWorkers<'_> {
         bells: WorkerWakers,
         net: Option<&Arc<ClusterNetwork>>,
     ) {
-        let (resources, app) = (self.resources, composer.0.clone());
-        self.spawn(run_availability_feed(replica.clone(), bells.sold));
-        self.spawn(consistency_check::run_consistency_worker(
+        let (resources, app) = (&self.resources, composer.0.clone());
+        let mut workers = GroupWorkers::new(resources.node, replica.clone(), self.stopping.child_token());
+        if let Some(net) = net {
+            let wanted = app.settings.cluster.replication.replicas.into();
+            workers = workers.in_cluster(Arc::clone(net) as _, net.gossip.clone(), net.feed.clone(), wanted);
+            workers.membership = Some(Arc::clone(&net.belonging));
+        }
+        workers.start(outbox, bells.sold, resources.post.is_some());
+        workers.spawn(consistency_check::run_consistency_worker(
             replica.clone(),
             Arc::clone(&resources.shared.violations),
         ));
-        if let Some(net) = net {
-            self.spawn(divergence_repair::run_repair_worker(replica.clone(), net.gossip.clone()));
-            self.spawn(migration::takeover::run_takeover_worker(replica.clone(), resources.node));
-            self.spawn(run_state_feed(replica.clone(), net.feed.clone(), publish_on_blocking_thread));
-        }
-        // The remaining workers act only on a group's leader. Do not start them for the group of a confined
-        // box office elsewhere: that box office is untrusted, and could make this replica the leader to have
-        // it execute payments and send e-mails from a forged log.
-        if app.is_remote_box_office(replica.id()) {
-            return;
-        }
-        let gossip = net.map(|net| net.gossip.clone());
-        // Bypass `Self::spawn`, which would cancel this task at shutdown. The task watches the shutdown token
-        // itself, so that it can stop the outbox first.
-        self.tasks.spawn(run_leadership_worker(replica.clone(), outbox, gossip, self.stopping.clone()));
-        self.spawn(sales_totals::run_sales_count_worker(replica.clone(), bells.arrived));
-        self.spawn(retention::run_retention_worker(replica.clone(), app.settings.cluster.retention));
+        workers.spawn_for_leader(sales_totals::run_sales_count_worker(replica.clone(), bells.arrived));
+        workers.spawn_for_leader(retention::run_retention_worker(
+            replica.clone(),
+            app.settings.cluster.retention,
+        ));
         if let Some(sender) = resources.sender.clone() {
-            self.spawn(delivery::run_webhook_worker(replica.clone(), sender, bells.reported));
+            workers.spawn_for_leader(delivery::run_webhook_worker(replica.clone(), sender, bells.reported));
         }
-        self.spawn(promo_codes::run_code_copy_worker(replica.clone()));
-        self.spawn(waiting_room::run_room_worker(replica.clone()));
+        workers.spawn_for_leader(waiting_room::run_room_worker(replica.clone()));
         if replica.id().0 == resources.node.0 {
             // The node's own group stays open for as long as the node runs.
             let context = Arc::clone(&resources.context);
-            self.spawn(waiting_room::run_report_worker(context, replica.id(), resources.keeper.clock()));
+            workers.spawn_for_leader(waiting_room::run_report_worker(
+                context,
+                replica.id(),
+                resources.keeper.clock(),
+            ));
         }
-        self.spawn(branches::run_branch_sync_worker(replica.clone()));
-        self.spawn(devices::run_device_workers(app.clone()));
-        self.spawn(view_counts::run_view_count_worker(replica.clone(), Arc::clone(&app.views)));
-        self.spawn(pass_updates::run_pass_update_worker(
+        workers.spawn_for_leader(devices::run_device_workers(app.clone()));
+        workers.spawn_for_leader(view_counts::run_view_count_worker(replica.clone(), Arc::clone(&app.views)));
+        workers.spawn_for_leader(pass_updates::run_pass_update_worker(
             replica.clone(),
             Arc::clone(&resources.shared.wallets),
             Arc::new(app),
         ));
-        self.spawn(marquee_services::catalog::publishing::run_publishing_worker(replica.clone()));
+        workers
+            .spawn_for_leader(marquee_services::catalog::publishing::run_publishing_worker(replica.clone()));
         if let Some(relay) = resources.relay.clone() {
-            self.spawn(sms_and_push::run_sms_push_worker(
+            workers.spawn_for_leader(sms_and_push::run_sms_push_worker(
                 replica.clone(),
                 relay,
                 Arc::clone(&composer) as _,
                 bells.relayed,
             ));
         }
-        self.spawn(waitlist_offers::run_offer_worker(replica.clone(), resources.post.is_some()));
         if let Some(post) = resources.post.clone() {
-            self.spawn(email_delivery::run_email_worker(replica.clone(), post, composer, bells.written));
-            self.spawn(emails::run_support_email_worker(replica.clone(), bells.answered));
-            self.spawn(reminders::run_reminder_worker(replica.clone()));
-            self.spawn(announcements::run_announcement_worker(replica.clone(), bells.announced));
-            self.spawn(follower_notifications::run_follower_worker(replica.clone()));
-            self.spawn(scheduled::run_scheduled_message_worker(replica.clone()));
-            self.spawn(waitlist::run_waitlist_worker(replica.clone()));
+            workers.spawn_for_leader(email_delivery::run_email_worker(
+                replica.clone(),
+                post,
+                composer,
+                bells.written,
+            ));
+            workers.spawn_for_leader(emails::run_support_email_worker(replica.clone(), bells.answered));
+            workers.spawn_for_leader(reminders::run_reminder_worker(replica.clone()));
+            workers
+                .spawn_for_leader(announcements::run_announcement_worker(replica.clone(), bells.announced));
+            workers.spawn_for_leader(follower_notifications::run_follower_worker(replica.clone()));
+            workers.spawn_for_leader(scheduled::run_scheduled_message_worker(replica.clone()));
+            workers.spawn_for_leader(waitlist::run_waitlist_worker(replica.clone()));
         }
-        if let Some(net) = net {
-            let wanted = resources.shared.settings.cluster.replication.replicas.into();
-            self.spawn(rebalancer::run_rebalancer(Arc::clone(net) as _, replica.clone(), wanted));
-            self.spawn(migration::run_move_worker(replica.clone()));
-            self.spawn(marquee_cluster::shard_moves::run_shard_move_worker(replica.clone()));
+        if net.is_some() {
+            workers.spawn_for_leader(marquee_cluster::shard_moves::run_shard_move_worker(replica.clone()));
         }
+        self.workers.lock().insert(replica.id(), (workers.tasks, workers.stopping));
     }
 
-    /// Runs a background service until the group closes. The service runs its loop in a [`Worker`], which
-    /// restarts the loop and reports its health.
-    fn spawn(&self, service: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.spawn(self.stopping.clone().run_until_cancelled_owned(Box::pin(service)));
-    }
-}
-
-impl GroupManager {
     /// Starts the background tasks that adapt the Raft timeouts, detect dead leaders, and open and close
     /// replicas. A replica is opened when the cluster directory assigns its group to this node, or when a peer
     /// sends a Raft message for that group.
@@ -705,11 +683,6 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Availa
         }
         worker.record_success();
     }
-}
-
-/// Publishes a replica's public state to the feed, on a blocking thread.
-async fn publish_on_blocking_thread(replica: Replica) -> Result<(), Failure> {
-    tokio::task::spawn_blocking(move || replica.publish_all()).await.unwrap_or(Err(Failure::Stopping))
 }
 
 /// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the

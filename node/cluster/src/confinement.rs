@@ -21,7 +21,7 @@ use marquee_replication::transport::{
     BanNotice, PeerStarts, RejectionReason, StartComparison, send_join_request,
 };
 use marquee_replication::trust::{ClusterAuthority, Validity};
-use marquee_replication::{NodeId, NodeStart};
+use marquee_replication::{GroupId, NodeId, NodeStart};
 use marquee_state::directory::{
     ConfinedOffice, DirectoryView, JoiningNodeKey, NodeStatus, OfficeKeys, SharedDirectoryView, TokenHash,
 };
@@ -43,6 +43,22 @@ pub const FORM_KEY_NAME: &str = "forms";
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(60);
 /// Retry delay after a failed renewal, and the timeout for each peer.
 const RENEWAL_RETRY_DELAY: Duration = Duration::from_secs(3);
+
+/// Returns whether `group` is run by a confined box office other than the node `own`, which then must not act on the
+/// group's behalf. `membership` names the box offices before the directory is loaded.
+#[must_use]
+pub fn is_remote_box_office(
+    view: &DirectoryView,
+    membership: Option<&ClusterMembership>,
+    own: NodeId,
+    group: GroupId,
+) -> bool {
+    let founder = NodeId(group.0);
+    founder != own
+        && (view.office_of(group).is_some()
+            || membership.is_some_and(|stored| stored.is_confined_office(founder)))
+        && !view.is_adopted(group)
+}
 
 /// The cluster's public keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

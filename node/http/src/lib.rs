@@ -213,10 +213,9 @@ impl App {
     /// that is not trusted with the cluster's secrets.
     #[must_use]
     pub fn is_remote_box_office(&self, group: GroupId) -> bool {
-        let founder = NodeId(group.0);
-        founder != self.geo.local_node_id()
-            && (self.replica.context().views.current().office_of(group).is_some()
-                || self.net.as_ref().is_some_and(|net| net.belonging.is_confined_office(founder)))
+        let view = self.replica.context().views.current();
+        let membership = self.net.as_ref().map(|net| &*net.belonging);
+        marquee_cluster::confinement::is_remote_box_office(&view, membership, self.geo.local_node_id(), group)
     }
 
     /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.
@@ -231,8 +230,12 @@ impl App {
     #[must_use]
     pub fn is_box_office_only(&self, venue: u32) -> bool {
         let view = self.replica.context().views.current();
-        let node = NodeId(view.group_of_venue(venue).0);
-        view.is_box_office(node) && node != self.geo.local_node_id() && !self.is_peer_alive(node)
+        let group = view.group_of_venue(venue);
+        let node = NodeId(group.0);
+        view.is_box_office(node)
+            && !view.is_adopted(group)
+            && node != self.geo.local_node_id()
+            && !self.is_peer_alive(node)
     }
 
     /// Returns whether a majority of the group's voters appear live. A partitioned leader does not step down,

@@ -54,6 +54,6 @@ pub use crate::compat::backup::*;
 /// The steps of a backup and a restore that need no files or threads. The cluster simulator runs them.
 pub mod steps {
     pub use super::group_copy::CopyInfo;
-    pub use super::restore::{new_machine, read_holdings, resolve_restored_moves};
+    pub use super::restore::{adopt_box_offices, new_machine, read_holdings, resolve_restored_moves};
     pub use super::selection::{Selection, Selector, SnapshotOpener};
 }

@@ -20,12 +20,14 @@ use marquee_cluster::shard_moves;
 use marquee_ledger::FatalError;
 use marquee_ledger::rollback::RollbackCause;
 use marquee_replication::{
-    GroupId, NodeId, Restoration, RestoreError, RestoredGroup, StoreError, StoreOptions,
+    GroupId, NodeId, OfflineEntry, Restoration, RestoreError, RestoredGroup, StoreError, StoreOptions,
 };
 use marquee_state::catalog::presentation::ImageHash;
-use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, NodeStatus};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_state::machine::{Answer, GroupStateMachine, Subscribers, encode_command};
+use marquee_state::machine::{
+    Answer, Command, GroupStateMachine, RegisteredPart as _, Subscribers, encode_command,
+};
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
 
@@ -245,10 +247,12 @@ fn build_data_dir(
         let restored = restoration.open_group(group, new_machine(group))?;
         let mut entry = rollback::log_entry(group, RollbackCause::Restore, restored.level(), now_ms);
         for command in late_erasures.remove(&group).unwrap_or_default() {
-            entry.level = entry.level.max(command.level());
-            entry.commands.push(encode_command(&command));
+            push_command(&mut entry, &command);
         }
         restored.finish(beginning.node, now_ms)?;
+        if group == DIRECTORY_GROUP {
+            adopt_box_offices(&restoration, &|group| found.contains_key(&group), beginning.node, &mut entry)?;
+        }
         // The group's log is now ahead of its state, so nothing else can be applied to it.
         restoration.append_entry(group, &entry)?;
     }
@@ -279,6 +283,39 @@ fn build_data_dir(
     }
     let BackupPreamble { node, cluster, .. } = beginning;
     Ok(RestoreSummary { node, cluster, found, lost: members, missing, stale, resolved_moves, problems })
+}
+
+fn push_command(entry: &mut OfflineEntry, command: &Command) {
+    entry.level = entry.level.max(command.level());
+    entry.commands.push(encode_command(command));
+}
+
+/// Adds commands to the directory's `entry` that give the restored groups of confined box offices to `node`. The node
+/// must not conclude this from leading such a group, because a compromised box office can hand over its leadership. A
+/// stolen box office's group is left out, because its log may be forged.
+///
+/// # Errors
+/// If the restored directory cannot be read.
+pub fn adopt_box_offices(
+    restoration: &Restoration,
+    is_restored: &dyn Fn(GroupId) -> bool,
+    node: NodeId,
+    entry: &mut OfflineEntry,
+) -> Result<(), RestoreBackupError> {
+    let state = restoration.snapshot()?;
+    for change in Directory::new(&state, &DIRECTORY_GROUP.table_prefix()).all_as_changes()? {
+        let directory::Change::Office(office) = change else { continue };
+        if office.node == node || office.stolen_ms.is_some() || !is_restored(office.group()) {
+            continue;
+        }
+        for command in [
+            directory::Command::SetStatus { node: office.node, status: NodeStatus::Removed },
+            directory::Command::AdoptGroup { group: office.group(), node },
+        ] {
+            push_command(entry, &Directory::command(None, command));
+        }
+    }
+    Ok(())
 }
 
 /// Returns a state machine for restoring a group. Nothing listens to its changes.

@@ -9,17 +9,18 @@ use bytes::Bytes;
 use http_body_util::Full;
 use marquee_ledger::{AccountId, OrderId, Request};
 use marquee_node::accounts::{self, Role, Roles, SessionId};
+use marquee_node::backup;
 use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
 use marquee_node::cluster::identity::{BanReason, MembershipFileError};
 use marquee_node::cluster::join_protocol::{self, JoinError};
 use marquee_node::cluster::queries::accounts::AccountByEmail;
 use marquee_node::cluster::queries::orders::OrdersByIdQuery;
 use marquee_node::directory::{self, ConfinedOffice, DIRECTORY_GROUP, NodeStatus};
-use marquee_node::http::App;
+use marquee_node::http::{App, routes};
 use marquee_node::keys::KeyFolder;
 use marquee_node::machine::{Answer, Command, encode_command};
 use marquee_node::messages::{self, MessageDraft, MessageId, MessageSubject};
-use marquee_node::node::{ServeError, describe_node};
+use marquee_node::node::{ServeError, describe_node, store_options};
 use marquee_node::replica::Failure;
 use marquee_node::selling::codes::{CodeError, TicketClaims, TicketKeys};
 use marquee_replication::transport::{TrafficKind, call};
@@ -28,6 +29,7 @@ use marquee_replication::{GroupId, NodeId};
 use serde_json::{Value, json};
 
 use crate::cluster::PASSWORD;
+use crate::images::write_backup;
 use crate::sales_fixture;
 use crate::test_cluster::{prepare_data_dir, with_timeout};
 use crate::test_node::{build_request, send};
@@ -116,10 +118,7 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
         (fair.verify_code(1, &foreign), fair.trusted_key_numbers(&other)),
         (Err(CodeError::Invalid), vec![1])
     );
-    let listed = fair
-        .send_as_operator(1, "GET", marquee_node::http::routes::TICKET_KEYS.path, &Value::Null)
-        .await
-        .json();
+    let listed = fair.send_as_operator(1, "GET", routes::TICKET_KEYS.path, &Value::Null).await.json();
     assert_eq!(listed["keys"][1]["venues"], json!([fair.on_sale.venue.to_string()]), "{listed}");
     for to in [2, BOX_OFFICE_NODE].map(GroupId) {
         let entrust = directory::Command::Entrust { venue: other.venue.partition(), to };
@@ -429,5 +428,38 @@ async fn booking_page_of_the_office_keeps_the_bookings_of_other_venues_in_the_br
     let expected = format!("marquee_bookings={}:{}.{other};", order.id, order.token);
     let mut set_cookies = page.headers.get_all("set-cookie").iter();
     assert!(set_cookies.any(|cookie| cookie.to_str().unwrap().starts_with(&expected)), "{page:?}");
+    fair.trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn venue_of_an_office_sells_and_moves_after_a_restore() {
+    let mut fair = BoxOfficeCluster::open_confined().await;
+    let order = fair.buy(1, 0).await;
+    let code = fair.ticket_code(&order).await;
+    let [safe, data] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let key = write_backup(fair.app(1), safe.path()).await;
+    let town = &mut fair.trio.town;
+    for node in [BOX_OFFICE_NODE, 2, 1] {
+        town.stop(node).await;
+    }
+    town.settings_mut(1).storage.data_dir = data.path().to_owned();
+    let options = store_options(&town.settings(1)).unwrap();
+    backup::restore(&[(safe.path().join("backup"), key)], &options, DAY).unwrap();
+    town.start(1).await;
+    town.wait_for_leader(BOX_OFFICE_NODE, 1).await;
+    // From the second start on, the node knows the box office before it has read the directory.
+    town.stop(1).await;
+    town.start(1).await;
+    for group in 1..=3 {
+        town.wait_for_leader(group, 1).await;
+    }
+
+    let reopened = town.send(1, "POST", routes::SALES_REOPENING.path, &Value::Null).await;
+    assert_eq!(reopened.status, 200, "{reopened:?}");
+    assert!(!fair.app(1).is_box_office_only(fair.on_sale.venue.partition()));
+    assert_eq!(fair.ticket_code(&order).await, code);
+    fair.buy(1, 1).await;
+    fair.trio.move_venue(&fair.on_sale, 1).await;
+    fair.buy(1, 2).await;
     fair.trio.close().await;
 }

@@ -12,7 +12,9 @@ use marquee_ledger::{
 };
 use marquee_node::catalog::entity::{EventDetails, EventKind, VenueDetails, VenueKind};
 use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
-use marquee_node::directory::{Command, GroupKind, NodeStatus, Outcome};
+use marquee_node::directory::{
+    Command, GroupKind, NodeDescription, NodeStatus, OfficeKeys, Outcome, TokenHash,
+};
 use marquee_replication::{GroupId, NodeId};
 use parking_lot::Mutex;
 
@@ -251,13 +253,29 @@ impl AdminClient {
     }
 
     pub(super) async fn join_node(&mut self, group: GroupKind) -> Option<()> {
+        let issue = |hash, expires_ms| Command::IssueToken { hash, expires_ms };
+        self.join_with(issue, |token, facts| Command::Join { token, facts, group }).await
+    }
+
+    /// Adds a box office that the directory lists as confined. The simulated network does not filter its requests.
+    pub(super) async fn join_confined_office(&mut self) -> Option<()> {
+        let keys = OfficeKeys { identity: [1; 32], ticket: [2; 32], salt: [3; 32] };
+        let issue = |hash, expires_ms| Command::IssueOfficeToken { hash, expires_ms };
+        self.join_with(issue, |token, facts| Command::JoinOffice { token, facts, keys }).await
+    }
+
+    async fn join_with(
+        &mut self,
+        issue: fn(TokenHash, u64) -> Command,
+        join: impl FnOnce(TokenHash, NodeDescription) -> Command,
+    ) -> Option<()> {
         let mut hash = [0; 32];
         hash[..16].copy_from_slice(&self.visitor.dice.next_u128().to_be_bytes());
         let expires_ms = START_MS + 1_000_000_000;
-        self.send_directory_command(Command::IssueToken { hash, expires_ms }).await?.ok()?;
+        self.send_directory_command(issue(hash, expires_ms)).await?.ok()?;
         // The node's number is not known yet, so it gets a temporary name and is renamed when it starts.
         let newcomer = node_facts(NodeId(1), &format!("newcomer-{:x}", self.visitor.dice.next_u128()));
-        match self.send_directory_command(Command::Join { token: hash, facts: newcomer, group }).await? {
+        match self.send_directory_command(join(hash, newcomer)).await? {
             Ok(Outcome::Joined(node)) => {
                 note!(self.visitor.public.trace, "operator: {} joins", node_name(node));
                 self.board.0.starts.lock().push(node);

@@ -17,12 +17,11 @@ use marquee_node::cluster::context::NodeContext;
 use marquee_node::cluster::leader_client::LeaderClient;
 use marquee_node::cluster::net::{PeerLiveness, is_peer_alive};
 use marquee_node::cluster::public_cache::PublicCache;
+use marquee_node::cluster::rpc_server;
 use marquee_node::cluster::timekeeper::{self, Timekeeper};
-use marquee_node::cluster::{divergence_repair, migration, rebalancer, rpc_server};
 use marquee_node::directory::{DirectoryView, NodeDescription, SharedDirectoryView};
 use marquee_node::groups::{
-    AvailabilityChanges, groups_to_open, run_availability_feed, run_leadership_worker, run_state_feed,
-    should_open_group, voter_groups,
+    AvailabilityChanges, GroupWorkers, groups_to_open, should_open_group, voter_groups,
 };
 use marquee_node::levels;
 use marquee_node::machine::CommitListener;
@@ -40,8 +39,6 @@ use marquee_replication::{
     GroupError, GroupId, GroupNetwork, GroupOptions, InjectedBugs, Level, NodeId, NodeStart,
     SimulationOptions, Store, StoreOptions, timeouts_for_round_trip,
 };
-use marquee_services::office::branches;
-use marquee_services::selling::{promo_codes, waitlist_offers};
 use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
@@ -531,8 +528,7 @@ impl GroupManager {
         others.map(|member| member.id).filter(|node| *node != self.settings.node).collect()
     }
 
-    /// Opens a group's replica and starts its workers, including the outbox, the availability publisher and
-    /// the rebalancer (`steward`).
+    /// Opens a group's replica and starts its workers.
     async fn open_group(self: &Arc<Self>, group: GroupId, founds: bool) -> Result<(Replica, Outbox), String> {
         let (door, dirty) = (Arc::<TaskChannel>::default(), Arc::<AvailabilityChanges>::default());
         let mut options = GroupOptions::new(group, self.settings.node, self.keeper.clock());
@@ -555,29 +551,10 @@ impl GroupManager {
         let replica =
             Replica::open(&self.store, options, listeners).await.map_err(|error| error.to_string())?;
         let outbox = Outbox::new(replica.clone(), self.gateways.clone(), door);
-        let stopping = CancellationToken::new();
-        tokio::spawn(run_leadership_worker(
-            replica.clone(),
-            outbox.clone(),
-            Some(self.gossip.clone()),
-            stopping,
-        ));
-        tokio::spawn(run_availability_feed(replica.clone(), dirty));
-        // Publish inline instead of on a blocking thread. The simulation has only one thread anyway.
-        let publish = async |replica: Replica| replica.publish_all();
-        tokio::spawn(run_state_feed(replica.clone(), self.feed.clone(), publish));
-        tokio::spawn(migration::run_move_worker(replica.clone()));
-        tokio::spawn(divergence_repair::run_repair_worker(replica.clone(), self.gossip.clone()));
-        if self.settings.has_offices {
-            tokio::spawn(branches::run_branch_sync_worker(replica.clone()));
-            tokio::spawn(migration::takeover::run_takeover_worker(replica.clone(), self.settings.node));
-        }
-        if self.settings.has_commerce {
-            tokio::spawn(promo_codes::run_code_copy_worker(replica.clone()));
-            tokio::spawn(waitlist_offers::run_offer_worker(replica.clone(), true));
-        }
-        let presence: Arc<dyn PeerLiveness> = Arc::clone(self) as _;
-        tokio::spawn(rebalancer::run_rebalancer(presence, replica.clone(), self.settings.replicas));
+        GroupWorkers::new(self.settings.node, replica.clone(), CancellationToken::new())
+            .in_cluster(Arc::clone(self) as _, self.gossip.clone(), self.feed.clone(), self.settings.replicas)
+            .simulated(self.settings.has_offices, self.settings.has_commerce)
+            .start(outbox.clone(), dirty, true);
         Ok((replica, outbox))
     }
 

@@ -143,6 +143,14 @@ impl DirectoryView {
         self.groups.get(&GroupId(node.0)).is_some_and(|group| group.kind == GroupKind::Solo)
     }
 
+    /// Returns whether a restore gave a box office's group to another node.
+    #[must_use]
+    pub fn is_adopted(&self, group: GroupId) -> bool {
+        self.groups
+            .get(&group)
+            .is_some_and(|record| record.kind == GroupKind::Solo && record.preferred.0 != group.0)
+    }
+
     /// Returns the confined box offices, including removed ones.
     #[must_use]
     pub const fn offices(&self) -> &BTreeMap<NodeId, Arc<ConfinedOffice>> {

@@ -148,8 +148,12 @@ impl Backup {
             }
             for group in self.groups.keys() {
                 let restored = restoration.open_group(*group, steps::new_machine(*group))?;
-                let entry = rollback::log_entry(*group, RollbackCause::Restore, restored.level(), now_ms);
+                let mut entry = rollback::log_entry(*group, RollbackCause::Restore, restored.level(), now_ms);
                 restored.finish(self.node, now_ms)?;
+                if *group == marquee_node::directory::DIRECTORY_GROUP {
+                    let is_restored = |group| self.groups.contains_key(&group);
+                    steps::adopt_box_offices(&restoration, &is_restored, self.node, &mut entry)?;
+                }
                 restoration.append_entry(*group, &entry)?;
             }
             Ok(())

@@ -29,7 +29,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use marquee_ledger::{HallId, Order, OrderId, PerformanceId};
-use marquee_node::directory::GroupKind;
 use marquee_node::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::office::read_ledger;
@@ -133,7 +132,7 @@ fn set_up_cluster(world: &mut World, scenario: Scenario) -> Option<[PerformanceS
     wait_for(world, async move {
         admin.grow_cluster(nodes - u64::from(scenario.has_box_office)).await?;
         if scenario.has_box_office {
-            admin.join_node(GroupKind::Solo).await?;
+            admin.join_confined_office().await?;
         }
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);
         Some(())
