@@ -230,7 +230,10 @@ impl RaftLogReader<Consensus> for GroupLog {
         start: u64,
         end: u64,
     ) -> Result<Vec<ConsensusEntry>, io::Error> {
-        self.read_entries(start, end, READ_BYTES_MAX)
+        let entries = self.read_entries(start, end, READ_BYTES_MAX);
+        // A former leader's replication tasks may still read while it purges as a follower. An error would stop
+        // Raft, and later entries would leave a gap. Raft treats an empty result as a heartbeat.
+        if start < self.first_index() { Ok(Vec::new()) } else { entries }
     }
 
     async fn read_vote(&mut self) -> Result<Option<ConsensusVote>, io::Error> {
@@ -325,5 +328,27 @@ impl RaftLogStorage<Consensus> for GroupLog {
         }
         Self::mark_flushed(&self.flushed_sender, Some(upto.index + 1));
         self.write_change(LogChange::Purge { upto }).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::StoreOptions;
+
+    #[tokio::test]
+    async fn a_replication_read_that_a_purge_overtakes_returns_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Store::open(StoreOptions::new(folder.path())).unwrap();
+        let empty = LogMetadata { vote: None, purged: None, last: None, deleted: None };
+        let mut log = GroupLog::new(store.clone(), GroupId(1), &empty).unwrap();
+        let log_id = |index| to_log_id(LogPoint { term: 1, index });
+        let entries =
+            (0..4).map(|index| ConsensusEntry { log_id: log_id(index), payload: EntryPayload::Blank });
+        log.append(entries, IOFlushed::noop()).await.unwrap();
+        log.purge(log_id(1)).await.unwrap();
+        assert_eq!(log.limited_get_log_entries(1, 4).await.unwrap(), []);
+        assert_eq!(log.limited_get_log_entries(2, 4).await.unwrap().len(), 2);
+        store.close().await.unwrap();
     }
 }

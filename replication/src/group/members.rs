@@ -1,6 +1,7 @@
 //! Group membership and membership changes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, Fatal, RaftError};
@@ -12,7 +13,7 @@ use super::consensus::{Consensus, ConsensusMembership, decode_membership};
 use super::options::GroupOptions;
 use super::state::GroupState;
 use crate::identity::{GroupId, NodeId};
-use crate::machine::{Machine, MachineError};
+use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::{Store, StoreError};
 
@@ -146,11 +147,11 @@ pub fn groups_with_voter(store: &Store, node: NodeId) -> Result<BTreeSet<GroupId
     Ok(groups)
 }
 
-type GroupRaft<M> = Raft<Consensus, GroupState<M>>;
+type GroupRaft = Raft<Consensus, GroupState>;
 
 /// See [`Group::set_members`](crate::Group::set_members).
-pub(super) async fn set_members<M: Machine>(
-    raft: &GroupRaft<M>,
+pub(super) async fn set_members(
+    raft: &GroupRaft,
     options: &GroupOptions,
     voters: BTreeSet<NodeId>,
     learners: BTreeSet<NodeId>,
@@ -187,14 +188,14 @@ pub(super) async fn set_members<M: Machine>(
 }
 
 /// Returns the members according to the latest membership entry in the log.
-fn effective_members<M: Machine>(raft: &GroupRaft<M>) -> Members {
+fn effective_members(raft: &GroupRaft) -> Members {
     Members::new(&raft.server_metrics().borrow_watched().membership_config)
 }
 
 /// Waits until the joining nodes respond and have nearly caught up, and a majority of the new voters
 /// responds. Otherwise the change could not commit, and would stall a group that currently has a quorum.
-async fn wait_for_catch_up<M: Machine>(
-    raft: &GroupRaft<M>,
+async fn wait_for_catch_up(
+    raft: &GroupRaft,
     options: &GroupOptions,
     voters: &BTreeSet<NodeId>,
     joining: &BTreeSet<NodeId>,
@@ -209,7 +210,9 @@ async fn wait_for_catch_up<M: Machine>(
                 return Err(MembershipChangeError::NotHome { home });
             };
             let is_near = |node: &NodeId| lags.get(node).is_some_and(|entries| *entries <= PROMOTION_LAG_MAX);
-            let answers = |node: &NodeId| *node == options.node || !is_unresponsive(&metrics, options, *node);
+            let answers = |node: &NodeId| {
+                *node == options.node || !is_unresponsive(&metrics, options.timeouts.election_max, *node)
+            };
             let answering = voters.iter().filter(|node| answers(node)).count();
             if joining.iter().all(|node| is_near(node) && answers(node)) && answering * 2 > voters.len() {
                 return Ok(());
@@ -222,14 +225,10 @@ async fn wait_for_catch_up<M: Machine>(
     }
 }
 
-/// Returns whether a replica has not responded to this leader within the maximum election timeout.
-pub(super) fn is_unresponsive(
-    metrics: &RaftMetrics<Consensus>,
-    options: &GroupOptions,
-    node: NodeId,
-) -> bool {
+/// Returns whether a replica has not responded to this leader within `timeout`.
+pub(super) fn is_unresponsive(metrics: &RaftMetrics<Consensus>, timeout: Duration, node: NodeId) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| heard.get(&node).copied().flatten());
-    heard.is_none_or(|heard| heard.elapsed() > options.timeouts.election_max)
+    heard.is_none_or(|heard| heard.elapsed() > timeout)
 }
 
 /// Returns each replica's lag in entries, or `None` if this node is not the leader.

@@ -172,14 +172,14 @@ impl InjectedBug {
     const fn proof(self) -> (&'static str, &'static str) {
         match self {
             Self::LogUnsynced => ("power-cut", "was acknowledged but is missing from the ledger"),
-            Self::ProgressUnwritten => ("log-replay", "on node n3 differ from another replica's"),
-            Self::AppliedTwice => ("log-replay", "on node n3 differ from another replica's"),
+            Self::ProgressUnwritten => ("log-replay", "comes after entry"),
+            Self::AppliedTwice => ("log-replay", "but only 1 tickets were requested"),
             Self::TermIgnored => ("lagging-candidate", "was acknowledged but is missing from the ledger"),
             Self::EpochUnchecked => ("deposed-leader", "is not linearizable"),
             Self::Uncompared => ("diverged-follower", "differ between nodes"),
             Self::ClockUncompared => ("wrong-clock", "ms ahead"),
             Self::StartsUncompared => ("outdated-disks", "a node with outdated disks was not rejected"),
-            Self::PagesUnchecked => ("flipped-keys", "differ between nodes"),
+            Self::PagesUnchecked => ("flipped-keys", "a record is damaged: its checksum does not fit"),
             Self::SeizedByTimeout => ("unanswered-recall", "a seat was sold twice"),
             Self::StaleBackup => ("restore", "is lost after a rollback"),
             Self::RefundKeyReused => ("restore", "-refund-0 was issued twice"),

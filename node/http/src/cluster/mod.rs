@@ -13,6 +13,7 @@ pub(crate) mod nearest;
 pub mod onsale_plan;
 mod paused_sales;
 pub mod placement_rules;
+mod quorums;
 pub mod rebalance;
 mod reconciliation;
 mod shard_moves;
@@ -44,7 +45,6 @@ use serde::Deserialize;
 pub use status_collection::collect_cluster_status;
 use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
 use utoipa::ToSchema;
-use utoipa_axum::routes;
 
 use super::accounts::second_factor;
 use super::api::timestamps::format_timestamp;
@@ -54,6 +54,7 @@ use super::routing::Routes;
 use super::{App, kinds, routes};
 #[doc(hidden)]
 pub use crate::compat::cluster::*;
+use crate::routing::erased_handler::routes;
 
 /// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
 pub const CLOCK_OFFSET_GOSSIP_KEY: &str = "clock";
@@ -304,6 +305,7 @@ async fn remove_node(
         return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
     }
     let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
+    Box::pin(quorums::check_removal(&app, node)).await?;
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
     office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await
 }

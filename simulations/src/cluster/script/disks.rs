@@ -25,7 +25,9 @@ pub(super) fn cut_power_after_sale(world: &mut World) -> Option<()> {
 /// A follower applies a hold that has no idempotency key, syncs its state and restarts.
 pub(super) fn replay_log(world: &mut World) -> Option<()> {
     begin_without_bugs(world)?;
-    world.restart(FOLLOWER)?;
+    world.cut_power(0);
+    world.wait_until_ready()?;
+    world.wait_for_preferred_leader()?;
     // The bug `progress_unwritten` affects every third entry.
     while world.metrics(LEADER)?.last_index % 3 != 2 {
         world.send(&ClientRequest::Touch(GROUP))?;
