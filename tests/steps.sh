@@ -16,9 +16,6 @@ step() {
 # skip "NAME: REASON": records a check that cannot run on this machine.
 skip() { summary+=("skipped $1"); }
 
-# flaky "NAME: DETAILS": records a check that passed only when it was repeated.
-flaky() { summary+=("flaky   $1"); }
-
 has_failed() { [[ "${summary[*]}" == *"FAILED  "* ]]; }
 
 # Prints the summary and exits, with status 1 if a step failed.
