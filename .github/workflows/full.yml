@@ -1,32 +1,36 @@
-# The slow checks, every night. The container is privileged so that tests can create network namespaces.
+# The slow checks, every night and before a release. The container is privileged so that tests can create network namespaces.
 name: full
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+  workflow_call:
 permissions:
   contents: read
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
 jobs:
   full:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.95.0-bookworm
       options: --privileged --init
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
           # The rolling upgrade builds the latest release from history.
           fetch-depth: 0
+          persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: rustup toolchain install
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: apt-get update && apt-get install -y --no-install-recommends etcd-server postgresql-15
-      - uses: Swatinem/rust-cache@v2
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: tests/run full
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
         with:
-          name: output
+          name: full-output
           path: |
             tests/output/*.log
             tests/output/audits
