@@ -3,7 +3,7 @@
 
 #![doc(hidden)]
 
-pub use crate::{follower_notifications as news, reminders as reminding, search as finding};
+pub use marquee_services::{finding, news, reminding};
 
 pub(crate) mod accounts {
     pub use crate::accounts::AccountService as Service;

@@ -76,6 +76,6 @@ pub mod http {
 
 /// Review state and services.
 pub mod reviews {
-    pub use marquee_services::catalog::reviews as service;
+    pub use marquee_services::reviews as service;
     pub use marquee_state::reviews::*;
 }

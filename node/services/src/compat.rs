@@ -210,11 +210,10 @@ pub(crate) mod selling {
     };
 
     pub mod books {
+        pub use marquee_cluster::books::{finding, minutes, takings};
+
+        pub use crate::selling::reports::MAX_SCANNED_ORDERS as LOOKED_MAX;
         pub use crate::selling::reports::*;
-        pub use crate::selling::reports::{
-            MAX_SCANNED_ORDERS as LOOKED_MAX, order_rate as minutes, order_search as finding,
-            revenue as takings,
-        };
 
         pub mod analysis {
             pub use crate::selling::reports::analysis::*;
