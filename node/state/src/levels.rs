@@ -31,7 +31,7 @@
 //!
 //! 1. **Add a level**, unless the latest one is still unreleased: record the current data format in `tests/recorded/`,
 //!    raise [`LATEST`], and add a row and a constant here. Below, `N` is the new level.
-//! 2. **Change the types.**
+//! 2. **Change the types.** If a type is public, exhaustive and released, `docs/compatibility.md` says where additions go.
 //!    - Give a new variant or struct `#[stored(since = N, fields = M)]`, where `M` is its number of fields.
 //!    - Put a new field last, with `#[stored(since = N)]` and `#[serde(default)]`, and leave `fields` unchanged. Its
 //!      default must mean "behave as before". A type can gain any number of fields this way.
