@@ -309,14 +309,13 @@ impl RunningMachine {
                 }
                 let ApplyProgress { now_ms, level, .. } = self.progress;
                 let position = EntryPosition { index: at.index, now_ms, level };
-                let mut answers = self.machine.apply(state, position, &commands)?;
+                let answers = self.machine.apply(state, position, &commands)?;
                 if answers.len() != commands.len() {
                     let (answers, commands) = (answers.len(), commands.len());
                     return Err(ResponseCountMismatch { answers, commands, index: at.index }.into());
                 }
                 marks.commands.fetch_add(commands.len() as u64, Ordering::Relaxed);
-                answers.truncate(callers);
-                EntryResponses::new(answers)
+                EntryResponses::new(if repeats { Box::new(answers.take(callers)) } else { answers })
             }
         };
         self.progress.applied = Some(at);
