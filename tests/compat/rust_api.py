@@ -10,7 +10,7 @@ from rust_syntax import Printer, untag
 from workspace import Json
 
 # A function or macro can have the same name as a module or type.
-SUFFIXES = {"function": "()", "macro": "!", "proc_macro": "!", "proc_derive": "!"}
+SUFFIXES = {"function": "()", "macro": "!", "proc_macro": "!"}
 # Stands for a type that has no released path. It may be renamed or exported.
 UNNAMED = "{unreleased}"
 # Macros generate these items and traits for their own use.
