@@ -67,6 +67,7 @@ pub mod load;
 pub mod migration;
 pub mod move_retry;
 pub mod net;
+pub mod opaque_arc;
 pub mod paused_sales;
 pub mod peers;
 pub mod placement_check;

@@ -52,6 +52,7 @@ pub use crate::compat::*;
 use catalog::layout_cache::HallLayoutCache;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;
+use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{Secret, Settings};
@@ -82,7 +83,7 @@ use web::staleness::StalenessTracker;
 /// State available to every handler: the node-wide state, plus the replica and services of one Raft group.
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct App(Arc<AppState>);
+pub struct App(OpaqueArc<AppState>);
 
 /// The contents of an [`App`].
 pub struct AppState {
@@ -181,7 +182,7 @@ impl App {
     /// Creates the handler state from its parts.
     #[must_use]
     pub fn new(parts: AppState) -> Self {
-        Self(Arc::new(parts))
+        Self(OpaqueArc::new(parts))
     }
 
     /// Returns the service for accounts and sessions.

@@ -42,6 +42,7 @@ use tokio::sync::watch;
 
 use crate::context::NodeContext;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
+use crate::opaque_arc::OpaqueArc;
 use crate::public_cache::PublicState;
 use crate::read_witness;
 use crate::rpc::GroupStatus;
@@ -58,7 +59,7 @@ pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// A handle to this node's replica of a group. Cheap to clone.
 #[derive(Clone)]
-pub struct Replica(Arc<ReplicaInner>);
+pub struct Replica(OpaqueArc<ReplicaInner>);
 
 struct ReplicaInner {
     group: Group<GroupStateMachine>,
@@ -120,7 +121,7 @@ impl Replica {
             false => Group::open(store, &network, group, machine).await?,
         };
         let namespace = LedgerNamespace::new(&id.table_prefix());
-        let replica = Self(Arc::new(ReplicaInner {
+        let replica = Self(OpaqueArc::new(ReplicaInner {
             group,
             id,
             namespace,

@@ -73,6 +73,7 @@ pub use gateway_webhooks::GatewayWebhookError;
 use in_flight::{InFlightCalls, SettledPayments};
 pub use lost_payments::{LostPayment, RecoveryError, RecoveryOutcome};
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
+use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, TraceContext};
 use marquee_cluster::workers::Worker;
@@ -104,7 +105,7 @@ pub type Gateways = BTreeMap<String, Arc<dyn PaymentGateway>>;
 
 /// Executes the ledger's tasks. Cheap to clone.
 #[derive(Clone)]
-pub struct Outbox(Arc<Inner>);
+pub struct Outbox(OpaqueArc<Inner>);
 
 struct Inner {
     replica: Replica,
@@ -180,7 +181,7 @@ impl Outbox {
     #[must_use]
     pub fn new(replica: Replica, gateways: Gateways, door: Arc<TaskChannel>) -> Self {
         let (notices, noticed) = mpsc::channel(notifications::QUEUE_CAPACITY);
-        Self(Arc::new(Inner {
+        Self(OpaqueArc::new(Inner {
             worker: replica.register_worker(TASKS_WORKER_NAME),
             replica,
             gateways,

@@ -57,6 +57,7 @@ use codes::TicketKeys;
 use hall::{HallMap, HallMapCache};
 use jiff::tz::TimeZone;
 use live::{LiveUpdates, SeatSnapshot, SeatWatch};
+use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_cluster::trace::BOOKING_TARGET;
@@ -73,7 +74,7 @@ use unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
 
 /// The sales service. Cheap to clone.
 #[derive(Clone)]
-pub struct SalesService(Arc<SalesServiceInner>);
+pub struct SalesService(OpaqueArc<SalesServiceInner>);
 
 struct SalesServiceInner {
     replica: Replica,
@@ -168,7 +169,7 @@ impl SalesService {
         keys: Arc<TicketKeys>,
         settings: &marquee_config::Cluster,
     ) -> Self {
-        Self(Arc::new(SalesServiceInner {
+        Self(OpaqueArc::new(SalesServiceInner {
             replica,
             live,
             halls: HallMapCache::new(),
