@@ -171,7 +171,8 @@ async fn buyer_above_the_purchase_limit_gets_a_place_that_leads_to_seats() {
     let load = &app.replica.context().load;
     let key = [("idempotency-key", "before-the-surge")];
     let first = show.post(&holds, &key, &one_seat()).await.json();
-    let _surge: Vec<_> = (0..app.settings.limits.purchases_in_flight).map(|_| load.purchases.enter()).collect();
+    let _surge: Vec<_> =
+        (0..app.settings.limits.purchases_in_flight).map(|_| load.purchases.enter()).collect();
 
     let place = show.post(&holds, &[], &one_seat()).await.assert_problem(429, "waiting-room");
     assert_eq!(show.post(&holds, &key, &one_seat()).await.json(), first, "a retry gets the first response");

@@ -156,7 +156,8 @@ impl<'a> Customer<'a> {
         while Instant::now() < deadline {
             tokio::time::sleep(Duration::from_secs(place.poll_after_seconds.unwrap_or(1))).await;
             let body = serde_json::json!({"token": place.token}).to_string();
-            let request = Request { method: "POST", path: &path, body: body.as_bytes(), ..Request::default() };
+            let request =
+                Request { method: "POST", path: &path, body: body.as_bytes(), ..Request::default() };
             let answer = self.connection.exchange(&request).await.map_err(no_response_result)?;
             if answer.status != 200 {
                 return Err(refusal_result(answer.status, answer.body));
@@ -166,7 +167,10 @@ impl<'a> Customer<'a> {
                 return Ok(pass);
             }
         }
-        Err(CustomerResult::Unanswered(format!("still in the waiting room after {} s", QUEUE_TIMEOUT.as_secs())))
+        Err(CustomerResult::Unanswered(format!(
+            "still in the waiting room after {} s",
+            QUEUE_TIMEOUT.as_secs()
+        )))
     }
 
     /// Orders the held seats and returns the order's id once it is booked.
