@@ -303,7 +303,7 @@ pub fn adopt_box_offices(
     entry: &mut OfflineEntry,
 ) -> Result<(), RestoreBackupError> {
     let state = restoration.snapshot()?;
-    for change in Directory::new(&state, &DIRECTORY_GROUP.table_prefix()).all_as_changes()? {
+    for change in directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix()).all_as_changes()? {
         let directory::Change::Office(office) = change else { continue };
         if office.node == node || office.stolen_ms.is_some() || !is_restored(office.group()) {
             continue;
