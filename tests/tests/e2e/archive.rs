@@ -126,7 +126,7 @@ async fn sell_kill_and_restore(fixture: &ArchiveFixture) -> String {
     let between = jiff::Timestamp::now().to_string();
     // After a crash, the node continues the same chain.
     node.kill();
-    node = fixture.start("first").await;
+    let node = fixture.start("first").await;
     fixture.buy(&venue, 2).await;
     fixture.wait_until_archived(5, &[]).await;
     fixture.wait_until_archived(3, &["--until", &between]).await;
@@ -210,7 +210,7 @@ async fn sales_continue_while_the_archive_is_unreachable_and_the_gap_is_recorded
     fs::rename(&archive, &away).unwrap();
     fs::write(&archive, "not a directory").unwrap();
 
-    node = fixture.start("node").await;
+    let node = fixture.start("node").await;
     let during = jiff::Timestamp::now().to_string();
     // Each purchase takes at least three entries.
     for _purchase in 0..110 {
@@ -278,7 +278,7 @@ async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_fi
     fixture.settings.insert_str(0, "erase_within = \"1s\"\n");
     let credentials = json!({"email": email, "password": password});
     for name in ["restored", "first"] {
-        node = fixture.start(name).await;
+        let node = fixture.start(name).await;
         let session = Client::new(&fixture.url).post("/v1/sessions", &credentials).await;
         assert_eq!(session.status, 401, "{name}");
         poll_until("the name to leave the files", async || (!has_name(name)).then_some(())).await;
