@@ -51,6 +51,7 @@ scripts! {
     halves_that_restart_apart_find_each_other: "split-restart",
     a_replica_change_survives_an_unreachable_and_drained_node: "blocked-replica-change",
     a_sale_survives_a_power_cut: "power-cut",
+    feeds_agree_after_a_power_cut: "stale-feed",
     a_restart_applies_no_entry_twice: "log-replay",
     flipped_keys_are_repaired: "flipped-keys",
     a_node_with_outdated_disks_is_replaced: "outdated-disks",

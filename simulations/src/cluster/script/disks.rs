@@ -18,7 +18,22 @@ pub(super) fn cut_power_after_sale(world: &mut World) -> Option<()> {
     world.wait_until_ready()?;
     world.buy(Admission::Free, 0)?;
     world.cut_power(0);
+    if world.options.sabotage.log_unsynced {
+        // Otherwise, the auditor may stop at a reused log index before it looks for the sale.
+        world.auditor.record_rollback();
+    }
     world.wait_until_ready()?;
+    world.end_script()
+}
+
+/// All nodes lose power after their feeds were synced, so the feeds have records but may lack later versions.
+pub(super) fn cut_power_after_feed_sync(world: &mut World) -> Option<()> {
+    world.begin_script()?;
+    let synced_pages = |world: &World| Some(world.node(FOLLOWER)?.disks.feed.last_synced_pages());
+    let before = synced_pages(world);
+    world.wait_until("the feed is synced", |world| synced_pages(world) != before)?;
+    world.cut_power(0);
+    world.reach(Situation::UnchangedRecordRepublished)?;
     world.end_script()
 }
 

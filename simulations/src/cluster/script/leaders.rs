@@ -5,6 +5,7 @@ use std::time::Duration;
 use marquee_replication::timeouts_for_round_trip;
 
 use super::steps::{Admission, FIRST_NODE, FOLLOWER, GROUP, LEADER};
+use crate::cluster::convergence;
 use crate::cluster::faults::UNTIL_HEALED_MS;
 use crate::cluster::frontend::{ClientRequest, ClientResponse};
 use crate::cluster::history::{Reply, SeatAction};
@@ -44,16 +45,27 @@ pub(super) fn let_lagging_node_campaign(world: &mut World) -> Option<()> {
     world.buy(Admission::Free, 0)?;
     world.stop(LEADER)?;
     world.network.heal();
+    let is_elected = |world: &World, node| world.metrics(node).is_some_and(|of| of.home == Some(node));
+    world.wait_until("a node is elected", |world| {
+        is_elected(world, FIRST_NODE) || is_elected(world, FOLLOWER)
+    })?;
+    if is_elected(world, FOLLOWER) {
+        world.auditor.record_violation("a node that lacks an acknowledged sale was elected".to_owned());
+    }
     world.reach(Situation::HeartbeatSlowerThanElection)?;
     world.end_script()
 }
 
-/// The leader gets a request while it transfers leadership to a node that has just been suspended.
+/// A leader hands over and gets a request. Its successor's announcement has arrived, but no Raft message has.
 pub(super) fn stall_handover(world: &mut World) -> Option<()> {
     world.begin_script()?;
-    world.pause(FOLLOWER)?;
+    world.wait_until("the followers catch up", convergence::have_same_index)?;
     world.send_in_background(LEADER, ClientRequest::HandOver(GROUP, FOLLOWER));
-    world.step();
+    world.cut_links(vec![(FIRST_NODE, LEADER), (FOLLOWER, LEADER)], UNTIL_HEALED_MS);
+    world.wait_until("another node leads", |world| world.leader().is_some_and(|node| node != LEADER))?;
+    let successor = world.leader()?;
+    let term = world.metrics(successor)?.term;
+    world.replica(LEADER)?.context().home_client.record_hint(GROUP, successor, term);
     world.send_in_background(LEADER, ClientRequest::Touch(GROUP));
     world.reach(Situation::RequestDuringHandover)?;
     world.end_script()

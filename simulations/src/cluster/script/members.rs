@@ -9,24 +9,20 @@ use crate::cluster::faults::UNTIL_HEALED_MS;
 use crate::cluster::situation::Situation;
 use crate::cluster::world::World;
 
-/// The interval at which a node compares its member list with a random peer's, in milliseconds.
-const COMPARISON_INTERVAL_MS: u64 = 5_000;
-const SUSPICION_ROUNDS_MAX: u32 = 40;
+/// A node first compares its member list with a peer's just after this time from its start, in milliseconds.
+const FIRST_COMPARISON_MS: u64 = 495;
+const SUSPICION_ROUNDS_MAX: u32 = 30;
 
-/// A node suspects both of its peers at the moment when they compare member lists. They choose a random partner for
-/// that, so the fault is repeated until one of them chooses this node.
+/// An isolated node suspects the leader, and reconnects just when a restarted node compares member lists. That node
+/// chooses a random partner, so the fault is repeated until it chooses the isolated one.
 pub(super) fn spread_suspicion(world: &mut World) -> Option<()> {
     world.begin_script()?;
-    let (all, peers) = ([FIRST_NODE, LEADER, FOLLOWER], [FIRST_NODE, LEADER]);
     for _round in 0..SUSPICION_ROUNDS_MAX {
-        // Suspending every node makes the comparisons due, and no node notices the others' absence.
-        all.into_iter().try_for_each(|node| world.pause(node))?;
-        world.partition(&[FOLLOWER], &peers);
-        world.run_until(world.now_ms + COMPARISON_INTERVAL_MS);
-        world.resume(FOLLOWER)?;
-        world.wait_until("a node suspects its peers", |world| {
-            peers.iter().all(|peer| !considers_alive(world, FOLLOWER, *peer))
-        })?;
+        world.partition(&[FOLLOWER], &[FIRST_NODE, LEADER]);
+        world.wait_until("the leader is suspected", |world| !considers_alive(world, FOLLOWER, LEADER))?;
+        let comparison_ms = world.now_ms + FIRST_COMPARISON_MS;
+        world.restart(FIRST_NODE)?;
+        world.run_until(comparison_ms);
         world.heal();
         wait_for_full_membership(world)?;
         if Situation::SuspicionFromMemberList.is_reached() {

@@ -54,7 +54,8 @@ impl Script {
         "split-restart": members::restart_during_partition => [DisjointMemberships],
         "blocked-replica-change": members::block_replica_change =>
             [VoterChangeBlocked, RemovedLeaderWithoutPreferredNode],
-        "power-cut": disks::cut_power_after_sale => [PowerCut, UnchangedRecordRepublished],
+        "power-cut": disks::cut_power_after_sale => [PowerCut],
+        "stale-feed": disks::cut_power_after_feed_sync => [UnchangedRecordRepublished],
         "log-replay": disks::replay_log => [],
         "flipped-keys": disks::flip_keys => [BitFlipRepaired],
         "outdated-disks": disks::restart_with_outdated_disks => [OutdatedDisksRejected],
