@@ -13,8 +13,8 @@ from workspace import Json
 SUFFIXES = {"function": "()", "macro": "!", "proc_macro": "!"}
 # Stands for a type that has no released path. It may be renamed or exported.
 UNNAMED = "{unreleased}"
-# Macros generate these items and traits for their own use.
-MACRO_INTERNALS = re.compile(r"\b(__path_|__dev::|StructuralPartialEq|TrivialClone)")
+# A program cannot call `Drop`, and macros generate the others for their own use.
+IGNORED = re.compile(r"\b(drop::Drop|__path_|__dev::|StructuralPartialEq|TrivialClone)")
 
 
 class Item(NamedTuple):
@@ -80,7 +80,7 @@ class Api:
                 name, child = details["name"], self.resolve(Item(item.crate, details["id"]))
             if details.get("is_glob"):
                 globbed |= {} if child in importers else self.children(child, (*importers, item))
-            elif not details.get("is_stripped") and not MACRO_INTERNALS.match(name):
+            elif not details.get("is_stripped") and not IGNORED.match(name):
                 explicit[name + SUFFIXES.get(self.inner(child)[0], "")] = child
         return globbed | explicit
 
@@ -147,7 +147,7 @@ class Api:
                 for member in (self.json(Item(crate, member_id)) for member_id in block["items"])
                 if "assoc_type" in member["inner"]
             )
-            if UNNAMED not in name and not MACRO_INTERNALS.search(name):
+            if UNNAMED not in name and not IGNORED.search(name):
                 yield name, printer.generics(block["generics"]) + " ".join(types)
 
     def impls(self, item: Item) -> list[Json]:

@@ -46,6 +46,7 @@ RUST_CASES: list[tuple[str, str, list[str]]] = [
     ("pub fn f<T: Copy>(a: T) {}", "pub const fn f<T>(b: T) where T: Copy {}", []),
     ("#[derive(Clone)] pub struct S;", "#[doc(hidden)] #[derive(Clone)] pub struct S;", []),
     ("mod m { pub struct A; } pub fn f(_: m::A) {}", "pub struct B; pub fn f(_: B) {}", []),
+    ("pub struct S; impl Drop for S { fn drop(&mut self) {} }", "pub struct S;", []),
     ("pub fn f() {} pub use f as g;", "pub fn f() {} pub fn g() {}", []),
     ("pub struct S; pub fn f(_: S) {}", "mod m { pub struct S; } pub use m::*; pub fn f(_: m::S) {}", []),
     (
