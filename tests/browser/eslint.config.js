@@ -8,7 +8,7 @@ export default [
   // These files are older than the check. Do not add any.
   { ignores: ["node/pages/assets/seat-map/tiles.js", "node/pages/assets/switch-worker.js"] },
   js.configs.recommended,
-  // Tests also contain functions that run in the page.
+  // Tests also contain functions that run in a page or its service worker.
   { languageOptions: { globals: globals.browser } },
-  { files: ["tests/**"], languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ["tests/**"], languageOptions: { globals: { ...globals.nodeBuiltin, ...globals.serviceworker } } },
 ];
