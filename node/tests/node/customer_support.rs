@@ -120,7 +120,7 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     assert_eq!(helper.submit(&late, &at, &[("do", "remove")]).await.status, 403);
     let mut operator = staff_browser(&show, &[Role::Operator]);
     let desk = operator.get(&at).await;
-    assert_eq!(operator.submit(&desk, &at, &[("do", "remove")]).await.header("location"), "/support");
+    assert_eq!(operator.submit_once(&desk, &at, &[("do", "remove")]).await.header("location"), "/support");
     assert_eq!(operator.get(&at).await.status, 404);
     show.close().await;
 }

@@ -51,14 +51,16 @@ impl<'h> Browser<'h> {
         let mut unanswered = Self { cookies: self.cookies.clone(), ..*self };
         let first = self.submit_once(page, path, fields).await;
         // A guest without a cookie has no identity that a second request could share.
-        if !unanswered.cookies.is_empty() && repeated_forms::must_replay(path, &first) {
+        let has_identity =
+            ["marquee_guest", "marquee_access"].iter().any(|name| unanswered.cookies.contains_key(*name));
+        if has_identity && repeated_forms::must_replay(path, &first) {
             let second = unanswered.submit_once(page, path, fields).await;
             repeated_forms::assert_same_outcome(path, &first, &second);
         }
         first
     }
 
-    /// Like [`submit`](Self::submit), for a test that counts requests.
+    /// Like [`submit`](Self::submit), for a test that counts requests, or for the delete button of a larger form.
     pub(crate) async fn submit_once(
         &mut self,
         page: &TestResponse,

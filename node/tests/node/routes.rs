@@ -244,7 +244,7 @@ async fn guessable_routes_are_rate_limited() {
                 let mut browser = Browser::new(&house);
                 let page = browser.get(route.path).await;
                 let fields = [("email", email.as_str()), ("name", "Ann"), ("password", "correct horse")];
-                browser.submit(&page, route.path, &fields).await
+                browser.submit_once(&page, route.path, &fields).await
             };
             statuses.push(answer.status.as_u16());
         }

@@ -291,7 +291,7 @@ async fn organizer_schedules_messages_by_page_and_api() {
     assert!(body_text(&change).contains("value=\"after\" selected"), "{}", body_text(&change));
     let wrong = desk.submit(&change, &path, &[("id", &*id), ("days", "x")]).await;
     assert_eq!(wrong.status, 422);
-    expect_redirect(&desk.submit(&change, &path, &[("id", &*id), ("step", "delete")]).await);
+    expect_redirect(&desk.submit_once(&change, &path, &[("id", &*id), ("step", "delete")]).await);
     assert_eq!(listed().await, json!([]));
     show.close().await;
 }

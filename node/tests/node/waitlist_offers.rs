@@ -62,6 +62,7 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
         Box::pin(join(&show, &catcher, "ann@example.com", json!({"quantity": 10, "may_sit_apart": true})))
             .await;
     let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    browser.get("/session").await;
     let form = browser.get(&page).await;
     assert!(body_text(&form).contains("name=\"may_sit_apart\""), "{}", body_text(&form));
     let fields = [("quantity", "4"), ("price_category", ""), ("email", "bob@example.com")];

@@ -17,7 +17,7 @@ use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
 use marquee_ledger::promo_codes::normalize_code;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{HoldId, PerformanceId};
+use marquee_ledger::{HoldId, PerformanceId, RequestKey};
 use marquee_services::organizations::suspension;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
@@ -427,6 +427,8 @@ async fn place_hold(
     headers: &HeaderMap,
     posted: &PostedForm<BestAvailableForm>,
 ) -> Result<HoldId, Problem> {
+    /// Each ended hold costs a log entry. Beyond this number, the form places its hold without a key.
+    const ENDED_HOLDS_MAX: u32 = 8;
     let selling = &visit.app.selling;
     let performance = selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
     let form = &posted.form;
@@ -440,14 +442,19 @@ async fn place_hold(
     let request =
         HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options };
     let from = visit.app.limits.buyer_network(visit.caller.caller(), address);
-    let mut key = posted.content_idempotency_key();
+    let (mut key, mut ended_holds) = (posted.content_idempotency_key(), 0);
     loop {
         let pass = queue::admit_hold(&visit.app, (visit.caller.caller(), address, headers), id, key).await?;
         let hold = selling.place_hold_with_pass(from, key, request.clone(), pass).await?.hold;
         // A cached page repeats its `request` value, so the key may belong to a hold that has since ended.
-        if key.take().is_none() || selling.find_hold(hold)?.is_some() {
+        if key.is_none() || selling.find_hold(hold)?.is_some() {
             return Ok(hold);
         }
+        // The next key follows from the ended hold, so a repeated submission arrives at the same new hold.
+        ended_holds += 1;
+        key = key
+            .filter(|_key| ended_holds <= ENDED_HOLDS_MAX)
+            .map(|key| RequestKey { id: key.id.wrapping_add(hold.0), ..key });
     }
 }
 

@@ -123,6 +123,8 @@ async fn event_is_created_edited_and_deleted_unless_tickets_are_sold() {
         ("duration_min", "170"),
         ("age_rating", "12+"),
     ];
+    let draft = [("title", "Figaro"), ("kind", "concert"), ("language", "en")];
+    expect_redirect(&browser.submit(&refused, "/organizer/drafts", &draft).await);
     let made = browser.submit(&form, "/organizer/events/new", &good).await;
     let page = browser.follow(&made).await;
     assert_page(&page, 200, "Don Giovanni &#60;b&#62;🎶&#60;/b&#62;");

@@ -70,7 +70,7 @@ async fn a_room_is_scheduled_paused_and_removed() {
     assert!(body_text(&waiting).contains("data-testid=\"room-joined\""));
     assert_eq!(element_text(&waiting, "room-message"), "Back at noon");
 
-    expect_redirect(&organizer.submit(&form, &here, &[("action", "remove")]).await);
+    expect_redirect(&organizer.submit_once(&form, &here, &[("action", "remove")]).await);
     assert_eq!(expect_redirect(&guest.get(&queue).await), seats);
     show.close().await;
 }
