@@ -137,6 +137,11 @@ test("standing room has one quantity control, with and without JavaScript", asyn
     if (javaScriptEnabled) await page.screenshot({ path: join(SCREENSHOTS, "standing-room.png") });
     await page.getByRole("button", { name: "Continue" }).click();
     assert.match(await page.getByTestId("pay").innerText(), /\$60/);
+    await page.waitForLoadState();
+    await page.locator("[name=name]").fill("Ada");
+    await page.getByTestId("extend").click();
+    await page.getByTestId("extend").waitFor({ state: "detached" });
+    assert.equal(await page.locator("[name=name]").inputValue(), "Ada", "extending the hold keeps the input");
     assert.deepEqual(wrong, []);
     await context.close();
   }
