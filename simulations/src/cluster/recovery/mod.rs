@@ -287,8 +287,9 @@ impl RecoveryRun<'_> {
         Some(())
     }
 
-    /// Isolates one node, loses the others, and runs `recover` on it.
-    fn recover(&mut self, order: OrderId, survivor: NodeId) -> Option<()> {
+    /// Isolates one node, loses the others, and runs `recover` on it. Returns the number of entries that the
+    /// node had logged but not applied.
+    fn recover(&mut self, order: OrderId, survivor: NodeId) -> Option<u64> {
         let others: Vec<NodeId> = self.world.sites.keys().copied().filter(|node| *node != survivor).collect();
         let cutoff_ms = self.fall_behind(survivor, &others)?;
         // If the survivor is the leader, it logs this return but cannot commit it.
@@ -296,12 +297,16 @@ impl RecoveryRun<'_> {
         self.world.send_in_background(survivor, ClientRequest::Ledger(Request { key: None, command }));
         self.return_scripted_tickets(order)?;
         self.shop_for_a_while();
+        let replicas = self.world.sites.get(&survivor)?.life.iter().flat_map(|life| life.seen.replicas());
+        let metrics = replicas.map(|replica| replica.group().metrics());
+        let unapplied = metrics.map(|of| of.last_index.saturating_sub(of.applied_index)).sum();
         self.destroy_all_except(survivor);
         let now_ms = START_MS + self.world.now_ms;
         let recovered = backups::recover(&mut self.world.sites.get_mut(&survivor)?.content, survivor, now_ms);
         self.require("recover", recovered)?;
         self.start_alone(survivor)?;
-        self.resume(order, survivor, cutoff_ms)
+        self.resume(order, survivor, cutoff_ms)?;
+        Some(unapplied)
     }
 
     /// Disconnects one replica from the box office, loses the box office, and promotes that replica.

@@ -31,7 +31,9 @@ pub(in crate::cluster) fn recover_deposed_leader(world: &mut World) -> Option<()
     run_script(world, |run| {
         let order = run.buy_scripted_order()?;
         let leader = run.world.leaders().get(&owner(run.world, &run.shows[0])?.id())?.node;
-        run.recover(order, leader)?;
+        if run.recover(order, leader)? == 0 {
+            run.world.auditor.record_violation("the deposed leader had no uncommitted entry".to_owned());
+        }
         run.run_final_audit()
     })
 }

@@ -1,7 +1,10 @@
 //! Scripts for failure detection and replica changes.
 
+use std::time::Duration;
+
 use marquee_replication::NodeId;
 use marquee_replication::membership::Liveness;
+use marquee_replication::transport::LinkConditions;
 
 use super::steps::{Admission, FIRST_NODE, FOLLOWER, GROUP, LEADER};
 use crate::cluster::admin::OperatorAction;
@@ -9,20 +12,36 @@ use crate::cluster::faults::UNTIL_HEALED_MS;
 use crate::cluster::situation::Situation;
 use crate::cluster::world::World;
 
-/// A node first compares its member list with a peer's just after this time from its start, in milliseconds.
-const FIRST_COMPARISON_MS: u64 = 495;
+/// The time after which a suspicion is no longer gossiped and a restarted node compares member lists, in milliseconds.
+const GOSSIP_MS: u64 = 600;
+/// A delay during which a node probes each of two peers, directly or indirectly, in milliseconds.
+const REPLY_DELAY_MS: u64 = 500;
 const SUSPICION_ROUNDS_MAX: u32 = 30;
 
-/// An isolated node suspects the leader, and reconnects just when a restarted node compares member lists. That node
-/// chooses a random partner, so the fault is repeated until it chooses the isolated one.
+/// The first node misses the leader's restart, and requests the member list of a node that suspects the restarted
+/// leader. It meets the leader before the list arrives. It asks a random peer, so the fault may have to be repeated.
 pub(super) fn spread_suspicion(world: &mut World) -> Option<()> {
     world.begin_script()?;
+    let link = world.plan.link;
+    let slow_link = LinkConditions { delay: Duration::from_millis(REPLY_DELAY_MS), ..link };
     for _round in 0..SUSPICION_ROUNDS_MAX {
-        world.partition(&[FOLLOWER], &[FIRST_NODE, LEADER]);
-        world.wait_until("the leader is suspected", |world| !considers_alive(world, FOLLOWER, LEADER))?;
-        let comparison_ms = world.now_ms + FIRST_COMPARISON_MS;
         world.restart(FIRST_NODE)?;
-        world.run_until(comparison_ms);
+        wait_for_full_membership(world)?;
+        world.pause(FIRST_NODE)?;
+        world.partition(&[FIRST_NODE], &[LEADER, FOLLOWER]);
+        world.restart(LEADER)?;
+        world.wait_until("the leader meets a peer", |world| considers_alive(world, LEADER, FOLLOWER))?;
+        world.partition(&[LEADER], &[FOLLOWER]);
+        world.wait_until("the leader is suspected", |world| !considers_alive(world, FOLLOWER, LEADER))?;
+        world.run_until(world.now_ms + GOSSIP_MS);
+
+        world.network.heal();
+        world.partition(&[LEADER], &[FOLLOWER]);
+        world.network.change_conditions(|links| links.set(FOLLOWER, FIRST_NODE, slow_link));
+        world.resume(FIRST_NODE)?;
+        world.run_until(world.now_ms + REPLY_DELAY_MS + 20);
+
+        world.network.change_conditions(|links| links.set(FOLLOWER, FIRST_NODE, link));
         world.heal();
         wait_for_full_membership(world)?;
         if Situation::SuspicionFromMemberList.is_reached() {
