@@ -37,7 +37,7 @@ pub struct LoadShedder {
     shed_classes: AtomicU8,
     /// Open client connections.
     pub connections: Gauge,
-    /// Holds and checkouts that this node has received from clients or other nodes, and not yet answered.
+    /// Holds and checkouts that this node is handling as a leader.
     pub purchases: Gauge,
     /// 0 means no limit.
     purchases_max: AtomicU32,

@@ -21,7 +21,7 @@ const BURST_SECONDS: f64 = 1.5;
 /// The measured load of the leader and of the payment gateway.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Pressure {
-    /// Whether the leader is shedding new holds.
+    /// Whether the leader is shedding new holds, or has too many purchases in flight.
     pub is_overloaded: bool,
     /// The time that a new charge would wait for the gateway.
     pub gateway_backlog_ms: u64,

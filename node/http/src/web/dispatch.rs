@@ -75,11 +75,12 @@ pub(crate) async fn dispatch(
     route: Option<&'static Route>,
     request: Request,
 ) -> Response {
-    let _purchase = match shedding::admit(&front.app.replica.context().load, route) {
-        Ok(purchase) => purchase,
-        Err(class) => return Box::pin(shedding::reject(&front.app, class, request)).await,
-    };
-    if front.app.replica.context().home_client.is_standalone() {
+    let context = front.app.replica.context();
+    if let Some(class) = shedding::class_to_shed(&context.load, route) {
+        return Box::pin(shedding::reject(&front.app, class, request)).await;
+    }
+    if context.home_client.is_standalone() {
+        let _purchase = route.and_then(|route| shedding::count_purchase(&context.load, route));
         return handle_locally(front, request).await;
     }
     // Boxed, because the future is large and every layer between here and the connection would copy it.

@@ -85,14 +85,11 @@ impl GroupServers {
 
     async fn handle_forwarded(&self, group: GroupId, request: HttpRequest) -> RpcResponse {
         let Some(server) = self.server(group) else { return rpc_handlers::not_leader_reply(None).into() };
-        let load = &server.app.replica.context().load;
-        let _in_flight = load.begin_request();
+        let _in_flight = server.app.replica.context().load.begin_request();
         let venue = requested_venue(&server, &request);
         let Some(request) = decode_request(request) else {
             return Reply::Failed("malformed forwarded HTTP request".to_owned()).into();
         };
-        let _purchase = routing::find_route(request.method(), request.uri().path())
-            .and_then(|found| super::shedding::count_purchase(load, found.route));
         let is_post = request.method() == Method::POST;
         let trace = trace_headers::read(request.headers());
         match trace::scope(Some(trace), handle_as_leader(&server, venue, request)).await {
@@ -283,6 +280,8 @@ pub(crate) async fn handle_as_leader(
     if is_moved() {
         return Err(CommandDisposition::Moved);
     }
+    let _purchase = routing::find_route(request.method(), request.uri().path())
+        .and_then(|found| super::shedding::count_purchase(&replica.context().load, found.route));
     let mut response = match server.router.clone().oneshot(request).await {
         Ok(response) => response,
         Err(never) => match never {},

@@ -1,7 +1,8 @@
 //! Rejects the requests that an overloaded node gives up.
 //!
 //! Only the node that receives a request from the client rejects it, before anything is forwarded or logged. A
-//! rejection therefore never hides an attempt that took effect, and leaves the idempotency key unused.
+//! rejection therefore never hides an attempt that took effect, and leaves the idempotency key unused. New holds
+//! are not rejected here: only the venue's leader can give their buyers a place in the waiting room.
 
 use std::time::Duration;
 
@@ -22,24 +23,16 @@ const RETRY_AFTER_SECONDS: u64 = 3;
 /// would cost more than the request.
 const DRAINED_BYTES_MAX: usize = 16 << 10;
 
-/// Decides whether to handle a request. A hold or checkout counts as in flight until the guard is dropped.
-///
-/// # Errors
-/// The class of a request to [`reject`].
-pub(crate) fn admit(load: &LoadShedder, route: Option<&Route>) -> Result<Option<GaugeGuard>, WorkClass> {
-    let Some(route) = route else { return Ok(None) };
-    if route.method.is_safe() && !load.is_shedding(WorkClass::Browsing) {
-        return Ok(None);
-    }
-    match route.work_class() {
-        // The venue's leader meters new holds, because only it can give a buyer a place in the waiting room.
-        Some(class) if class != WorkClass::NewHolds && load.is_shedding(class) => Err(class),
-        Some(_) | None => Ok(count_purchase(load, route)),
-    }
+/// Returns the class of a request that the node must [`reject`].
+pub(crate) fn class_to_shed(load: &LoadShedder, route: Option<&Route>) -> Option<WorkClass> {
+    let class = route.filter(|_route| load.is_shedding(WorkClass::Browsing))?.work_class()?;
+    (class != WorkClass::NewHolds && load.is_shedding(class)).then_some(class)
 }
 
 /// Counts a hold or checkout as in flight until the guard is dropped. Checkouts count because every admitted hold
 /// becomes one, and they cannot be rejected later.
+///
+/// Call it only on the node that runs the handler, or an unreachable leader would throttle all other venues.
 pub(crate) fn count_purchase(load: &LoadShedder, route: &Route) -> Option<GaugeGuard> {
     (route.is_checkout() || route.work_class() == Some(WorkClass::NewHolds)).then(|| load.purchases.enter())
 }
@@ -87,9 +80,11 @@ mod tests {
         let load = LoadShedder::default();
         load.set_purchase_limit(1);
         load.shed_up_to(Some(WorkClass::NewHolds));
-        let checkout = admit(&load, Some(&routes::BOOKINGS)).unwrap();
+        assert_eq!(class_to_shed(&load, Some(&routes::PERFORMANCE_HOLDS)), None);
+        assert_eq!(class_to_shed(&load, Some(&routes::BOOKINGS)), None);
+        let checkout = count_purchase(&load, &routes::BOOKINGS);
         assert!(!load.is_over_purchase_limit());
-        let _hold = admit(&load, Some(&routes::PERFORMANCE_HOLDS)).unwrap();
+        let _hold = count_purchase(&load, &routes::PERFORMANCE_HOLDS);
         assert!(load.is_over_purchase_limit());
         drop(checkout);
         assert!(!load.is_over_purchase_limit());
