@@ -95,7 +95,9 @@ impl SurvivingNode {
             }
             let mut others = self.members(group, &progress)?.voters;
             if others.remove(&self.node) && !others.is_empty() {
-                let committed = log.committed.min(log.last.map_or(0, |last| last.index));
+                let last = log.last.map_or(0, |last| last.index);
+                // A log of format 13 or earlier has no commit index. Discarding would lose seconds of sales.
+                let committed = if log.committed == 0 { last } else { log.committed.min(last) };
                 widowed.push(StrandedGroup {
                     group: GroupId(group),
                     index: committed.max(progress.applied.map_or(0, |applied| applied.index)),
