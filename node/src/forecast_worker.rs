@@ -65,9 +65,7 @@ impl ForecastWorker {
         let (app, context) = (&front.app, front.app.replica.context());
         let mut led = context.replicas();
         // The catalog and ledger of a confined box office are not trusted to scale the cluster.
-        led.retain(|replica| {
-            replica.is_leader() && context.views.current().office_of(replica.id()).is_none()
-        });
+        led.retain(|replica| replica.is_leader() && !context.views.current().is_run_by_office(replica.id()));
         let groups: Vec<GroupId> = led.iter().map(Replica::id).collect();
         self.recorders.retain(|group, _recorder| groups.contains(group));
         let mut result = Ok(());

@@ -163,7 +163,7 @@ async fn query_group(
     group: GroupId,
     query: DemandQuery,
 ) -> Option<(GroupId, DemandInputs)> {
-    if replica.context().views.current().office_of(group).is_some() {
+    if replica.context().views.current().is_run_by_office(group) {
         return None;
     }
     let answer = Box::pin(async {

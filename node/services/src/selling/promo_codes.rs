@@ -152,7 +152,7 @@ impl SalesService {
 /// Copies an event's unlimited codes to venues. Failures are left to the worker.
 pub(crate) async fn copy_to_venues(replica: &Replica, event: EventId, venues: BTreeSet<VenueId>) {
     // A confined box office may not read the codes of the event's group.
-    let is_confined = replica.context().views.current().office_of(replica.id()).is_some();
+    let is_confined = replica.context().views.current().is_run_by_office(replica.id());
     if is_confined || replica.group().level() < levels::ORDER_LINES {
         return;
     }

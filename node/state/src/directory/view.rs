@@ -143,6 +143,12 @@ impl DirectoryView {
         self.groups.get(&GroupId(node.0)).is_some_and(|group| group.kind == GroupKind::Solo)
     }
 
+    /// Returns whether a confined box office runs the group.
+    #[must_use]
+    pub fn is_run_by_office(&self, group: GroupId) -> bool {
+        self.office_of(group).is_some() && !self.is_adopted(group)
+    }
+
     /// Returns whether a restore gave a box office's group to another node.
     #[must_use]
     pub fn is_adopted(&self, group: GroupId) -> bool {
