@@ -406,7 +406,8 @@ mod tests {
     fn assert_findings(change: impl FnOnce(&mut ClusterStatusBody), expected: &[&str]) {
         let mut cluster = healthy_cluster();
         change(&mut cluster);
-        let voters = cluster.groups.iter().map(|group| (group.id.clone(), count_voters(&cluster, group)));
+        let shared = cluster.groups.iter().filter(|group| group.kind != "solo");
+        let voters = shared.map(|group| (group.id.clone(), count_voters(&cluster, group)));
         let findings = run_health_checks(&cluster, &voters.collect(), 1_000_000);
         let codes: Vec<_> = findings.iter().map(|finding| finding.code.as_str()).collect();
         assert_eq!(codes, expected, "{findings:?}");
