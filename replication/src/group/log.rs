@@ -340,7 +340,7 @@ mod tests {
     async fn a_replication_read_that_a_purge_overtakes_returns_nothing() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(StoreOptions::new(folder.path())).unwrap();
-        let empty = LogMetadata { vote: None, purged: None, last: None, deleted: None };
+        let empty = LogMetadata { vote: None, purged: None, last: None, deleted: None, committed: 0 };
         let mut log = GroupLog::new(store.clone(), GroupId(1), &empty).unwrap();
         let log_id = |index| to_log_id(LogPoint { term: 1, index });
         let entries =
