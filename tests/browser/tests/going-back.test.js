@@ -29,6 +29,8 @@ async function atDesk() {
 const field = (page, name) => page.locator(`form[data-once] [name="${name}"]`).first();
 
 async function type(page, values) {
+  // The page remembers input only once its script has run.
+  await page.waitForLoadState();
   for (const [name, value] of Object.entries(values)) {
     const at = field(page, name);
     if ((await at.evaluate((element) => element.tagName)) === "SELECT") await at.selectOption(value);
