@@ -455,7 +455,7 @@ async fn venue_of_an_office_sells_and_moves_after_a_restore() {
     }
 
     let reopened = town.send(1, "POST", routes::SALES_REOPENING.path, &Value::Null).await;
-    assert_eq!(reopened.status, 200, "{reopened:?}");
+    assert_eq!(reopened.json()["groups"][2]["venues"], 1, "{reopened:?}");
     assert!(!fair.app(1).is_box_office_only(fair.on_sale.venue.partition()));
     assert_eq!(fair.ticket_code(&order).await, code);
     fair.buy(1, 1).await;

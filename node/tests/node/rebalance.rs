@@ -54,6 +54,8 @@ async fn rebalance_evens_out_shards_and_retires_the_group_of_a_removed_node() {
     assert!(trio.send(1, "DELETE", &room, &Value::Null).await.status.is_success());
 
     trio.town.stop(3).await;
+    // A new leader counts a voter only once it has heard from it, which a confirmed read proves.
+    trio.town.app(1).replica.context().confirmed_group_status(RETIRED).await.unwrap();
     let removed = trio.send(1, "POST", "/v1/cluster/nodes/n3/removal?force=true", &Value::Null).await;
     assert_eq!(removed.status, 200, "{removed:?}");
     trio.wait_until("the node is removed", |app| {

@@ -316,11 +316,9 @@ impl TestCluster {
         with_timeout(what, wait).await;
     }
 
-    /// Waits until `node` considers itself the leader of `group`.
+    /// Waits until `node` serves `group` as its leader. A replica can win the election before its router is built.
     pub(crate) async fn wait_for_leader(&self, group: u64, node: u64) {
-        let is_home = |app: &App| {
-            app.replica.context().replica(GroupId(group)).is_some_and(|replica| replica.is_leader())
-        };
+        let is_home = |app: &App| app.replica.context().home_client.is_leader(GroupId(group));
         self.wait_until(&format!("the leader of group {group} is node {node}"), node, is_home).await;
     }
 }
