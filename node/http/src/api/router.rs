@@ -1,10 +1,11 @@
 //! The API router: the routers of all resources, plus the documentation routes.
 
 use std::future::ready;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use axum::Router;
 use bytes::Bytes;
+use utoipa::openapi::OpenApi;
 
 use crate::api::openapi::StaticDocument;
 use crate::extract::IfNoneMatch;
@@ -25,11 +26,7 @@ use crate::{
 /// If the OpenAPI document cannot be generated, which is a bug that tests would catch.
 pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
     let (api, documented) = api_routes(app).into_parts();
-    let mut document = openapi::base_document();
-    document.merge(documented);
-    // Keep only the encoded document. Every group has a router, and the JSON tree is many times larger.
-    let encoded = Bytes::from(serde_json::to_vec(&openapi::complete_document(&document)?)?);
-    drop(document);
+    let encoded = encoded_document(documented)?;
     let json = StaticDocument::new(encoded.clone(), "application/json");
     // Rendering takes a tenth of a node's startup time, and most nodes never serve this page.
     let page = Arc::new(LazyLock::new(move || {
@@ -45,6 +42,18 @@ pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
         .route(&routes::DOCS_STYLE, serve(style));
     let files = Routes::new(app).route(&routes::PICTURE, images::serve_image);
     Ok(api.merge(documentation.merge(files).into_parts().0))
+}
+
+/// Returns the complete OpenAPI document. It is encoded once, because every group has a router with the same routes.
+fn encoded_document(routes: OpenApi) -> Result<Bytes, serde_json::Error> {
+    static ENCODED: OnceLock<Bytes> = OnceLock::new();
+    if let Some(encoded) = ENCODED.get() {
+        return Ok(encoded.clone());
+    }
+    let mut document = openapi::base_document();
+    document.merge(routes);
+    let encoded = serde_json::to_vec(&openapi::complete_document(&document)?)?;
+    Ok(ENCODED.get_or_init(|| encoded.into()).clone())
 }
 
 /// Merges the `router()` of every resource.
