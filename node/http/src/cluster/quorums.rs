@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::rpc::GroupStatus;
-use marquee_replication::{NodeId, Quorum, VoterCount};
+use marquee_replication::{GroupId, NodeId, Quorum, VoterCount};
 use marquee_state::directory::{GroupKind, GroupRecord};
 
 use super::status_collection::{LEADER_TIMEOUT, MAX_CONCURRENT_QUERIES};
@@ -21,6 +21,8 @@ pub(super) struct GroupQuorum {
     /// The leader's view, or else that of each reachable replica. The worst one counts.
     views: Vec<Quorum>,
     alive: BTreeSet<NodeId>,
+    /// Whether the voters were taken from the directory, although a replica that knows better may be running.
+    is_guess: bool,
 }
 
 impl GroupQuorum {
@@ -54,7 +56,11 @@ impl GroupQuorum {
         let responses = join_all(requests).await;
         let views: Vec<Quorum> =
             responses.into_iter().flatten().filter(|view| !view.voters().is_empty()).collect();
-        Some(if views.is_empty() { Self::estimate(record, status, alive) } else { Self { views, alive } })
+        Some(if views.is_empty() {
+            Self::estimate(record, status, alive)
+        } else {
+            Self { views, alive, is_guess: false }
+        })
     }
 
     /// Derives the quorum from the status, for replicas that are unreachable or run an older version.
@@ -68,7 +74,8 @@ impl GroupQuorum {
             }
             Some(status) => status.voters.clone(),
         };
-        Self { views: vec![Quorum::new([voters].into())], alive }
+        let is_guess = status.is_none() && record.replicas.iter().any(|node| alive.contains(node));
+        Self { views: vec![Quorum::new([voters].into())], alive, is_guess }
     }
 
     pub(super) fn count(&self) -> VoterCount {
@@ -91,12 +98,23 @@ pub(super) async fn check_removal(app: &App, node: NodeId) -> Result<(), Problem
         context.views.current().groups().values().map(|record| GroupRecord::clone(record)).collect();
     let checks = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, LEADER_TIMEOUT).await;
-        GroupQuorum::fetch(app, &record, status.as_ref()).await?.needs(node).then(|| record.id.to_string())
+        Some((record.id, GroupQuorum::fetch(app, &record, status.as_ref()).await?))
     });
-    let groups: Vec<String> =
+    let quorums: Vec<_> =
         checks.buffered(MAX_CONCURRENT_QUERIES).filter_map(std::future::ready).collect().await;
+    check_quorums(&quorums, node)
+}
+
+fn check_quorums(quorums: &[(GroupId, GroupQuorum)], node: NodeId) -> Result<(), Problem> {
+    let needing = quorums.iter().filter(|(_group, quorum)| quorum.needs(node));
+    let groups: Vec<String> = needing.map(|(group, _quorum)| group.to_string()).collect();
     if groups.is_empty() {
-        return Ok(());
+        let Some((group, _quorum)) = quorums.iter().find(|(_group, quorum)| quorum.is_guess) else {
+            return Ok(());
+        };
+        let detail =
+            format!("no replica of {group} reported its voters, so {node} was not removed; try again");
+        return Err(Problem::new(kinds::TIMED_OUT).detail(detail));
     }
     let detail = format!(
         "without {node}, there is no quorum in {}; start the voters that are down, or move the replicas off {node} \
@@ -108,8 +126,6 @@ pub(super) async fn check_removal(app: &App, node: NodeId) -> Result<(), Problem
 
 #[cfg(test)]
 mod tests {
-    use marquee_replication::GroupId;
-
     use super::*;
 
     fn nodes(ids: &[u64]) -> BTreeSet<NodeId> {
@@ -123,7 +139,17 @@ mod tests {
     #[test]
     fn a_joint_configuration_needs_a_majority_of_both_halves() {
         let views = vec![Quorum::new([nodes(&[1, 2]), nodes(&[1, 2, 3])].into())];
-        assert_eq!(needed(&GroupQuorum { views, alive: nodes(&[1, 2, 3, 4]) }), [1, 2]);
+        assert_eq!(needed(&GroupQuorum { views, alive: nodes(&[1, 2, 3, 4]), is_guess: false }), [1, 2]);
+    }
+
+    #[test]
+    fn a_running_replica_that_does_not_respond_postpones_a_removal() {
+        let replicas = vec![NodeId(2)];
+        let record = GroupRecord { id: GroupId(2), kind: GroupKind::Shared, preferred: NodeId(2), replicas };
+        let check =
+            |alive| check_quorums(&[(record.id, GroupQuorum::estimate(&record, None, alive))], NodeId(3));
+        assert!(check(nodes(&[1, 2])).is_err());
+        assert!(check(nodes(&[1])).is_ok(), "a group that is lost anyway does not block the removal");
     }
 
     #[test]
