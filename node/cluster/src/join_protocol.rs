@@ -279,8 +279,9 @@ async fn admit_node(
             .ok_or("the joining node's signature does not match its key")
     };
     let newcomer = proof.map(checked).transpose()?;
-    // If the leader does not report its feature level, use the command that every level supports.
-    let level = replica.fetch_group_status(DIRECTORY_GROUP).await.map_or(Level::FIRST, |status| status.level);
+    // A level that is too low rejects a box office's token, so wait for an election, and else use this node's replica.
+    let status = replica.context().group_status(DIRECTORY_GROUP, JOIN_TIMEOUT / 4).await;
+    let level = status.map_or(Level::FIRST, |(status, _is_from_leader)| status.level);
     let answered = match (newcomer.filter(|_key| level >= levels::JOIN_KEYS), facts.clone()) {
         (Some(key), facts) => {
             replica.submit_directory(None, Command::JoinWithKey { token, facts, group, key }).await
