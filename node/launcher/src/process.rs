@@ -43,7 +43,8 @@ impl Process {
             spawned.map_err(|error| io::Error::other(format!("{name} cannot be run: {error}")))?;
         let (stdout, (lines, output)) = (child.stdout.take().expect("the output is piped"), mpsc::channel());
         std::thread::spawn(move || {
-            for line in BufReader::new(stdout).lines().map_while(Result::ok).map(|line| line + "\n") {
+            for line in BufReader::new(stdout).split(b'\n').map_while(Result::ok) {
+                let line = format!("{}\n", String::from_utf8_lossy(&line));
                 // Keep reading after an error, so that the child never blocks on a full pipe.
                 _ = file.as_mut().map(|file| file.write_all(line.as_bytes()));
                 _ = lines.send(line);
@@ -165,8 +166,14 @@ impl Process {
     /// Sends SIGTERM, and blocks until the process has exited successfully.
     pub fn terminate(mut self) -> io::Result<()> {
         self.signal(Signal::TERM)?;
-        let status = self.child.wait()?;
-        self.collect_output(status).map(drop)
+        let began = Instant::now();
+        while began.elapsed() < WAIT_TIMEOUT {
+            if let Some(status) = self.exit_status()? {
+                return self.collect_output(status).map(drop);
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Err(self.error("did not exit in time"))
     }
 
     /// Sends SIGKILL, which also ends a paused process, and blocks until it has taken effect.

@@ -1,6 +1,6 @@
 //! The three-node demo: one process per region, all on this machine.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Duration;
@@ -29,21 +29,26 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
 struct DemoNodeConfig {
     name: &'static str,
     http: SocketAddr,
+    cluster: SocketAddr,
     file: PathBuf,
 }
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     logging::start(&super::settings()?.logging)?;
     build_runtime()?.block_on(async {
+        // The stored ports come first, so that no new reservation takes one of them.
+        let ip = arguments.listen.map_or(Ipv4Addr::LOCALHOST.into(), |listen| listen.ip());
+        let files = config_files(&arguments.data);
+        let cluster_ports = files.each_ref().map(|file| reserve_cluster_port(file, ip));
         let listeners = Listeners::<3>::bind(arguments.listen)?;
         let first = listeners.nodes[0].local_addr()?;
         let catcher = start_mail_catcher(first.ip()).await?;
         let gateway_url = format!("http://{}", listeners.gateway.local_addr()?);
         let sandbox = gateway::start(listeners.gateway, Some(format!("http://{first}")))?;
         let mut configs = Vec::new();
-        for (nth, file) in config_files(&arguments.data).into_iter().enumerate() {
-            let config =
-                DemoNodeConfig { name: REGIONS[nth].0, http: listeners.nodes[nth].local_addr()?, file };
+        for (nth, (file, cluster)) in files.into_iter().zip(cluster_ports).enumerate() {
+            let (http, cluster) = (listeners.nodes[nth].local_addr()?, cluster?.keep());
+            let config = DemoNodeConfig { name: REGIONS[nth].0, http, cluster, file };
             write_settings(&config, REGIONS[nth].3, (&gateway_url, &catcher.smtp_url()), arguments)?;
             configs.push(config);
         }
@@ -60,16 +65,16 @@ pub(super) fn config_files(data: &Path) -> [PathBuf; 3] {
 }
 
 /// A node keeps the cluster port of its first start, because its peers have stored it.
-fn reserve_cluster_port(config: &DemoNodeConfig) -> Result<ReservedPort, CliError> {
-    let Some(network) = Settings::load(&config.file).ok().and_then(|earlier| earlier.network) else {
-        return Ok(ReservedPort::find_at(config.http.ip())?);
+fn reserve_cluster_port(file: &Path, ip: IpAddr) -> Result<ReservedPort, CliError> {
+    let Some(network) = Settings::load(file).ok().and_then(|earlier| earlier.network) else {
+        return Ok(ReservedPort::find_at(ip)?);
     };
-    let address = SocketAddr::new(config.http.ip(), network.listen.socket_addr().port());
+    let address = SocketAddr::new(ip, network.listen.socket_addr().port());
     ReservedPort::reclaim_udp(address).map_err(|error| {
         CliError::new(format!(
-            "cannot use {address} (UDP), the cluster port of {}: {error}; if this demo is already running, \
+            "cannot use {address} (UDP), the cluster port in {}: {error}; if this demo is already running, \
              stop it or choose another --data",
-            config.name
+            file.display()
         ))
     })
 }
@@ -80,12 +85,11 @@ fn write_settings(
     (gateway, mail): (&str, &str),
     arguments: &DemoArguments,
 ) -> Result<(), CliError> {
-    let (DemoNodeConfig { name, http, file }, wan) = (config, arguments.wan);
-    let cluster = reserve_cluster_port(config)?.keep();
+    let (DemoNodeConfig { name, http, cluster, file }, wan) = (config, arguments.wan);
     let (folder, key) = (arguments.data.join(name), arguments.data.join(format!("{name}.key")));
     std::fs::create_dir_all(&folder)?;
     // The data of a demo that began without a key stays unencrypted.
-    if !file.exists() && !key.exists() {
+    if !file.exists() && !folder.join("state.redb").exists() && !key.exists() {
         generate_storage_key(&key)?;
     }
     let mut text = format!(
