@@ -166,7 +166,8 @@ pub(crate) async fn copy_to_venues(replica: &Replica, event: EventId, venues: BT
             join_all(copies).await;
         }
         Err(failure) => {
-            tracing::warn!(%event, %failure, "failed to read promo codes; they will be copied later")
+            // The worker repeats the copy, and warns if that fails too.
+            tracing::info!(%event, %failure, "failed to read promo codes; they will be copied later");
         }
     }
 }
