@@ -4,7 +4,7 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::organizer::signed_in_browser;
-use crate::pages::body_text;
+use crate::pages::{Browser, body_text};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 
 async fn buy(show: &SalesFixture, email: &str, seat: usize, consent: bool) -> Value {
@@ -70,5 +70,14 @@ async fn customers_are_listed_with_their_latest_explicit_choice() {
     let history = staff.get(&format!("{order}/customer")).await;
     assert_eq!(body_text(&history).matches("data-testid=\"purchase\"").count(), 2);
     staff.submit(&history, &format!("{order}/consent-withdrawal"), &[]).await;
+    assert!(!body_text(&staff.get(export).await).contains("ada@example.com"));
+
+    let last = buy(&show, "ada@example.com", 4, true).await;
+    assert!(body_text(&staff.get(export).await).contains("ada@example.com"));
+    let (mut buyer, booking) =
+        (Browser::new(&show.house), format!("/bookings/{}", last["id"].as_str().unwrap()));
+    buyer.get(&format!("{booking}?key={}", last["token"].as_str().unwrap())).await;
+    let page = buyer.get(&booking).await;
+    buyer.submit(&page, &format!("{booking}/consent-withdrawal"), &[]).await;
     assert!(!body_text(&staff.get(export).await).contains("ada@example.com"));
 }

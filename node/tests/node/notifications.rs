@@ -532,6 +532,7 @@ async fn organizer_announces_to_ticket_holders_who_can_unsubscribe() {
         "{}",
         body_text(&refused)
     );
+    assert_eq!(browser.submit(&page, &link, &[("List-Unsubscribe", "One-Click")]).await.status, 200);
     assert_eq!(browser.get(&format!("{link}x")).await.status, 404);
     let second = json!({"text": "Bring a coat.", "reply_to": "stage@example.com"});
     assert_eq!(post_announcement(&show, &organizer, "two", &second).await.status, 202);

@@ -27,11 +27,13 @@ const REPLAYED: &[&str] = &[
     "/account/notifications/choices",
     "/account/notifications/read",
     "/account/phone",
+    "/account/phone/removal",
     "/account/preferences",
     "/account/two-factor",
     "/bookings",
     "/bookings/{id}/cancel",
     "/bookings/{id}/coming",
+    "/bookings/{id}/consent-withdrawal",
     "/bookings/{id}/documents",
     "/bookings/{id}/email",
     "/bookings/{id}/exchange",
@@ -50,6 +52,7 @@ const REPLAYED: &[&str] = &[
     "/forgotten-password",
     "/invitations/{token}",
     "/language",
+    "/letters/{token}",
     "/operator/organizations",
     "/organizer/api-keys",
     "/organizer/drafts",
@@ -92,24 +95,19 @@ const REPLAYED: &[&str] = &[
     "/sign-up",
     "/support/orders/{id}/buyer",
     "/support/orders/{id}/exchange",
+    "/support/orders/{id}/letters",
     "/support/orders/{id}/refund",
     "/support/orders/{id}/settlement",
     "/support/{id}",
     "/tickets/{id}/acceptance",
+    "/tickets/{id}/call-back",
     "/tickets/{id}/transfer",
     "/waitlist/{id}",
     "/waitlist/{id}/confirmation",
 ];
 
 /// Forms that must be replayed too, but that no node test submits successfully.
-const UNTESTED: &[&str] = &[
-    "/account/phone/removal",
-    "/bookings/{id}/consent-withdrawal",
-    "/letters/{token}",
-    "/organizer/venues/{id}/accounting-periods",
-    "/support/orders/{id}/letters",
-    "/tickets/{id}/call-back",
-];
+const UNTESTED: &[&str] = &["/organizer/venues/{id}/accounting-periods"];
 
 /// Forms whose second submission may get another response. None of them may create something or move money.
 const NOT_REPLAYED: &[&str] = &[

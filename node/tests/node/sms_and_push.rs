@@ -77,6 +77,8 @@ async fn used_up_sms_budget_stops_everything_but_codes_and_changes() {
     postpone_performance(&show).await;
     let (_id, sent) = next_relay_message(&mut relay).await;
     assert!(sent["data"]["text"].as_str().unwrap().starts_with("New time:"), "{sent}");
+    let removed = browser.submit(&page, "/account/phone/removal", &[]).await;
+    assert!(!body_text(&browser.follow(&removed).await).contains("/account/phone/removal"));
     show.close().await;
 }
 

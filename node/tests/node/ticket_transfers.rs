@@ -387,6 +387,14 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     let choose = ada.get(&format!("{booking}/cancel")).await;
     assert!(body_text(&choose).contains("ask its holder to transfer it back"));
 
+    // The new holder can cancel a transfer too.
+    let eve = [("name", "Eve"), ("email", "eve@example.org")];
+    let offered = grace.submit(&ticket, &format!("/tickets/{id}/transfer"), &eve).await;
+    let pending = grace.follow(&offered).await;
+    let cancelled = grace.submit(&pending, &format!("/tickets/{id}/call-back"), &[]).await;
+    let ticket = grace.follow(&cancelled).await;
+    assert!(body_text(&ticket).contains("data-testid=\"qr\""));
+
     // A ticket transferred to an account appears in its bookings. Visitors without a session are asked to
     // sign in.
     let on = format!("/tickets/{id}/transfer");

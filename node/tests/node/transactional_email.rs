@@ -8,8 +8,9 @@ use marquee_node::accounts::{Role, SessionId};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use serde_json::json;
 
+use crate::organizer::signed_in_browser;
 use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, SalesFixture};
+use crate::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 
 /// Starts a node that sends e-mail to a mail catcher.
 pub(crate) async fn start_with_mail() -> (SalesFixture, MailCatcher) {
@@ -121,6 +122,11 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     tokio::time::timeout(Duration::from_secs(30), comes).await.unwrap();
     let unknown = support.submit(&page, &format!("{at}/letters"), &[("letter", "msg_0")]).await;
     assert_eq!(unknown.status, 404);
+
+    let mut agent = signed_in_browser(&show.house, STRANGER, &[Role::Support]);
+    let at = at.replace("/organizer/", "/support/");
+    let page = agent.get(&at).await;
+    assert_eq!(agent.submit(&page, &format!("{at}/letters"), &[("letter", last)]).await.status, 303);
     show.close().await;
 }
 

@@ -21,7 +21,7 @@ use serde::Deserialize;
 
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{
-    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to, safe_redirect_path,
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to, safe_redirect_path,
 };
 
 #[derive(Template)]
@@ -51,6 +51,7 @@ struct CodePage {
 #[template(path = "sign_up.html")]
 struct SignUpPage {
     frame: PageLayout,
+    request: String,
     problem: Option<ProblemView>,
     then: String,
     name: String,
@@ -103,6 +104,7 @@ pub(crate) async fn show_sign_up(
     let [name, email, zip] = std::array::from_fn(|_field| String::new());
     visit.render(&SignUpPage {
         frame,
+        request: random_token(),
         problem: None,
         then: safe_redirect_path(&then).to_owned(),
         name,
@@ -253,6 +255,7 @@ impl SignUpForm {
     fn page_with_error(&self, visit: &PageContext, problem: &Problem) -> SignUpPage {
         SignUpPage {
             frame: visit.layout(NavItem::SignIn),
+            request: random_token(),
             problem: Some(ProblemView::new(problem)),
             then: safe_redirect_path(&self.then).to_owned(),
             name: self.name.clone(),
