@@ -64,6 +64,7 @@ fn onsale_runs_its_default_scenarios() {
 
 #[test]
 fn every_buyer_of_a_surge_gets_seats_or_learns_that_none_are_left() {
+    let _turn = CLUSTER_LOCK.lock();
     // More buyers than the default of `limits.purchases_in_flight`.
     let flags = "--scenario rush --buyers 2500 --rush-seats 50 --json";
     let rush = &run(env!("CARGO_BIN_EXE_onsale"), flags).reports()[0]["scenarios"][0];
