@@ -20,9 +20,11 @@ export function bindSuggestions(input, list, hasTyped) {
   input.addEventListener("keydown", (event) => {
     const options = [...list.children];
     if (event.key === "Escape" && !list.hidden) {
+      cancelUpdate();
       close();
       event.preventDefault();
     } else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && options.length > 0) {
+      cancelUpdate();
       if (list.hidden) open();
       const step = event.key === "ArrowDown" ? 1 : -1;
       choose((Math.max(chosen, step > 0 ? -1 : 0) + step + options.length) % options.length);
@@ -37,6 +39,12 @@ export function bindSuggestions(input, list, hasTyped) {
 
   // The visitor may have typed while this module was loading.
   if (hasTyped) suggest();
+
+  /** Keeps a late response from reopening the list or clearing the selection. */
+  function cancelUpdate() {
+    clearTimeout(pending);
+    asked.abort();
+  }
 
   async function suggest() {
     const typed = input.value.trim();

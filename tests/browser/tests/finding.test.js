@@ -40,6 +40,19 @@ test("suggestions come as one types, and the keyboard alone chooses one", async 
   assert.deepEqual(wrong, []);
 });
 
+test("closing the suggestions or selecting one cancels the request in flight", async () => {
+  const { page } = await newPerson(browser, node.url);
+  await page.route("**/v1/suggest?q=unders", () => {});
+  for (const key of ["Escape", "ArrowDown"]) {
+    await page.goto("/");
+    await page.getByRole("combobox", { name: "Search" }).fill("under");
+    await page.getByRole("option", { name: /The Understudy/ }).waitFor();
+    const [late] = await Promise.all([page.waitForRequest("**/v1/suggest?q=unders"), page.keyboard.type("s")]);
+    await Promise.all([page.waitForEvent("requestfailed", (request) => request === late), page.keyboard.press(key)]);
+    assert.equal(await page.getByRole("listbox", { name: "Suggestions" }).isVisible(), key === "ArrowDown");
+  }
+});
+
 test("a search understands places, forgives typing errors, and says why nothing was found", async () => {
   const { page, wrong } = await newPerson(browser, node.url);
   await page.goto("/");
