@@ -58,6 +58,7 @@ export class Till {
       if (!(error instanceof Refused)) throw error;
       // The page begins with signing in, and says why.
       if ([401, 403].includes(error.status)) return location.reload();
+      if (look !== this.#looks) return;
       this.isReachable = false;
     }
     this.onChange();
