@@ -44,6 +44,7 @@ test("a sale shows at once, in figures, pictures and tables, and leaves as a fil
   // An event's hall, and back by the browser's history.
   await page.getByTestId("sales-by-event").getByRole("link").click();
   await page.getByTestId("heat").waitFor();
+  await page.waitForLoadState();
   assert.ok(await page.getByTestId("heat").locator("svg path.shade-4").count(), "what was sold is dark");
   await page.goBack();
   await page.getByTestId("sales-by-event").waitFor();

@@ -42,6 +42,7 @@ after(async () => {
  * @param {string} name
  */
 async function inspect(page, name) {
+  await page.waitForLoadState();
   for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
     await page.emulateMedia({ colorScheme });
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-${colorScheme}.png`), fullPage: true });

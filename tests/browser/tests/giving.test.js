@@ -38,6 +38,7 @@ async function give(page, nth, name) {
   await ticket.getByLabel("Their e-mail").press("Enter");
   const link = ticket.getByTestId("offer-link");
   await link.waitFor();
+  await page.waitForLoadState();
   return link.inputValue();
 }
 

@@ -75,6 +75,7 @@ async function makesOne(page, { path, save, typed, wrong, made, list, named }) {
   await type(page, wrong);
   await page.getByTestId(save).click();
   await page.getByTestId("faults").waitFor();
+  await page.waitForLoadState();
   await page.reload();
   await has(page, { ...typed, ...wrong }, "after loading a page again that says what is wrong");
   await type(page, typed);
@@ -232,10 +233,13 @@ test("dates: one, many, changed, moved and called off", async () => {
   await page.getByRole("checkbox", { name: "Fri" }).check();
   await page.getByTestId("series-preview").click();
   await page.getByTestId("preview-count").waitFor();
+  await page.waitForLoadState();
   await page.reload();
   await has(page, series, "after loading the preview again");
   assert.ok(await page.getByRole("checkbox", { name: "Fri" }).isChecked());
   await page.getByTestId("series-preview").click();
+  await page.getByTestId("series-create").waitFor();
+  await page.waitForLoadState();
   await page.getByTestId("series-create").dblclick();
   await page.getByTestId("made").waitFor();
   await page.goBack();

@@ -90,6 +90,7 @@ test("a question about tickets that went astray ends with the right address", as
   await ben.page.getByLabel("Reason").fill("She mistyped it");
   await ben.page.getByTestId("buyer-ask").click();
   await ben.page.getByTestId("buyer-after").getByText("ada@example.com").waitFor();
+  await ben.page.waitForLoadState();
   await ben.page.getByTestId("buyer-confirm").click();
   await ben.page.getByTestId("order-page").getByText("ada@example.com").waitFor();
   const mended = await ben.page.getByTestId("booking-link").inputValue();

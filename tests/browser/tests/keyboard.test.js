@@ -69,6 +69,9 @@ test("from the event to the tickets and back to the money, by keys alone", async
   await page.getByTestId("refund-total").filter({ hasText: "$62.00" }).waitFor();
   await press(page, page.getByTestId("cancel-confirm"));
   await page.locator("[data-testid=ticket][data-status=cancelled]").waitFor();
+  // The page reloads itself once the refund is settled.
+  await page.locator("[data-testid=refund][data-status=settled]").first().waitFor();
+  await page.waitForLoadState();
   assert.equal(await page.locator("[data-testid=ticket][data-status=valid]").count(), 1);
   assert.deepEqual(wrong, []);
   await context.close();

@@ -22,6 +22,7 @@ const ENGLISH_WORDS = /\b(the|and|your|you|seat|seats|row|from|choose|pay|paid|i
 
 /** Fails if a page says something in English. */
 async function assertGerman(page) {
+  await page.waitForLoadState();
   const text = NAMES.reduce((text, name) => text.replaceAll(name, ""), await said(page));
   assert.equal(await page.locator("html").getAttribute("lang"), "de");
   for (const sentence of ENGLISH) assert.ok(!text.includes(sentence), `${page.url()} says “${sentence}”`);
@@ -65,6 +66,8 @@ test("buy and cancel in German, with the whole way in German", async () => {
   await assertGerman(page);
   await page.getByTestId("cancel-confirm").click();
   await page.locator("[data-testid=ticket][data-status=cancelled]").first().waitFor();
+  // The page reloads itself once the refund is settled.
+  await page.locator("[data-testid=refund][data-status=settled]").first().waitFor();
   await assertGerman(page);
 
   // What the API refuses, and what scripts say of it.

@@ -23,7 +23,8 @@ after(async () => {
 
 /** An address in the letter with this subject, as soon as it was sent: the first one, or the first like this in a letter to somebody. */
 async function linkOf(page, subject, name = /^http/, to = "") {
-  await page.goto(node.mail);
+  // The inbox reloads itself, which would interrupt a second navigation.
+  if (page.url() === "about:blank") await page.goto(node.mail);
   const letter = page.locator("article", { has: page.getByRole("heading", { name: subject }), hasText: to });
   // The page looks again by itself.
   await letter.first().waitFor();

@@ -31,7 +31,8 @@ test("a ticket that was opened once is there without a network, until somebody s
   await page.getByTestId("kept").waitFor();
   assert.equal(await page.getByTestId("qr").locator("svg").count(), 1);
   // Nothing else is pretended to be there.
-  await assert.rejects(page.goto("/help"));
+  // The browser's error page arrives after the rejection, and would interrupt the next navigation.
+  await Promise.all([page.waitForEvent("framenavigated"), assert.rejects(page.goto("/help"))]);
 
   await context.setOffline(false);
   await page.goto(`/bookings/${order.id}`);

@@ -143,6 +143,8 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await press(page, "performance-orders");
   await type(page, "Order number, name, e-mail or seat", "stalls row C seat 5");
   await page.keyboard.press("Enter");
+  // The unfiltered list has the same order.
+  await page.waitForURL(/[?&]q=stalls/);
   await page.getByTestId("order").filter({ hasText: "Cora Customer" }).getByRole("link").press("Enter");
   await page.getByTestId("order-page").waitFor();
   assert.equal(await page.getByTestId("buyer").innerText(), "Cora Customer");
@@ -155,6 +157,8 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await page.locator("[data-testid=order-status][data-status=cancelled]").waitFor();
   await cora.page.reload();
   await cora.page.locator("[data-testid=order-status][data-status=cancelled]").waitFor();
+  // The page reloads itself once the refund is settled.
+  await cora.page.locator("[data-testid=refund][data-status=settled]").first().waitFor();
   await page.goto(order);
 
   // The next date is sold and moved.

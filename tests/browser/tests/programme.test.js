@@ -38,6 +38,7 @@ test("a draft is previewed, published, and offered on the venue's website", asyn
   await page.locator("[name=trailer]").fill("soon");
   await page.getByTestId("event-form-draft").click();
   await page.getByTestId("faults").waitFor();
+  await page.waitForLoadState();
   // What was meant as a draft stays one when its fault is mended.
   await page.locator("[name=trailer]").fill("https://example.com/spring");
   await page.locator("[name=trailer]").press("Enter");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { eventually, newPerson, openSeats, seatBox } from "../src/browser.js";
+import { newPerson, openSeats, seatBox } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { chooseCard } from "../src/paying.js";
 
@@ -61,6 +61,7 @@ test("sign up, pick two seats while somebody else takes one of them, pay, see th
   // The tickets are there, each with its code.
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
   const booking = page.url();
+  await page.waitForLoadState();
   assert.equal(await page.locator("[data-testid=ticket][data-status=valid]").count(), 2);
   assert.equal(await page.getByTestId("qr").locator("svg").count(), 2);
   await page.getByRole("link", { name: "My bookings" }).click();
@@ -122,14 +123,10 @@ test("whoever has paid and goes back, reloads or opens another tab comes to the 
   await context.close();
 });
 
-/** Reloads the booking until so many refunds have been paid. */
+/** Waits until so many refunds have been paid. The booking page reloads itself. */
 async function settledRefunds(page, count) {
   const settled = page.locator("[data-testid=refund][data-status=settled]");
-  await eventually("the refund to be settled", async () => {
-    if ((await settled.count()) >= count) return true;
-    await page.reload();
-    return false;
-  });
+  await settled.nth(count - 1).waitFor();
 }
 
 test("a guest picks seats with the keyboard on the map, is declined, pays in two steps at the bank, and keeps the link", async () => {
@@ -160,6 +157,7 @@ test("a guest picks seats with the keyboard on the map, is declined, pays in two
   await page.getByRole("button", { name: "Approve payment" }).click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
   await page.getByTestId("guest-link").waitFor();
+  await page.waitForLoadState();
   assert.equal(await page.getByTestId("qr").count(), 1);
   assert.deepEqual(wrong, []);
   await context.close();
@@ -237,6 +235,7 @@ test("without scripts the best seats can still be bought", async () => {
   await page.getByTestId("next-step").click();
   await page.getByRole("button", { name: "Approve payment" }).click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  await page.waitForLoadState();
   assert.equal(await page.getByTestId("ticket").count(), 2);
   await context.close();
 });

@@ -65,6 +65,7 @@ test("a customer picks seats while their node dies: the map stays live, the seat
   assert.equal(new URL(page.url()).hash, "", "the address is a clean one");
   await pay(page);
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  await page.waitForLoadState();
   assert.equal(await page.locator("[data-testid=ticket][data-status=valid]").count(), 2);
 });
 

@@ -347,10 +347,11 @@ test("what an organizer refunds of a counter's sale is owed until a till pays it
   await boss.goto(await boss.getByTestId("booking-link").inputValue());
   await shows(boss, "You are owed $5.00");
   assert.equal(await boss.getByTestId("payment-pending").count(), 0);
-  await boss.goto(node.mail);
-  await shows(boss, "You are owed $5.00");
+  const mailbox = await boss.context().newPage();
+  await mailbox.goto(node.mail);
+  await shows(mailbox, "You are owed $5.00");
   // The mailbox reloads itself, which would interrupt a later navigation.
-  await boss.goto("about:blank");
+  await mailbox.close();
   await find(ada, booking.number);
   await press(top(ada), "Pay out");
   assert.equal((await ring(ada, "\n\n")).amount, -500);
