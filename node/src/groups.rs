@@ -51,6 +51,7 @@ use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_webhooks::{SmsPushRelay, WebhookClient};
 use parking_lot::Mutex;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -262,7 +263,8 @@ impl GroupManager {
             replica: replica.clone(),
         });
         let composer = Arc::new(MessageComposer(app.clone()));
-        let server = GroupServer { router: marquee_pages::router(app.clone())?, app };
+        let router = run_blocking(|| marquee_pages::router(app.clone()))?;
+        let server = GroupServer { router, app };
         self.servers.add(server.clone());
         self.start_workers(&replica, outbox, composer, bells, net);
         Ok(server)
@@ -532,6 +534,16 @@ impl GroupManager {
     }
 }
 
+/// Runs slow work without stalling this thread's other tasks, such as the heartbeats of other groups. Unlike
+/// `spawn_blocking`, it adds no point at which the caller can be canceled with a half-opened group.
+fn run_blocking<T>(work: impl FnOnce() -> T) -> T {
+    if Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
+        tokio::task::block_in_place(work)
+    } else {
+        work()
+    }
+}
+
 /// Logs a warning if the hold limits in the configuration file differ from those stored in the group. The
 /// file's values apply only when a cluster is created.
 fn warn_on_limit_mismatch(replica: &Replica) {
@@ -733,6 +745,16 @@ mod tests {
     use marquee_state::directory::DIRECTORY_GROUP;
 
     use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn other_tasks_run_during_blocking_work() {
+        let opening = tokio::spawn(async {
+            let (heartbeat, received) = std::sync::mpsc::channel();
+            tokio::spawn(async move { heartbeat.send(()) });
+            run_blocking(|| received.recv_timeout(Duration::from_secs(60)))
+        });
+        assert_eq!(opening.await.unwrap(), Ok(()));
+    }
 
     #[tokio::test]
     async fn voter_opens_its_replica_without_a_directory() {
