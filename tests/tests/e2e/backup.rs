@@ -291,7 +291,8 @@ async fn backup_fetches_a_group_that_left_its_node_and_names_it_when_unreachable
     fleet_until("the venue's move", is_moved).await.unwrap();
     // A fourth node keeps the rebalancer from returning the replica to the first.
     fleet.join(4).await.unwrap();
-    assert_eq!(cluster(&["replicas", "g2", "n2", "n3", "n4"]).await.0, Some(0));
+    let (status, plan) = cluster(&["replicas", "g2", "n2", "n3", "n4"]).await;
+    assert_eq!(status, Some(0), "{plan}");
     let is_deleted = async || {
         let log = fs::read_to_string(folder.path().join("1.log")).ok()?;
         log.contains("deleted a replica").then_some(())

@@ -316,7 +316,8 @@ impl OperatorClient {
         if let Some(code) = code {
             request = request.header(marquee_http::accounts::second_factor::CODE_HEADER, code);
         }
-        if method == Method::POST {
+        // The key lets the node resend a command to the next leader.
+        if matches!(method, Method::POST | Method::PUT) {
             let key = u128::from_be_bytes(marquee_state::keys::random_bytes());
             request = request.header("idempotency-key", format!("cli-{key:032x}"));
         }
