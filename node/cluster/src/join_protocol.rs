@@ -279,7 +279,8 @@ async fn admit_node(
             .ok_or("the joining node's signature does not match its key")
     };
     let newcomer = proof.map(checked).transpose()?;
-    // A level that is too low rejects a box office's token, so wait for an election, and else use this node's replica.
+    // Underestimating the feature level would reject a box office's token. The timeout allows for an election, and
+    // the fallback is the level of this node's replica.
     let status = replica.context().group_status(DIRECTORY_GROUP, JOIN_TIMEOUT / 4).await;
     let level = status.map_or(Level::FIRST, |(status, _is_from_leader)| status.level);
     let answered = match (newcomer.filter(|_key| level >= levels::JOIN_KEYS), facts.clone()) {

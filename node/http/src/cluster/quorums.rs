@@ -21,7 +21,7 @@ pub(super) struct GroupQuorum {
     /// The leader's view, or else that of each reachable replica. The worst one counts.
     views: Vec<Quorum>,
     alive: BTreeSet<NodeId>,
-    /// Whether the voters were taken from the directory, although a replica that knows better may be running.
+    /// Whether a replica's node is alive but did not respond, so the voters come from the directory and may be wrong.
     is_guess: bool,
 }
 
@@ -112,8 +112,10 @@ fn check_quorums(quorums: &[(GroupId, GroupQuorum)], node: NodeId) -> Result<(),
         let Some((group, _quorum)) = quorums.iter().find(|(_group, quorum)| quorum.is_guess) else {
             return Ok(());
         };
-        let detail =
-            format!("no replica of {group} reported its voters, so {node} was not removed; try again");
+        let detail = format!(
+            "no replica of {group} reported its voters, so {node} was not removed; try again, and \
+             restart the nodes that hold {group} if this persists"
+        );
         return Err(Problem::new(kinds::TIMED_OUT).detail(detail));
     }
     let detail = format!(
