@@ -12,7 +12,7 @@ use marquee_ledger::AccountId;
 use marquee_ledger::audit::Report;
 use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationStep};
 use marquee_node::catalog::migration::CatalogMigrationStep;
-use marquee_node::catalog::{Action, Actor, Command, Outcome};
+use marquee_node::catalog::{Action, Actor, Change, Command, Outcome};
 use marquee_node::cluster::migration;
 use marquee_node::directory;
 use marquee_node::http::App;
@@ -343,5 +343,25 @@ async fn operator_plans_and_starts_a_venue_move() {
     trio.wait_for_move(&on_sale, 2).await;
     let after = trio.send(3, "GET", &path(&number), &Value::Null).await.json();
     assert_eq!((&after["group"], &after["epoch"]), (&json!("g2"), &json!(1)), "{after}");
+    trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hold_waits_for_an_event_that_reaches_the_new_home_after_its_venue() {
+    let trio = ThreeNodeCluster::open().await;
+    let on_sale = trio.put_on_sale(1).await;
+    trio.begin_move(&on_sale, 1, 2).await;
+    trio.wait_for_move(&on_sale, 2).await;
+    let home = trio.town.app(2);
+    let event = home.selling.performance_details(on_sale.performance).unwrap().event;
+    home.replica.catalog_cache().publish([Change::EventGone(event.id)]);
+    let deliver_late = async {
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        home.replica.catalog_cache().publish([Change::Event(event)]);
+    };
+    let path = format!("/v1/performances/{}/holds", on_sale.performance);
+    let body = json!({ "seats": [on_sale.seats[0]] });
+    let (held, ()) = tokio::join!(trio.send(2, "POST", &path, &body), deliver_late);
+    assert_eq!(held.status, 201, "{held:?}");
     trio.close().await;
 }

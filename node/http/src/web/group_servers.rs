@@ -250,6 +250,7 @@ pub(crate) async fn handle_as_leader(
     venue: u32,
     request: Request,
 ) -> Result<Response, CommandDisposition> {
+    super::staleness::await_events(&server.app, venue).await;
     let replica = &server.app.replica;
     let LeaderView { term, is_home, .. } = *replica.watch_leader().borrow();
     // `is_home` stays false until a newly elected leader is ready to serve. Also refuse to lead the group of

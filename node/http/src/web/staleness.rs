@@ -13,6 +13,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderValue, Method, header};
 use axum::middleware::Next;
 use axum::response::Response;
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::directory::{DIRECTORY_GROUP, GroupKind};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -30,6 +31,8 @@ const AGE_CACHE_TTL: Duration = Duration::from_secs(1);
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a starting node waits for its search index. It can sell tickets without one.
 const INDEXING_TIMEOUT: Duration = Duration::from_secs(60);
+/// The uptime after which a node assumes that the feed has delivered the events of its venues.
+const NEW_NODE_AGE_MAX: Duration = Duration::from_secs(300);
 
 /// Caches the longest time since any group's change feed last reached this node.
 pub struct StalenessTracker {
@@ -37,11 +40,18 @@ pub struct StalenessTracker {
     seen: Mutex<Option<(Instant, Duration)>>,
     /// The catalog's change counter when it was first found to be current after the start.
     caught_up_at: OnceLock<u64>,
+    /// The venues for which [`await_events`] has finished.
+    awaited_venues: Mutex<BTreeSet<u32>>,
 }
 
 impl Default for StalenessTracker {
     fn default() -> Self {
-        Self { since: Instant::now(), seen: Mutex::new(None), caught_up_at: OnceLock::new() }
+        Self {
+            since: Instant::now(),
+            seen: Mutex::new(None),
+            caught_up_at: OnceLock::new(),
+            awaited_venues: Mutex::default(),
+        }
     }
 }
 
@@ -87,6 +97,22 @@ pub(crate) fn warm_up_reason(app: &App) -> Option<&'static str> {
     let caught_up_at = *caught_up_at.get_or_init(|| *changes.borrow());
     (uptime < INDEXING_TIMEOUT && !app.finder.has_indexed(caught_up_at))
         .then_some("the node has just started and is updating its search index")
+}
+
+/// Waits briefly for the events of a venue's performances. They belong to other groups, so a new node can own the venue
+/// before the feed has delivered them. Each venue waits once, because an event may be lost for good.
+pub(crate) async fn await_events(app: &App, venue: u32) {
+    let (tracker, context) = (&app.staleness, app.replica.context());
+    if venue == 0 || tracker.uptime() > NEW_NODE_AGE_MAX || tracker.awaited_venues.lock().contains(&venue) {
+        return;
+    }
+    let id = context.copy.read().venues_all().map(|known| known.id).find(|id| id.partition() == venue);
+    let Some(id) = id else { return };
+    let has_events = |catalog: &CatalogIndex| {
+        catalog.upcoming_at_venue(id, 0).all(|performance| catalog.event(performance.event).is_some())
+    };
+    context.await_catalog(&has_events).await;
+    tracker.awaited_venues.lock().insert(venue);
 }
 
 /// Returns whether the feed has reached each group's leader. Box offices do not count, because they may be offline.
