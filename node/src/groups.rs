@@ -3,6 +3,7 @@
 //! A [`GroupServer`] is a replica together with the services built on it. Its outbox runs only while this
 //! node is the group's leader.
 
+mod router;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,11 +52,11 @@ use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_webhooks::{SmsPushRelay, WebhookClient};
 use parking_lot::Mutex;
-use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use self::router::{pending_router, run_blocking};
 pub use self::workers::GroupWorkers;
 use crate::replica_deletion::{is_unneeded, record_divergence, was_diverged};
 
@@ -263,10 +264,14 @@ impl GroupManager {
             replica: replica.clone(),
         });
         let composer = Arc::new(MessageComposer(app.clone()));
+        // The replica already takes part in Raft, so it must answer other nodes while its router is built.
+        let (finished, router) = pending_router();
+        self.servers.add(GroupServer { router, app: app.clone() });
+        self.start_workers(&replica, outbox, composer, bells, net);
         let router = run_blocking(|| marquee_pages::router(app.clone()))?;
         let server = GroupServer { router, app };
         self.servers.add(server.clone());
-        self.start_workers(&replica, outbox, composer, bells, net);
+        _ = finished.send(server.router.clone());
         Ok(server)
     }
 
@@ -534,16 +539,6 @@ impl GroupManager {
     }
 }
 
-/// Runs slow work without stalling this thread's other tasks, such as the heartbeats of other groups. Unlike
-/// `spawn_blocking`, it adds no point at which the caller can be canceled with a half-opened group.
-fn run_blocking<T>(work: impl FnOnce() -> T) -> T {
-    if Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
-        tokio::task::block_in_place(work)
-    } else {
-        work()
-    }
-}
-
 /// Logs a warning if the hold limits in the configuration file differ from those stored in the group. The
 /// file's values apply only when a cluster is created.
 fn warn_on_limit_mismatch(replica: &Replica) {
@@ -745,16 +740,6 @@ mod tests {
     use marquee_state::directory::DIRECTORY_GROUP;
 
     use super::*;
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn other_tasks_run_during_blocking_work() {
-        let opening = tokio::spawn(async {
-            let (heartbeat, received) = std::sync::mpsc::channel();
-            tokio::spawn(async move { heartbeat.send(()) });
-            run_blocking(|| received.recv_timeout(Duration::from_secs(60)))
-        });
-        assert_eq!(opening.await.unwrap(), Ok(()));
-    }
 
     #[tokio::test]
     async fn voter_opens_its_replica_without_a_directory() {
