@@ -3,12 +3,13 @@
 //! A [`GroupServer`] is a replica together with the services built on it. Its outbox runs only while this
 //! node is the group's leader.
 
+mod feeds;
+mod leadership;
 mod router;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 #[doc(hidden)]
@@ -23,11 +24,9 @@ use marquee_http::office::devices;
 use marquee_http::selling::seats::SeatMapCache;
 use marquee_http::web::group_servers::{GroupServer, GroupServers};
 use marquee_http::{App, AppState, NodeState};
-use marquee_ledger::migration::MigrationState;
-use marquee_ledger::{Change, Limits, PerformanceId};
+use marquee_ledger::Limits;
 use marquee_mail::Mailer;
 use marquee_pages::messaging::emails::MessageComposer;
-use marquee_replication::feed::Feed;
 use marquee_replication::{
     GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, delete_group, groups_with_voter,
     stored_groups,
@@ -56,12 +55,12 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+pub use self::feeds::{AvailabilityChanges, run_availability_feed, run_state_feed};
+pub use self::leadership::run_leadership_worker;
 use self::router::{pending_router, run_blocking};
 pub use self::workers::GroupWorkers;
 use crate::replica_deletion::{is_unneeded, record_divergence, was_diverged};
 
-/// Interval at which a group's leader publishes seat availability to the other nodes.
-const AVAILABILITY_INTERVAL: Duration = Duration::from_secs(1);
 /// Retry delay after a group fails to open.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(2);
 /// Interval between checks for replicas that this node no longer holds.
@@ -581,158 +580,6 @@ pub fn voter_groups(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
 pub fn should_open_group(view: &DirectoryView, group: GroupId, node: NodeId) -> bool {
     !view.is_written_off(group)
         && view.groups().get(&group).is_none_or(|known| known.replicas.contains(&node))
-}
-
-/// Reacts to a group's leadership changes: tells other nodes about the leader through gossip, and runs the
-/// outbox while this node is the leader.
-pub async fn run_leadership_worker(
-    replica: Replica,
-    outbox: Outbox,
-    gossip: Option<marquee_replication::gossip::Gossip>,
-    stopping: CancellationToken,
-) {
-    let worker = replica.register_worker("leadership").with_stop_token(stopping.clone());
-    // Whether the outbox is running. The flag lives outside the loop because the outbox keeps running when
-    // the loop restarts.
-    let works = AtomicBool::new(false);
-    worker.run(|| follow_leadership(&worker, &replica, (&outbox, &works), gossip.as_ref(), &stopping)).await;
-    if works.into_inner() {
-        outbox.stop().await;
-    }
-}
-
-async fn follow_leadership(
-    worker: &Worker,
-    replica: &Replica,
-    (outbox, works): (&Outbox, &AtomicBool),
-    gossip: Option<&marquee_replication::gossip::Gossip>,
-    stopping: &CancellationToken,
-) {
-    let (id, context) = (replica.id(), Arc::clone(replica.context()));
-    let key = marquee_replication::gossip::leader_hint_key(id);
-    let mut views = replica.watch_leader();
-    loop {
-        let view = *views.borrow_and_update();
-        if let Some(known) = view.home {
-            context.home_client.record_hint(id, known, view.term);
-        }
-        context.spread.set_leader(id, view.is_home);
-        if let Some(gossip) = gossip {
-            match view.is_home {
-                true => gossip.set(&key, marquee_replication::gossip::leader_hint_value(view.term, 0)),
-                false => gossip.remove(&key),
-            }
-        }
-        if view.is_home != works.load(Ordering::Relaxed) {
-            context.home_client.notify_leader_change();
-            if view.is_home {
-                tracing::info!(group = %id, term = view.term, "this node became the leader");
-                outbox.launch();
-            } else {
-                tracing::info!(group = %id, "this node is no longer the leader");
-                outbox.stop().await;
-            }
-            works.store(view.is_home, Ordering::Relaxed);
-        }
-        worker.record_success();
-        tokio::select! {
-            changed = views.changed() => if changed.is_err() { break },
-            () = stopping.cancelled() => break,
-        }
-    }
-}
-
-/// Performances whose availability has changed since it was last published.
-#[derive(Default)]
-pub struct AvailabilityChanges(Mutex<BTreeSet<PerformanceId>>);
-
-impl CommitListener for AvailabilityChanges {
-    fn ledger_changed(&self, changes: &[Change]) {
-        let mut dirty = self.0.lock();
-        for change in changes {
-            match change {
-                Change::Seats(seats) => _ = dirty.insert(seats.performance),
-                Change::Performance(performance) => _ = dirty.insert(*performance),
-                Change::Task { .. } | Change::NextExpiry(_) | Change::Order { .. } | Change::Venue { .. } => {
-                }
-            }
-        }
-    }
-}
-
-/// Publishes changed seat availability to all nodes once a second, while this node is the group's leader. A
-/// confined box office is not trusted to publish, so the other replicas of its group do that on its behalf.
-pub async fn run_availability_feed(replica: Replica, dirty: Arc<AvailabilityChanges>) {
-    let worker = replica.register_worker("availability-feed");
-    worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
-}
-
-async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &AvailabilityChanges) {
-    let spread = Arc::clone(&replica.context().spread);
-    loop {
-        tokio::time::sleep(AVAILABILITY_INTERVAL).await;
-        let changed = std::mem::take(&mut *dirty.0.lock());
-        let view = *replica.watch_leader().borrow();
-        let tells = view.is_home || replica.context().views.current().office_of(replica.id()).is_some();
-        if changed.is_empty() || !tells {
-            continue;
-        }
-        let Ok(snapshot) = replica.snapshot() else { return };
-        let Ok(ledger) = snapshot.ledger() else { continue };
-        for performance in changed {
-            if let Ok(Some(sold)) = ledger.performance(performance) {
-                let free = marquee_services::selling::availability_of(&sold);
-                let standing = ledger.migration_state(performance.partition()).ok();
-                let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
-                let term = marquee_cluster::public_cache::ephemeral_term(epoch, view.term);
-                spread.publish_availability(replica.id(), performance, term, sold.seq, free);
-            }
-        }
-        worker.record_success();
-    }
-}
-
-/// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the
-/// feed loses its data.
-pub async fn run_state_feed<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
-where
-    P: Future<Output = Result<(), Failure>>,
-{
-    let worker = replica.register_worker("state-feed");
-    worker.run(|| publish_state(&worker, &replica, &feed, &publish)).await;
-}
-
-async fn publish_state<P>(worker: &Worker, replica: &Replica, feed: &Feed, publish: &impl Fn(Replica) -> P)
-where
-    P: Future<Output = Result<(), Failure>>,
-{
-    let (mut openings, mut lost) = (replica.context().spread.watch_replica_opens(), feed.watch_rebuilds());
-    let mut published = None;
-    loop {
-        let opening = openings.borrow_and_update().get(&replica.id()).copied();
-        let wanted = (opening, *lost.borrow_and_update());
-        if let (Some(opening), _) = wanted
-            && published != Some(wanted)
-        {
-            // A newly installed state is announced before it can be read, so wait until its log index has
-            // been applied.
-            let mut applied = replica.group().watch_applied_index();
-            if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
-                return;
-            }
-            match worker.try_round(publish(replica.clone())).await {
-                Ok(()) => published = Some(wanted),
-                Err(failure) => {
-                    tracing::error!(%failure, "failed to read the state for the feed; will retry");
-                    return;
-                }
-            }
-        }
-        tokio::select! {
-            changed = openings.changed() => if changed.is_err() { return },
-            changed = lost.changed() => if changed.is_err() { return },
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,0 +1,109 @@
+//! The workers that publish a group's public state and seat availability to the feed.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
+use marquee_ledger::migration::MigrationState;
+use marquee_ledger::{Change, PerformanceId};
+use marquee_replication::feed::Feed;
+use marquee_state::machine::CommitListener;
+use parking_lot::Mutex;
+
+/// Interval at which a group's leader publishes seat availability to the other nodes.
+const AVAILABILITY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Performances whose availability has changed since it was last published.
+#[derive(Default)]
+pub struct AvailabilityChanges(Mutex<BTreeSet<PerformanceId>>);
+
+impl CommitListener for AvailabilityChanges {
+    fn ledger_changed(&self, changes: &[Change]) {
+        let mut dirty = self.0.lock();
+        for change in changes {
+            match change {
+                Change::Seats(seats) => _ = dirty.insert(seats.performance),
+                Change::Performance(performance) => _ = dirty.insert(*performance),
+                Change::Task { .. } | Change::NextExpiry(_) | Change::Order { .. } | Change::Venue { .. } => {
+                }
+            }
+        }
+    }
+}
+
+/// Publishes changed seat availability to all nodes once a second, while this node is the group's leader. A
+/// confined box office is not trusted to publish, so the other replicas of its group do that on its behalf.
+pub async fn run_availability_feed(replica: Replica, dirty: Arc<AvailabilityChanges>) {
+    let worker = replica.register_worker("availability-feed");
+    worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
+}
+
+async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &AvailabilityChanges) {
+    let spread = Arc::clone(&replica.context().spread);
+    loop {
+        tokio::time::sleep(AVAILABILITY_INTERVAL).await;
+        let changed = std::mem::take(&mut *dirty.0.lock());
+        let view = *replica.watch_leader().borrow();
+        let tells = view.is_home || replica.context().views.current().office_of(replica.id()).is_some();
+        if changed.is_empty() || !tells {
+            continue;
+        }
+        let Ok(snapshot) = replica.snapshot() else { return };
+        let Ok(ledger) = snapshot.ledger() else { continue };
+        for performance in changed {
+            if let Ok(Some(sold)) = ledger.performance(performance) {
+                let free = marquee_services::selling::availability_of(&sold);
+                let standing = ledger.migration_state(performance.partition()).ok();
+                let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
+                let term = marquee_cluster::public_cache::ephemeral_term(epoch, view.term);
+                spread.publish_availability(replica.id(), performance, term, sold.seq, free);
+            }
+        }
+        worker.record_success();
+    }
+}
+
+/// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the
+/// feed loses its data.
+pub async fn run_state_feed<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
+where
+    P: Future<Output = Result<(), Failure>>,
+{
+    let worker = replica.register_worker("state-feed");
+    worker.run(|| publish_state(&worker, &replica, &feed, &publish)).await;
+}
+
+async fn publish_state<P>(worker: &Worker, replica: &Replica, feed: &Feed, publish: &impl Fn(Replica) -> P)
+where
+    P: Future<Output = Result<(), Failure>>,
+{
+    let (mut openings, mut lost) = (replica.context().spread.watch_replica_opens(), feed.watch_rebuilds());
+    let mut published = None;
+    loop {
+        let opening = openings.borrow_and_update().get(&replica.id()).copied();
+        let wanted = (opening, *lost.borrow_and_update());
+        if let (Some(opening), _) = wanted
+            && published != Some(wanted)
+        {
+            // A newly installed state is announced before it can be read, so wait until its log index has
+            // been applied.
+            let mut applied = replica.group().watch_applied_index();
+            if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
+                return;
+            }
+            match worker.try_round(publish(replica.clone())).await {
+                Ok(()) => published = Some(wanted),
+                Err(failure) => {
+                    tracing::error!(%failure, "failed to read the state for the feed; will retry");
+                    return;
+                }
+            }
+        }
+        tokio::select! {
+            changed = openings.changed() => if changed.is_err() { return },
+            changed = lost.changed() => if changed.is_err() { return },
+        }
+    }
+}
