@@ -129,7 +129,22 @@ impl TestCluster {
         for node in 2..=nodes {
             town.join(node, replicas).await;
         }
+        town.wait_until_formed().await;
         town
+    }
+
+    /// Waits until every node has the others in its directory, considers them alive, and has raised its own group to
+    /// the latest feature level. All nodes must be running. Groups may still be gaining replicas afterward.
+    pub(crate) async fn wait_until_formed(&self) {
+        let is_formed = |app: &App| {
+            let (view, net) = (app.replica.context().views.current(), app.net.as_ref().unwrap());
+            let is_present = |node: NodeId| view.nodes().contains_key(&node) && net.is_alive(node);
+            self.members.keys().copied().map(NodeId).all(is_present)
+                && app.replica.group().level() >= levels::LATEST
+        };
+        for node in self.members.keys() {
+            self.wait_until("all nodes are alive and the feature level is raised", *node, is_formed).await;
+        }
     }
 
     async fn sign_in(&mut self) {

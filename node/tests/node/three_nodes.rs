@@ -46,17 +46,19 @@ impl ThreeNodeCluster {
         let town = TestCluster::with_box_office(3, 3, Some(sandbox.base_url()), box_office).await;
         let trio = Self { town, sandbox };
         for group in 1..=3 {
-            trio.town.wait_for_leader(group, group).await;
             let is_whole = |app: &App| {
                 let replica = app.replica.context().replica(GroupId(group));
                 replica.is_some_and(|replica| {
                     let members = replica.group().members();
                     let (voters, learners) = if box_office == Some(group) { (1, 2) } else { (3, 0) };
-                    (members.voters.len(), members.learners.len()) == (voters, learners)
+                    // During joint consensus, the group cannot yet survive the loss of its first voter.
+                    !members.is_changing
+                        && (members.voters.len(), members.learners.len()) == (voters, learners)
                 })
             };
             trio.wait_until("the group has three replicas", is_whole).await;
         }
+        trio.wait_until_settled().await;
         trio
     }
 
@@ -72,7 +74,17 @@ impl ThreeNodeCluster {
             replica.is_some_and(|replica| replica.group().members().learners.len() == 2)
         };
         trio.wait_until("the group has three replicas", is_copied).await;
+        trio.wait_until_settled().await;
         trio
+    }
+
+    /// Waits until the cluster is formed and each node leads its own group. Call it after all replicas are open,
+    /// because opening one can delay heartbeats enough to cause an election or make a node suspect.
+    async fn wait_until_settled(&self) {
+        self.town.wait_until_formed().await;
+        for group in 1..=3 {
+            self.town.wait_for_leader(group, group).await;
+        }
     }
 
     /// Puts a hall with `rows` rows of ten seats on sale in group 1.
