@@ -1,5 +1,7 @@
 //! A guest pays, and the response to the checkout form is lost.
 
+use marquee_replication::GroupId;
+
 use crate::pages::{Browser, body_text, field_value};
 use crate::redirect_reads::{CookieJar, browse};
 use crate::sales_fixture::SalesFixture;
@@ -20,6 +22,9 @@ async fn every_node_replays_the_checkout_form_after_a_failover() {
     assert_eq!(first.status, 303, "{}", body_text(&first));
 
     cluster.town.stop(1).await;
+    // A request waits only a few seconds for a leader, and an election on a busy machine can take longer.
+    let is_leader = |node: u64| cluster.town.app(node).replica.context().home_client.is_leader(GroupId(1));
+    cluster.town.wait_until("the group has a new leader", 2, |_app| is_leader(2) || is_leader(3)).await;
     for node in [2, 3] {
         let mut jar = jar.clone();
         let again = browse(&cluster, node, &mut jar, checkout, Some(form.clone())).await;

@@ -133,12 +133,13 @@ impl TestCluster {
         town
     }
 
-    /// Waits until every node has the others in its directory, considers them alive, and has raised its own group to
+    /// Waits until every node knows the groups of the others, considers them alive, and has raised its own group to
     /// the latest feature level. All nodes must be running. Groups may still be gaining replicas afterward.
     pub(crate) async fn wait_until_formed(&self) {
         let is_formed = |app: &App| {
             let (view, net) = (app.replica.context().views.current(), app.net.as_ref().unwrap());
-            let is_present = |node: NodeId| view.nodes().contains_key(&node) && net.is_alive(node);
+            let is_present =
+                |node: NodeId| view.groups().contains_key(&GroupId(node.0)) && net.is_alive(node);
             self.members.keys().copied().map(NodeId).all(is_present)
                 && app.replica.group().level() >= levels::LATEST
         };
