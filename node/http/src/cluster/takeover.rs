@@ -131,10 +131,11 @@ impl OperatorContext<'_> {
     pub(super) async fn query_copy_positions(&self, group: GroupId) -> ReplicaPositions {
         let context = self.app.replica.context();
         let asked = self.view.replicas(group).iter().map(|node| async move {
-            let (request, deadline) =
-                (RpcRequest::Query(Question::CopyStatus), Instant::now() + LEADER_TIMEOUT);
+            // A node that is only slow may have the newest replica, and choosing another one would lose sales.
+            let timeout = if self.net.is_alive(*node) { LEADER_TIMEOUT * 5 } else { LEADER_TIMEOUT };
+            let (request, deadline) = (RpcRequest::Query(Question::CopyStatus), Instant::now() + timeout);
             let asked = context.home_client.send_to_node(*node, group, &request, deadline);
-            let reply = tokio::time::timeout(LEADER_TIMEOUT, asked).await.ok().flatten()?;
+            let reply = tokio::time::timeout(timeout, asked).await.ok().flatten()?;
             parse_copy_status(*node, &reply)
         });
         futures_util::future::join_all(asked).await.into_iter().flatten().collect()
