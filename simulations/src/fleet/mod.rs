@@ -62,11 +62,12 @@ impl Executable {
 /// A running cluster. Its processes are killed on drop.
 #[derive(Debug)]
 pub struct Fleet {
-    ground: FleetNetwork,
     program: Executable,
     folder: PathBuf,
     members: BTreeMap<u8, Process>,
     _gateway: Process,
+    /// Dropped last, so that no other fleet takes the subnet while these processes still listen on it.
+    ground: FleetNetwork,
 }
 
 /// A group's leader and replication status.
@@ -89,7 +90,7 @@ impl Fleet {
         let ground = FleetNetwork::choose()?;
         let folder = folder.to_owned();
         let gateway = Process::gateway(&mut program.command(), settings::gateway_address(&ground), &folder)?;
-        let mut fleet = Self { ground, program, folder, members: BTreeMap::new(), _gateway: gateway };
+        let mut fleet = Self { program, folder, members: BTreeMap::new(), _gateway: gateway, ground };
         fleet.init_cluster().await?;
         for member in 2..=nodes {
             fleet.join(member).await?;

@@ -385,8 +385,12 @@ async fn node_with_corrupt_state_recovers_from_its_peers() {
     assert!(format!("{refused:?}").contains("recover from another node"), "{refused:?}");
     fleet.restart(2).await.unwrap();
     fleet.wait_until_replicated(3).await.unwrap();
-    let log = fs::read_to_string(folder.path().join("2.log")).unwrap();
-    assert!(log.contains("fetching it from the leader"), "{log}");
+    // A node responds before it has opened the other nodes' groups, whose leaders still report its old position.
+    let is_fetching = async || {
+        let log = fs::read_to_string(folder.path().join("2.log")).ok()?;
+        log.contains("fetching it from the leader").then_some(())
+    };
+    fleet_until("the node to fetch its state from the leader", is_fetching).await.unwrap();
     // With node 3 stopped, this purchase needs the repaired node's vote.
     fleet.stop(3).await.unwrap();
     purchase(&mut fleet.organizer(2).await.unwrap(), &performance).await;

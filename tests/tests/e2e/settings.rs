@@ -36,8 +36,11 @@ impl ClusterFixture {
 
     /// Returns the node that leads the venue's group.
     async fn leader(&self) -> u8 {
-        let group = self.fleet.group_of(1, &self.stage.venue).await.unwrap();
-        self.fleet.groups(1).await.unwrap()[&group].home.unwrap()
+        poll_until("the venue's leader", async || {
+            let group = self.fleet.group_of(1, &self.stage.venue).await.ok()?;
+            self.fleet.groups(1).await.ok()?.get(&group)?.home
+        })
+        .await
     }
 
     /// Buys `quantity` seats through a node. Retries while the group has no leader, as the pages do.
@@ -56,7 +59,8 @@ impl ClusterFixture {
         self.attempts += 1;
         let (guest, key) = (guest_client(&self.fleet, at), format!("buyer-{}", self.attempts));
         poll_until("an answer", async || {
-            let headers = [("idempotency-key", key.as_str())];
+            // A payment that spans a change of leader can take longer than the default wait.
+            let headers = [("idempotency-key", key.as_str()), ("prefer", "wait=30")];
             let answer = guest.send(Method::POST, path, &headers, Some(body)).await;
             (answer.status < 500).then_some(answer)
         })
