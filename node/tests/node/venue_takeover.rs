@@ -373,6 +373,9 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     there.assert_problem(409, "home-alive");
 
     let late = fair.sell_offline().await;
+    let unseen =
+        fair.send_as_operator(1, "GET", &format!("/v1/bookings/{}", late.kept.id), &Value::Null).await;
+    assert_eq!(unseen.status, 503, "an outdated replica must not deny a booking: {unseen:?}");
     fair.take_over().await;
     assert_eq!(fair.get_order(1, &before).await["status"], "booked", "replicated sales survive the takeover");
     // The new owner completes a pending payment by looking it up at the gateway by order id.

@@ -348,7 +348,11 @@ impl ForwardedRequest<'_> {
                     && self.started.elapsed() >= STALE_READ_DELAY
                     && let Some(server) = self.servers.server(group)
                 {
-                    return AttemptOutcome::Answered(serve_stale(&server, self.to_request()).await);
+                    let response = serve_stale(&server, self.to_request()).await;
+                    // The replica may lack a hold or booking that the leader has acknowledged.
+                    if !matches!(response.status().as_u16(), 404 | 410) {
+                        return AttemptOutcome::Answered(response);
+                    }
                 }
                 self.in_doubt.fetch_or(!matches!(lost, RpcError::NobodyHome(_)), Ordering::Relaxed);
                 let is_slow = lost == RpcError::Unknown && self.is_group_alive(group);
