@@ -1,8 +1,10 @@
 //! Tests of a replica that continues alone after the others are lost.
 
+use std::time::Duration;
+
 use marquee_replication::{NodeId, ProposeError, SurvivingNode};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, with_timeout};
 
 #[tokio::test]
 async fn recovery_keeps_committed_entries_and_discards_the_rest() {
@@ -15,6 +17,13 @@ async fn recovery_keeps_committed_entries_and_discards_the_rest() {
 
     cluster.start_voters(3).await;
     cluster.node(1).propose("committed").await.unwrap();
+    // A slow fsync can outlast the leader's lease. Without a lease, it would not append the next command.
+    with_timeout("renewing the leader's lease", async {
+        while cluster.node(1).group.metrics().quorum_silent_ms.is_none_or(|silent_ms| silent_ms > 100) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    })
+    .await;
     for peer in [2, 3] {
         cluster.links.cut_link(NodeId(1), NodeId(peer));
         cluster.links.cut_link(NodeId(peer), NodeId(1));

@@ -100,10 +100,12 @@ async fn no_replica_serves_until_a_divergence_tie_is_broken() {
     cluster.assert_converged().await;
     let old = cluster.wait_for_leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != old).collect();
-    // The leader dies before the replicas have had time to compare.
+    // The leader dies before the diverged replica can request its digest, which would break the tie.
+    cluster.links.cut_link(NodeId(others[0]), NodeId(old));
     cluster.inject_divergence(others[0]);
     cluster.node(old).propose("sold").await.unwrap();
     cluster.kill(old).await;
+    cluster.links.heal();
     for id in &others {
         cluster.node(*id).wait_for_divergence_status(has_no_majority).await;
     }

@@ -112,6 +112,9 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
         if read_journals(&files, &cluster).await.1.is_empty() {
             break files;
         }
+        // Restart the leader, because it does not replicate to a learner that lost acknowledged entries.
+        cluster.stop(1).await;
+        cluster.start_node(1).await;
     };
     let wrong = read_journals(&parted, &cluster).await.0;
     assert_eq!(wrong[0].command, CORRUPTED_COMMAND);
