@@ -244,11 +244,12 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     let mut fair = BoxOfficeCluster::open_confined().await;
     fair.trio.town.join_confined(4, 3).await;
     let performance = fair.on_sale.performance;
-    fair.trio
-        .wait_until("the performance has propagated", |app| {
-            app.replica.catalog_cache().read().performance(performance).is_some()
-        })
-        .await;
+    // The performance and the directory come from different groups, so the new node gets them in either order.
+    let is_routable = |app: &App| {
+        let group = app.replica.context().views.current().group_of_venue(performance.partition());
+        group == GroupId(BOX_OFFICE_NODE) && app.selling.performance_details(performance).is_some()
+    };
+    fair.trio.wait_until("the performance and its placement have propagated", is_routable).await;
     let mut codes = vec![fair.ticket_code(&fair.buy(4, 0).await).await];
     let is_told = |app: &App| {
         app.replica

@@ -85,7 +85,10 @@ impl TestDnsServer {
     }
 
     async fn start_with(settings: &str) -> Self {
-        let settings = Settings::parse(settings, "x.toml").unwrap();
+        let mut settings = Settings::parse(settings, "x.toml").unwrap();
+        // With port 0, the operating system picks a free TCP port, which another test may be using for UDP.
+        let ip = settings.dns.listen.socket_addr().ip();
+        settings.dns.listen = marquee_launcher::ReservedPort::find_at(ip).unwrap().keep().into();
         let geo = Arc::new(GeoRouter::new(Geography::new(&settings), FakeCluster::with_nodes_down(&[])));
         let zone = Zone::new(&settings).unwrap().unwrap();
         let responder = Responder::bind(&settings.dns, zone, Arc::clone(&geo)).await.unwrap();

@@ -96,7 +96,7 @@ async fn hold_can_be_extended_once() {
 #[tokio::test]
 async fn expired_hold_frees_its_seats_and_watchers_see_it() {
     let show =
-        SalesFixture::open_with(HoldTerms { hold_ms: 500, ticket_limit: 0 }, Settings::default()).await;
+        SalesFixture::open_with(HoldTerms { hold_ms: 3_000, ticket_limit: 0 }, Settings::default()).await;
     let mut watch = show.watch_seats(None).await;
     let (seq, name, data) = watch.next().await.unwrap();
     assert_eq!(

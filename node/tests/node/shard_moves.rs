@@ -6,7 +6,6 @@ use marquee_ledger::{AccountId, OrderId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{self, shard_of};
 use marquee_state::directory::{self, DIRECTORY_GROUP};
-use marquee_state::levels;
 use marquee_state::shards::{self, ShardPhase, Shards, Step};
 use marquee_state::webhooks::{self, EndpointId, Secret, WebhookEventType};
 use serde_json::{Value, json};
@@ -15,19 +14,6 @@ use crate::sales_fixture::PASSWORD;
 use crate::test_cluster::{TestCluster, with_timeout};
 use crate::test_node::{build_request, send, with_json_body};
 use crate::webhooks::MockEndpoint;
-
-/// Starts a cluster with one replica per group, and waits until every group can move shards.
-async fn open_cluster(nodes: u64) -> TestCluster {
-    let cluster = TestCluster::open(nodes, 1).await;
-    for node in 1..=nodes {
-        let is_upgraded = |app: &marquee_http::App| {
-            let own = app.replica.context().replica(GroupId(node));
-            own.is_some_and(|own| own.group().level() >= levels::SHARD_MOVES)
-        };
-        cluster.wait_until("the group can move shards", node, is_upgraded).await;
-    }
-    cluster
-}
 
 /// Begins a move from group 1 to group 2 and freezes the shard. Node 2 is stopped, so the move gets no further.
 async fn begin_stuck_move(cluster: &mut TestCluster, shard: u32) -> u64 {
@@ -44,7 +30,7 @@ async fn begin_stuck_move(cluster: &mut TestCluster, shard: u32) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn frozen_shard_serves_again_after_a_cancellation_and_moves_after_a_restart() {
-    let mut cluster = Box::pin(open_cluster(2)).await;
+    let mut cluster = Box::pin(TestCluster::open(2, 1)).await;
     let email = "ops@example.com";
     let shard = shard_of(&email.parse().unwrap());
     let credentials = json!({"email": email, "password": crate::cluster::PASSWORD});
@@ -75,7 +61,7 @@ async fn frozen_shard_serves_again_after_a_cancellation_and_moves_after_a_restar
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn account_keeps_its_data_and_concurrent_writes_when_its_shard_moves() {
-    let cluster = open_cluster(3).await;
+    let cluster = TestCluster::open(3, 1).await;
     let replica = &cluster.app(1).replica;
     let (context, here) = (replica.context(), replica.id());
     let shard_for = |email: &str| shard_of(&email.parse().unwrap());
