@@ -6,6 +6,7 @@ import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 
 import { violations } from "../src/axe.js";
+import { eventually } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
 import { KEYBOARDS, keyPresses } from "../src/keyboards.js";
 import { api, putOnSale, signedIn } from "../src/marquee.js";
@@ -47,7 +48,7 @@ async function newVenue() {
     async sell(quantity, performance_id = tonight, name = "Greta Guest") {
       const order = await api(node.url)("POST", `/v1/events/${stage.event}/bookings`, {
         performance_id, best_available: { quantity }, payment: { method: "card_ok" }, email: `${randomUUID()}@example.org`, name,
-      }, { "idempotency-key": randomUUID() });
+      }, { "idempotency-key": randomUUID(), prefer: "wait=30" });
       return { ...order, codes: order.tickets.map(({ code }) => code) };
     },
   };
@@ -202,7 +203,8 @@ test("a phone loses its node in the middle of a scan, is reloaded, and reports a
   assert.deepEqual(await venue.count(), { admitted: 4, inside: 5, objections: 1, sold: 4 });
   assert.doesNotMatch(JSON.stringify(await phone.kept()), /MQ1\.|Greta/);
   assert.deepEqual(await violations(page), []);
-  assert.ok(wifi.paths.some((path) => /since_ms=[1-9]/.test(path)));
+  // The phone is online before it has refreshed its lists.
+  await eventually("an incremental manifest request", async () => wifi.paths.some((path) => /since_ms=[1-9]/.test(path)));
 });
 
 test("the ledger and a phone that is alone say the same, whatever the phone's clock says", async (t) => {
@@ -355,7 +357,8 @@ test("a clerk chooses performances and lets in by name; then the organizer scans
   await phone.context.clearCookies({ name: /access/ });
   assert.equal(await phone.scan((await venue.sell(1)).codes[0]), "admitted");
 
-  await phone.button("Next").click();
+  // A green answer closes by itself, so its button may be gone already.
+  await page.keyboard.press("Escape");
   await phone.context.clearCookies();
   await page.getByRole("link", { name: "Sign in another way" }).click();
   await page.getByLabel("Name", { exact: true }).fill("Carla");

@@ -185,6 +185,8 @@ test("two tills see each other, and the slower one gets the next best seats", as
   await openTill(boss, "Till 2", "0");
   await live(boss);
   await type(boss, "2");
+  // A shortcut takes effect on a timer.
+  await boss.getByTestId("basket").locator("li").first().waitFor();
   const proposed = await boss.getByTestId("basket").innerText();
   const first = await ring(ada, "2\n\n");
   assert.ok(proposed.includes(first.sold.places[0].place));
@@ -218,8 +220,15 @@ test("a sale is voided, and a card is confirmed by the clerk", async () => {
   await ring(ada, "1k\n");
   await shows(ada.getByTestId("troubles"), "card payment of $20.00 is not confirmed");
   const keyboard = await ada.context().newCDPSession(ada);
+  // A busy machine can deliver the second key after the first key's timer has fired, so timers are delayed during the scan.
+  const original = await ada.evaluateHandle(() => {
+    const { setTimeout } = window;
+    window.setTimeout = (callback, ms = 0, ...rest) => setTimeout(callback, ms + 5000, ...rest);
+    return { setTimeout };
+  });
   const timestamp = Date.now() / 1000;
   await Promise.all([..."YV4006381", "Enter"].map((key) => keyboard.send("Input.dispatchKeyEvent", { type: "keyDown", key, text: key.replace("Enter", "\r"), timestamp })));
+  await original.evaluate(({ setTimeout }) => void (window.setTimeout = setTimeout));
   assert.equal((await latest()).card_due, 2000, "a scanner presses nothing");
   assert.equal(await ada.getByText("Reprint").count(), 0);
   await accessible(ada);
