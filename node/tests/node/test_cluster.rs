@@ -347,6 +347,8 @@ pub(crate) fn prepare_data_dir(node: u64, replicas: u8) -> (TempDir, Settings) {
     settings.cluster.replication.replicas = replicas;
     // Use the WAN timeouts, because a busy machine can be as slow as a wide-area network.
     settings.cluster.replication.wan = true;
+    // For Raft, `wan` applies only until the first round trip is measured.
+    settings.cluster.replication.election_timeout = Duration::from_secs(1);
     // A request that only the node's own timeout ends is a hang, so the test must time out first.
     settings.limits.request_timeout = TEST_TIMEOUT * 2;
     let listen = settings.network.as_ref().unwrap().listen;

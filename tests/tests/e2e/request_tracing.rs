@@ -38,11 +38,13 @@ async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background
     let addresses = [reserve_address(), reserve_address()];
     let files = [0, 1].map(|nth| {
         let (address, data, smtp) = (addresses[nth], folder.path().join(format!("data-{nth}")), &smtp.url);
+        // A new leader has no traces, so a busy machine must not cause an election.
         let settings = format!(
             "node.name = 'node-{nth}'\nhttp.listen = '{address}'\nnetwork.listen = '{address}'\n\
              storage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
              [logging]\nformat = 'json'\n\
              filter = 'info,marquee_booking=debug,marquee_http::web::request_pipeline=debug'\n\
+             [cluster.replication]\nelection_timeout = '2s'\n\
              [cluster.payments]\ngateway = 'sandbox'\nurl = '{gateway}'\n\
              [cluster.webhooks]\nreceivers = 'any'\n\
              [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{smtp}' }}]"
