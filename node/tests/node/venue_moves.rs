@@ -357,11 +357,16 @@ async fn hold_waits_for_an_event_that_reaches_the_new_home_after_its_venue() {
     home.replica.catalog_cache().publish([Change::EventGone(event.id)]);
     let deliver_late = async {
         tokio::time::sleep(Duration::from_millis(300)).await;
-        home.replica.catalog_cache().publish([Change::Event(event)]);
+        home.replica.catalog_cache().publish([Change::Event(Arc::clone(&event))]);
     };
     let path = format!("/v1/performances/{}/holds", on_sale.performance);
     let body = json!({ "seats": [on_sale.seats[0]] });
     let (held, ()) = tokio::join!(trio.send(2, "POST", &path, &body), deliver_late);
     assert_eq!(held.status, 201, "{held:?}");
+
+    // If the event never arrives, the wait ends, even for a request that another node forwards and resends.
+    trio.move_venue(&on_sale, 3).await;
+    trio.town.app(3).replica.catalog_cache().publish([Change::EventGone(event.id)]);
+    trio.send(1, "POST", &path, &body).await.assert_problem(404, "unknown-performance");
     trio.close().await;
 }

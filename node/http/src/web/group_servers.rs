@@ -250,7 +250,6 @@ pub(crate) async fn handle_as_leader(
     venue: u32,
     request: Request,
 ) -> Result<Response, CommandDisposition> {
-    super::staleness::await_events(&server.app, venue).await;
     let replica = &server.app.replica;
     let LeaderView { term, is_home, .. } = *replica.watch_leader().borrow();
     // `is_home` stays false until a newly elected leader is ready to serve. Also refuse to lead the group of
@@ -259,6 +258,7 @@ pub(crate) async fn handle_as_leader(
     if !is_home || server.app.is_remote_box_office(replica.id()) {
         return Err(CommandDisposition::NotHome(replica.id()));
     }
+    super::staleness::await_events(&server.app, venue).await;
     if request.method().is_safe() && replica.read_barrier().await.is_err() {
         return Err(CommandDisposition::NotHome(replica.id()));
     }

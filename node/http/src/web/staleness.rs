@@ -5,7 +5,7 @@
 //! headers, and pages show a banner. A read that is served from a replica because no leader is reachable is
 //! marked in the same way.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -33,6 +33,8 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 const INDEXING_TIMEOUT: Duration = Duration::from_secs(60);
 /// The uptime after which a node assumes that the feed has delivered the events of its venues.
 const NEW_NODE_AGE_MAX: Duration = Duration::from_secs(300);
+/// How long a new node waits for the events of a venue.
+const EVENT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Caches the longest time since any group's change feed last reached this node.
 pub struct StalenessTracker {
@@ -40,8 +42,8 @@ pub struct StalenessTracker {
     seen: Mutex<Option<(Instant, Duration)>>,
     /// The catalog's change counter when it was first found to be current after the start.
     caught_up_at: OnceLock<u64>,
-    /// The venues for which [`await_events`] has finished.
-    awaited_venues: Mutex<BTreeSet<u32>>,
+    /// When [`await_events`] stops waiting, by venue. Requests share it, because each may be canceled and resent.
+    event_deadlines: Mutex<BTreeMap<u32, Instant>>,
 }
 
 impl Default for StalenessTracker {
@@ -50,7 +52,7 @@ impl Default for StalenessTracker {
             since: Instant::now(),
             seen: Mutex::new(None),
             caught_up_at: OnceLock::new(),
-            awaited_venues: Mutex::default(),
+            event_deadlines: Mutex::default(),
         }
     }
 }
@@ -103,7 +105,8 @@ pub(crate) fn warm_up_reason(app: &App) -> Option<&'static str> {
 /// before the feed has delivered them. Each venue waits once, because an event may be lost for good.
 pub(crate) async fn await_events(app: &App, venue: u32) {
     let (tracker, context) = (&app.staleness, app.replica.context());
-    if venue == 0 || tracker.uptime() > NEW_NODE_AGE_MAX || tracker.awaited_venues.lock().contains(&venue) {
+    let is_over = || tracker.event_deadlines.lock().get(&venue).is_some_and(|end| *end <= Instant::now());
+    if venue == 0 || tracker.uptime() > NEW_NODE_AGE_MAX || is_over() {
         return;
     }
     let id = context.copy.read().venues_all().map(|known| known.id).find(|id| id.partition() == venue);
@@ -111,8 +114,9 @@ pub(crate) async fn await_events(app: &App, venue: u32) {
     let has_events = |catalog: &CatalogIndex| {
         catalog.upcoming_at_venue(id, 0).all(|performance| catalog.event(performance.event).is_some())
     };
-    context.await_catalog(&has_events).await;
-    tracker.awaited_venues.lock().insert(venue);
+    let deadline = *tracker.event_deadlines.lock().entry(venue).or_insert(Instant::now() + EVENT_TIMEOUT);
+    _ = tokio::time::timeout_at(deadline, context.await_catalog(&has_events)).await;
+    tracker.event_deadlines.lock().insert(venue, Instant::now());
 }
 
 /// Returns whether the feed has reached each group's leader. Box offices do not count, because they may be offline.
