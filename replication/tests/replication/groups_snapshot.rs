@@ -147,21 +147,26 @@ impl CrashableNode {
         Store::open_with(self.log.clone(), self.state.clone(), options).ok()
     }
 
-    /// Runs as node 2 until it has applied `upto` or the power fails.
+    /// Runs as node 2 until it has applied `upto`, and returns its journal. The power must stay on.
     async fn catch_up(&self, cluster: &Cluster, upto: u64) -> Option<Vec<JournalLine>> {
+        self.run(cluster, upto, |group| read_lines(&group.snapshot().unwrap(), GROUP_ID)).await
+    }
+
+    /// Runs as node 2 until the power fails, or until it has applied `upto` and called `read`.
+    async fn run<T>(&self, cluster: &Cluster, upto: u64, read: fn(&Group<JournalMachine>) -> T) -> Option<T> {
         let store = self.open_store()?;
         let switch = Dispatcher::new();
         let transport = cluster.links.join(NodeId(2), Arc::clone(&switch));
         let network = GroupNetwork::new(transport, &switch);
         let opened =
             Group::open(&store, &network, cluster.group_options(2), JournalMachine::new(GROUP_ID)).await;
-        let mut lines = None;
+        let mut result = None;
         if let Ok(group) = opened {
             let mut applied = group.watch_applied_index();
             let wait = applied.wait_for(|applied| *applied >= upto);
             with_timeout("waiting for a replica on failing disks", async {
                 tokio::select! {
-                    _ = wait => lines = group.snapshot().ok().map(|state| read_lines(&state, GROUP_ID)),
+                    _ = wait => result = Some(read(&group)),
                     _ = store.wait_for_failure() => {}
                 }
             })
@@ -172,7 +177,7 @@ impl CrashableNode {
         cluster.links.leave(NodeId(2));
         // The power may also fail while closing.
         let _ = store.close().await;
-        lines
+        result
     }
 }
 
@@ -211,7 +216,7 @@ async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_on
         cluster.stop(1).await;
         cluster.start_node(1).await;
         let fragile = CrashableNode::new(log.clone(), state.clone(), &PowerSupply::cut_at(cut));
-        fragile.catch_up(&cluster, upto).await;
+        fragile.run(&cluster, upto, |_group| ()).await;
         let (log, state) =
             (fragile.log.content_after_crash(&mut dice), fragile.state.content_after_crash(&mut dice));
 
