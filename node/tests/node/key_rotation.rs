@@ -77,11 +77,7 @@ fn signs_with_second_keys(app: &App) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tokens_and_tickets_verify_on_every_node_across_a_rotation() {
     let safe = tempfile::tempdir().unwrap();
-    let key = storage_key(safe.path(), "1");
-    let mut cluster = TestCluster::with_settings(3, 3, None, None, move |settings| {
-        settings.storage.encryption = key.clone()
-    })
-    .await;
+    let mut cluster = TestCluster::with_encryption(3, 3, None, None, storage_key(safe.path(), "1")).await;
     cluster.join_confined(OFFICE, 3).await;
     cluster
         .wait_until("keys can be rotated", 1, |app| app.replica.group().level() >= levels::KEY_ROTATION)

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use http_body_util::Full;
-use marquee_config::{FailoverMode, NodeNetwork, Settings};
+use marquee_config::{Encryption, FailoverMode, NodeNetwork, Settings};
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_node::accounts::service::NewAccount;
 use marquee_node::accounts::{Password, Role, Roles, create_account};
@@ -83,7 +83,7 @@ pub(crate) struct TestCluster {
     gateway: Option<String>,
     /// The node that joins as a box office.
     box_office: Option<u64>,
-    adjust_settings: Box<dyn Fn(&mut Settings) + Send + Sync>,
+    encryption: Encryption,
 }
 
 impl TestCluster {
@@ -94,26 +94,29 @@ impl TestCluster {
 
     /// Like `of`, with an optional payment gateway URL.
     pub(crate) async fn with_gateway(nodes: u64, replicas: u8, gateway: Option<String>) -> Self {
-        Box::pin(Self::with_settings(nodes, replicas, gateway, None, |_settings| {})).await
+        Self::with_box_office(nodes, replicas, gateway, None).await
     }
 
-    /// Like `with_gateway`, but optionally makes one node a box office, and adjusts the settings of all nodes.
-    pub(crate) async fn with_settings(
+    /// Like `with`, and optionally makes one node a box office.
+    pub(crate) async fn with_box_office(
         nodes: u64,
         replicas: u8,
         gateway: Option<String>,
         box_office: Option<u64>,
-        adjust_settings: impl Fn(&mut Settings) + Send + Sync + 'static,
+    ) -> Self {
+        Box::pin(Self::with_encryption(nodes, replicas, gateway, box_office, Encryption::Off)).await
+    }
+
+    /// Like `with_box_office`, with the storage key of all nodes.
+    pub(crate) async fn with_encryption(
+        nodes: u64,
+        replicas: u8,
+        gateway: Option<String>,
+        box_office: Option<u64>,
+        encryption: Encryption,
     ) -> Self {
         let (folders, members) = (BTreeMap::new(), BTreeMap::new());
-        let mut town = Self {
-            folders,
-            members,
-            operator: String::new(),
-            gateway,
-            box_office,
-            adjust_settings: Box::new(adjust_settings),
-        };
+        let mut town = Self { folders, members, operator: String::new(), gateway, box_office, encryption };
         let (folder, settings) = town.prepare_node(1, replicas);
         ClusterMembership::create_cluster(folder.path(), "stage", CERTIFICATE_LIFETIME).unwrap();
         town.folders.insert(1, (folder, settings));
@@ -212,7 +215,7 @@ impl TestCluster {
         if self.box_office == Some(node) {
             settings.node.group = FailoverMode::Solo;
         }
-        (self.adjust_settings)(&mut settings);
+        settings.storage.encryption = self.encryption.clone();
         settings.cluster.payments.url = self.gateway.clone().map(|url| url.try_into().unwrap());
         (folder, settings)
     }

@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use marquee_config::Settings;
 use marquee_ledger::audit::{Report, audit, find_ownership_conflicts};
 use marquee_ledger::{AccountId, PerformanceId, VenueId};
 use marquee_node::catalog::{Action, CreatedEntity};
@@ -42,23 +41,9 @@ impl ThreeNodeCluster {
 
     /// Like `open`, but optionally makes one node a box office. The other nodes are learners in its group.
     pub(crate) async fn with_box_office(box_office: Option<u64>) -> Self {
-        Self::with_settings(box_office, |_settings| {}).await
-    }
-
-    /// Like `open`, for a test that saturates the runtime that the nodes share. Raft ignores a response that takes
-    /// longer than the heartbeat interval, so an idle group needs a long lease to keep accepting commands.
-    pub(crate) async fn open_for_load() -> Self {
-        Self::with_settings(None, |settings| {
-            settings.cluster.replication.election_timeout = Duration::from_secs(3)
-        })
-        .await
-    }
-
-    async fn with_settings(box_office: Option<u64>, adjust: fn(&mut Settings)) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let sandbox = Server::start(listener, SandboxOptions::new(Secret::new(DEFAULT_API_KEY))).unwrap();
-        let town =
-            Box::pin(TestCluster::with_settings(3, 3, Some(sandbox.base_url()), box_office, adjust)).await;
+        let town = TestCluster::with_box_office(3, 3, Some(sandbox.base_url()), box_office).await;
         let trio = Self { town, sandbox };
         for group in 1..=3 {
             let is_whole = |app: &App| {

@@ -222,7 +222,7 @@ pub(crate) async fn assert_stuck_move_fails_requests(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_venue_moves_twice_while_it_sells_out() {
-    let mut trio = ThreeNodeCluster::open_for_load().await;
+    let mut trio = ThreeNodeCluster::open().await;
     let on_sale = trio.put_on_sale(40).await;
     let crowd = LoadGenerator::new(&on_sale, trio.addresses());
     let buyers = crowd.spawn_buyers();
@@ -265,7 +265,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn move_completes_after_the_source_leader_fails() {
-    let mut trio = ThreeNodeCluster::open_for_load().await;
+    let mut trio = ThreeNodeCluster::open().await;
     let on_sale = trio.put_on_sale(30).await;
     // First move the venue to a group whose leader can be stopped.
     trio.move_venue(&on_sale, 3).await;
@@ -295,7 +295,7 @@ async fn run_rival_coordinator(replica: Replica, over: Arc<AtomicBool>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn crashing_and_competing_coordinators_move_a_venue_once() {
-    let trio = ThreeNodeCluster::open_for_load().await;
+    let trio = ThreeNodeCluster::open().await;
     let on_sale = trio.put_on_sale(20).await;
     let crowd = LoadGenerator::new(&on_sale, trio.addresses());
     let buyers = crowd.spawn_buyers();

@@ -101,6 +101,13 @@ impl Timeouts {
             election_max: election_timeout + round_trip * 5 / 2,
         }
     }
+
+    /// Returns how long a leader waits for the response to a heartbeat; a later one does not renew its lease. Only one
+    /// heartbeat per follower is in flight, so two must fit in the lease. Raft requires less than `election_min`.
+    fn heartbeat_timeout(&self) -> Duration {
+        let limit = self.election_min.saturating_sub(Duration::from_millis(1));
+        (self.election_max / 2).min(limit).max(self.heartbeat)
+    }
 }
 
 impl GroupOptions {
@@ -133,7 +140,8 @@ impl GroupOptions {
     pub(super) fn raft_config(&self) -> Result<Config, GroupError> {
         let config = Config {
             cluster_name: self.id.to_string(),
-            heartbeat_interval: to_millis(self.timeouts.heartbeat),
+            // With `enable_heartbeat` off, this is only the timeout of a heartbeat and five times Raft's timer period.
+            heartbeat_interval: to_millis(self.timeouts.heartbeat_timeout()),
             election_timeout_min: to_millis(self.timeouts.election_min),
             election_timeout_max: to_millis(self.timeouts.election_max),
             // `GroupNetwork` triggers the heartbeats of all groups together.

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_replication::transport::LinkConditions;
 use marquee_replication::{GroupError, GroupId, NodeId, ProposeError, timeouts_for_round_trip};
 
 use crate::cluster::{Cluster, with_timeout};
@@ -25,6 +26,20 @@ async fn three_nodes_have_the_same_state() {
     assert!(metrics.entries < metrics.commands, "concurrent commands are batched");
     assert_eq!(metrics.home, Some(NodeId(1)));
     assert!(metrics.is_home);
+    cluster.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_leader_keeps_its_lease_while_responses_take_longer_than_a_heartbeat_interval() {
+    let cluster = Cluster::simulated(Duration::from_millis(1)).await;
+    let leader = cluster.node(cluster.wait_for_leader().await);
+    let (timeouts, term) = (leader.group.timeouts(), leader.group.metrics().term);
+    let round_trip = timeouts.heartbeat * 5 / 4;
+    let slow = LinkConditions { delay: round_trip / 2, ..LinkConditions::default() };
+    cluster.links.change_conditions(|conditions| conditions.set_all(slow));
+    tokio::time::sleep(timeouts.election_max * 20).await;
+    leader.propose("after a pause").await.unwrap();
+    assert_eq!(leader.group.metrics().term, term);
     cluster.stop_all().await;
 }
 
