@@ -259,3 +259,23 @@ async fn a_form_without_a_request_field_uses_the_key_of_the_forwarding_node() {
     assert_ne!(expect_redirect(&send("node-2").await), first);
     show.close().await;
 }
+
+#[tokio::test]
+async fn a_forwarded_form_of_a_new_guest_gets_the_same_hold_and_cookie_again() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let path = format!("/performances/{}/hold", show.performance);
+    let send = |key: &str| {
+        let request = build_request("POST", &path).header("idempotency-key", key);
+        show.house.send(request.body(Full::from("quantity=1&request=shared")).unwrap())
+    };
+    let [key, other_key] = [1, 2].map(|number| format!("node-{number:032x}"));
+    let first = send(&key).await;
+    assert_same_outcome(&path, &first, &send(&key).await);
+    assert_ne!(expect_redirect(&send(&other_key).await), expect_redirect(&first));
+    // Two clients may choose the same key of their own.
+    assert_ne!(
+        cookies(&send("node-1").await)["marquee_guest"],
+        cookies(&send("node-1").await)["marquee_guest"]
+    );
+    show.close().await;
+}

@@ -46,10 +46,19 @@ impl VisitorId {
         Self(u128::from_be_bytes(half))
     }
 
-    /// Creates an identity for a first-time visitor, and the `Set-Cookie` header that stores it.
-    pub(crate) fn generate(app: &App, is_non_browser: bool) -> (Self, Option<HeaderValue>) {
+    /// Creates an identity for a first-time visitor, and the `Set-Cookie` header that stores it. A form that a node
+    /// sends again after a failover gets the same identity, and therefore the outcome of its first attempt.
+    pub(crate) fn generate(
+        app: &App,
+        headers: &HeaderMap,
+        is_non_browser: bool,
+    ) -> (Self, Option<HeaderValue>) {
+        let secret: [u8; 32] = match super::dispatch::forwarding_key(headers) {
+            Some(key) => blake3::keyed_hash(&app.request_secret, &[b"new guest\0", key].concat()).into(),
+            None => marquee_state::keys::random_bytes(),
+        };
         let mut cookie = String::from(if is_non_browser { NON_BROWSER_PREFIX } else { "" });
-        BASE64URL_NOPAD.encode_append(&marquee_state::keys::random_bytes::<16>(), &mut cookie);
+        BASE64URL_NOPAD.encode_append(&secret[..16], &mut cookie);
         (Self::from_cookie(&cookie), set_cookie_header(app, GUEST_COOKIE, &cookie, COOKIE_LIFETIME_SECONDS))
     }
 }

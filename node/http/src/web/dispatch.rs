@@ -16,7 +16,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::request::Parts;
-use axum::http::{HeaderName, HeaderValue, Method, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use marquee_cluster::leader_client::{RpcError, RpcResponse};
@@ -462,6 +462,11 @@ fn make_retryable(parts: &mut Parts, reads: bool) -> bool {
         }
     }
     true
+}
+
+/// Returns the random key that [`make_retryable`] added. All attempts to deliver one request have the same key.
+pub(crate) fn forwarding_key(headers: &HeaderMap) -> Option<&[u8]> {
+    headers.get(IDEMPOTENCY_KEY)?.as_bytes().strip_prefix(b"node-").filter(|key| key.len() == 32)
 }
 
 /// Serves a read from a replica that may be behind, and marks the response as stale.

@@ -94,7 +94,7 @@ async fn load_session(
         });
     }
     let visitor = cookies::visitor_id(headers).unwrap_or_else(|| {
-        let (visitor, cookie) = VisitorId::generate(app, is_non_browser);
+        let (visitor, cookie) = VisitorId::generate(app, headers, is_non_browser);
         changed.extend(cookie);
         visitor
     });
