@@ -18,3 +18,8 @@ fn no_receipt_number_is_issued_twice_after_a_box_office_is_lost() {
         run_passing_seed(seed, &["--recovery", "--box-office"]);
     }
 }
+
+#[test]
+fn journal_entries_and_document_numbers_survive_a_forced_recovery() {
+    run_passing_seed("52728332", &["--commerce", "--recovery"]);
+}
