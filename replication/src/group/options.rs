@@ -74,7 +74,7 @@ pub struct Timeouts {
 ///
 /// ```text
 /// heartbeat      50 ms + 1.25 × round trip     a heartbeat is answered before the next one is sent
-/// election_min  125 ms + 2    × round trip     a few lost or late heartbeats cause no election
+/// election_min  125 ms + 2    × round trip     a lost or late heartbeat causes no election
 /// election_max  250 ms + 2.5  × round trip     competing candidates start more than a message delay apart
 /// ```
 ///
