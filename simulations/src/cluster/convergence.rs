@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::atomic::Ordering;
 
 use marquee_ledger::audit::audit;
-use marquee_ledger::change::OrderNotice;
+use marquee_ledger::change::{OrderNotice, OutboxTask};
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{Order, PerformanceId};
+use marquee_ledger::read::Reader;
+use marquee_ledger::rules::DisputeState;
+use marquee_ledger::{FatalError, Order, PerformanceId};
 use marquee_node::accounts::{EmailAddress, shard_of};
 use marquee_node::catalog::CatalogCache;
 use marquee_node::directory::DirectoryView;
@@ -21,6 +23,9 @@ use super::admin::OperatorAction;
 use super::trace::note;
 use super::world::{CONVERGENCE_TIMEOUT_MS, World};
 
+/// How long a node looks for a refund with an unknown outcome after its payment is disputed; see `docs/payments.md`.
+const DISPUTED_REFUND_SEARCH_MS: u64 = 5 * 60 * 1_000;
+
 /// Ends all faults, waits for the cluster to converge, and runs the final checks.
 pub(super) fn converge_and_check(world: &mut World) {
     if !world.auditor.violations().is_empty() {
@@ -34,12 +39,17 @@ pub(super) fn converge_and_check(world: &mut World) {
         ("the cluster settles", is_settled),
         ("nodes with outdated disks are rejected", World::are_rollbacks_rejected),
         ("all clients have a response", are_clients_idle),
-        ("the outboxes are empty", are_outboxes_empty),
+        ("the outboxes have only refunds of disputed payments", have_only_disputed_refunds),
     ];
     for (what, is_so) in rests {
         if !wait_for(world, what, is_so) {
             return;
         }
+    }
+    let is_searching = |world: &World| !are_outboxes_empty(world) && have_only_disputed_refunds(world);
+    let _ended = world.run_while(DISPUTED_REFUND_SEARCH_MS, is_searching);
+    if !wait_for(world, "the outboxes are empty", are_outboxes_empty) {
+        return;
     }
     // Undetected corruption stays on disk, so replace the affected nodes.
     for node in world.corrupted_nodes() {
@@ -99,14 +109,30 @@ pub(super) fn are_clients_idle(world: &World) -> bool {
 
 /// Returns whether every group's outbox is empty. A group without a leader counts as not empty.
 fn are_outboxes_empty(world: &World) -> bool {
-    let homes = world.leaders();
-    let has_none = |group: &GroupId| {
-        homes.get(group).is_some_and(|at| {
-            let tasks = at.replica.snapshot().and_then(|state| Ok(state.ledger()?.tasks(0, 1)?));
-            tasks.is_ok_and(|tasks| tasks.is_empty())
+    holds_at_every_leader(world, |ledger| Ok(ledger.tasks(0, 1)?.is_empty()))
+}
+
+fn have_only_disputed_refunds(world: &World) -> bool {
+    holds_at_every_leader(world, |ledger| {
+        for (_number, task) in ledger.tasks(0, usize::MAX)? {
+            let OutboxTask::Refund { order, .. } = task else { return Ok(false) };
+            if ledger.order(order)?.is_none_or(|order| order.dispute_state() == DisputeState::Undisputed) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    })
+}
+
+/// Returns false if a group has no leader.
+fn holds_at_every_leader(world: &World, condition: fn(&Reader<'_>) -> Result<bool, FatalError>) -> bool {
+    let leaders = world.leaders();
+    let holds = |group: &GroupId| {
+        leaders.get(group).is_some_and(|leader| {
+            leader.replica.snapshot().and_then(|state| Ok(condition(&state.ledger()?)?)).unwrap_or(false)
         })
     };
-    world.directory_view().is_some_and(|view| view.groups().keys().all(has_none))
+    world.directory_view().is_some_and(|view| view.groups().keys().all(holds))
 }
 
 /// Returns the voters of every group with their replicas.
