@@ -120,10 +120,6 @@ pub mod instant {
     pub use crate::api::timestamps::*;
 }
 
-pub(crate) mod kinds {
-    pub use crate::kinds::ProblemKind as Kind;
-}
-
 pub mod limits {
     pub use crate::web::rate_limits::*;
     pub use crate::web::rate_limits::{
@@ -200,10 +196,6 @@ pub mod printing {
     pub use crate::selling::ticket_pdf::{
         PaperSizeQuery as PaperQuery, render_tickets_pdf as booklet, tickets_pdf_response as pdf,
     };
-}
-
-pub(crate) mod problem {
-    pub use crate::problem::CommandDisposition as Fate;
 }
 
 pub mod returns {
@@ -348,10 +340,8 @@ mod methods {
     use marquee_replication::GroupId;
     use marquee_search::places::Country;
     use marquee_state::accounts::Role;
-    use marquee_state::catalog::validation::FieldFault;
     use marquee_texts::Texts;
     use serde::de::DeserializeOwned;
-    use serde_json::Value;
     use utoipa::openapi::OpenApi;
 
     use crate::api::references::VenueReference;
@@ -450,33 +440,6 @@ mod methods {
         }
     }
 
-    impl Problem {
-        pub fn error(self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
-            self.with_field_error(pointer, detail)
-        }
-        pub fn error_at(self, line: usize, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
-            self.with_field_error_at(line, pointer, detail)
-        }
-        pub fn with(self, member: &str, value: impl Into<Value>) -> Self {
-            self.with_extension(member, value)
-        }
-        pub fn faulty(faults: Vec<FieldFault>) -> Self {
-            Self::invalid_fields(faults)
-        }
-        pub fn hold_lapsed() -> Self {
-            Self::hold_expired()
-        }
-        pub fn too_many_places() -> Self {
-            Self::too_many_seats()
-        }
-        pub fn words(&self) -> String {
-            self.message()
-        }
-        pub fn member(&self, name: &str) -> Option<&Value> {
-            self.extension(name)
-        }
-    }
-
     impl RateLimiter {
         pub fn attempt(
             &self,
@@ -542,6 +505,54 @@ mod methods {
     impl<'l> AuthAttempt<'l> {
         pub fn judge<T>(self, result: Result<T, marquee_services::accounts::Error>) -> Result<T, Problem> {
             self.record_result(result)
+        }
+    }
+}
+
+pub(crate) mod messaging_paths {
+    #[doc(hidden)]
+    pub mod quotas {
+        use marquee_ledger::order::Buyer;
+        use marquee_ledger::{AccountId, RequestKey};
+        use marquee_services::quotas::Quotas as Current;
+        use marquee_state::accounts::{Account, EmailAddress};
+
+        use crate::web::rate_limits::ClientNetwork;
+        use crate::{App, Problem};
+
+        pub struct Quotas<'a> {
+            current: Current<'a>,
+        }
+
+        impl<'a> Quotas<'a> {
+            pub fn for_email(app: &'a App, network: Option<ClientNetwork>) -> Self {
+                Self { current: Current::for_email(app, network) }
+            }
+            pub fn for_email_change(
+                app: &'a App,
+                network: Option<ClientNetwork>,
+                account: &Account,
+                to: &EmailAddress,
+            ) -> Self {
+                Self { current: Current::for_email_change(app, network, account, to) }
+            }
+            pub fn for_invitation(app: &'a App, sender: AccountId) -> Self {
+                Self { current: Current::for_invitation(app, sender) }
+            }
+            pub async fn for_buyer_correction(
+                app: &'a App,
+                network: Option<ClientNetwork>,
+                buyer: &Buyer,
+            ) -> Self {
+                Self { current: Current::for_buyer_correction(app, network, buyer).await }
+            }
+            pub async fn enforce<T>(
+                self,
+                key: Option<RequestKey>,
+                action: impl Future<Output = Result<T, Problem>>,
+            ) -> Result<T, Problem> {
+                self.current.enforce(key, action).await
+            }
         }
     }
 }

@@ -1,5 +1,4 @@
-//! The HTTP layer: listener, routing, JSON API and status codes. The services that it calls know nothing
-//! about HTTP.
+//! The HTTP layer: listener, routing, and JSON API.
 //!
 //! The [`web::server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
 //! configured. Every request first passes `web::request_pipeline`, which assigns a request id, applies the
@@ -27,13 +26,10 @@ pub mod cluster;
 mod compat;
 pub mod edge;
 pub mod extract;
-pub mod hashed_text;
-pub mod kinds;
 pub mod messaging;
 pub mod monitor;
 pub mod office;
 pub mod organizations;
-pub mod problem;
 pub mod routes;
 pub mod routing;
 pub mod search;
@@ -63,6 +59,7 @@ use marquee_services::catalog::images::ImageService;
 use marquee_services::forecast::scaling::DemandPeaks;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
+pub use marquee_services::problem::{self, Problem, hashed_text, kinds};
 use marquee_services::search::SearchService;
 use marquee_services::selling::SalesService;
 use marquee_services::selling::live::StreamPacer;
@@ -71,7 +68,6 @@ use marquee_services::selling::view_counts::ViewCounter;
 use marquee_state::accounts::{AccessTokens, PasswordHasher};
 use marquee_state::keys::SecretKey;
 use monitor::ResponseCounters;
-pub use problem::Problem;
 use selling::remote_seat_maps::RemoteSeatMapCache;
 use selling::seats::SeatMapCache;
 use tokio_util::sync::CancellationToken;

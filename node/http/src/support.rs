@@ -9,13 +9,14 @@ use marquee_cluster::queries::support::{ConversationSearchQuery, ConversationThr
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
+use marquee_services::quotas::Quotas;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
 use marquee_services::support::{self as service, AgentScope, NewSupportMessage};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::sanitize::strip_invisible;
-use marquee_state::support::command::{OpenConversation, Refusal};
+use marquee_state::support::command::OpenConversation;
 use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::support::{
     Author, Conversation, ConversationStatus as Standing, QueueCursor, Requester, SupportMessage,
@@ -26,7 +27,6 @@ use utoipa::ToSchema;
 
 use super::api::timestamps::format_timestamp;
 use super::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
-use super::messaging::quotas::Quotas;
 use super::problem::Problem;
 use super::routing::Routes;
 use super::selling::bookings;
@@ -565,23 +565,5 @@ impl ExportedConversation {
     pub(crate) fn new(conversation: Conversation, lines: Vec<SupportMessage>) -> Self {
         let lines = lines.into_iter().filter(|line| !matches!(line.by, Author::Note(_))).collect();
         Self(ConversationBody::with_messages(&ConversationThread { conversation, lines }, false))
-    }
-}
-
-impl From<service::Error> for Problem {
-    fn from(error: service::Error) -> Self {
-        use service::Error as Of;
-        let detail = error.to_string();
-        match error {
-            Of::Unknown | Of::Refused(Refusal::Unknown) => Self::new(kinds::UNKNOWN_CONVERSATION),
-            Of::UnknownOrder => Self::new(kinds::UNKNOWN_ORDER),
-            Of::Forbidden => Self::forbidden("this requires the support role, or an event of your own"),
-            Of::Refused(Refusal::Unfit) => Self::new(kinds::INVALID).detail(detail),
-            Of::Refused(Refusal::Full) => Self::new(kinds::CONVERSATION_FULL).detail(detail),
-            Of::Refused(Refusal::TooMany) => Self::new(kinds::TOO_MANY_CONVERSATIONS).detail(detail),
-            Of::Refused(Refusal::Asked) => Self::new(kinds::ASKED_MEANWHILE),
-            Of::Refused(Refusal::WrittenEnough) => Self::new(kinds::WRITTEN_ENOUGH).detail(detail),
-            Of::Failed(failure) => failure.into(),
-        }
     }
 }

@@ -9,7 +9,7 @@ use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::{App, Problem, routes};
 use marquee_ledger::OrganizationId;
 use marquee_search::fold::fold;
-use marquee_services::organizations::{fee_for, record_or_implicit};
+use marquee_services::organizations::{fee_for, record_or_implicit, use_cases};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Edit, MemberRole, Organization, OrganizationStatus, PlatformFee};
 use serde::Deserialize;
@@ -99,19 +99,15 @@ pub(crate) async fn change_organization(
     visit: PageContext,
     posted: PostedForm<ChangeForm>,
 ) -> Result<Response, Problem> {
-    visit.caller.caller().require(Role::Operator)?;
-    let (by, form, service) = (visit.caller.caller().account()?, &posted.form, visit.app.organizations());
+    let form = &posted.form;
     let id: OrganizationId = form.id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
-    if let Some(status) = OrganizationStatus::from_name(&form.action) {
-        service.set_status(by, id, status, visit.app.settings.cluster.mail.is_enabled()).await?;
-    } else {
-        let fee = match form.action.as_str() {
-            "fee" => Some(parse_fee(&form.percent, &form.fixed)?),
-            "default-fee" => None,
-            _other => return Err(Problem::invalid("/action", "must be a status, fee or default-fee")),
-        };
-        Box::pin(service.change(None, Some(by), id, Edit::Fee(fee))).await?;
-    }
+    let edit = match (OrganizationStatus::from_name(&form.action), form.action.as_str()) {
+        (Some(status), _) => Edit::Status(status),
+        (None, "fee") => Edit::Fee(Some(parse_fee(&form.percent, &form.fixed)?)),
+        (None, "default-fee") => Edit::Fee(None),
+        (None, _) => return Err(Problem::invalid("/action", "must be a status, fee or default-fee")),
+    };
+    use_cases::change(&visit.context(), None, id, edit).await?;
     Ok(redirect_to(&format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path)))
 }
 

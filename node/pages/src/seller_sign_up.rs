@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_config::SignUpMode;
 use marquee_http::{Problem, routes};
+use marquee_services::organizations::use_cases;
 use marquee_state::organizations::ProfileField;
 use serde::Deserialize;
 
@@ -41,15 +42,14 @@ pub(crate) async fn create_organization(
     visit: PageContext,
     posted: PostedForm<OrganizationForm>,
 ) -> Result<Response, Problem> {
-    let (by, form) = (visit.caller.caller().account()?, posted.form.clone());
+    let form = posted.form.clone();
     let profile = vec![
         ProfileField::Name(form.name),
         ProfileField::LegalName(form.legal_name),
         ProfileField::StreetAddress(form.street_address),
         ProfileField::ContactEmail(form.contact_email),
     ];
-    let created = visit.app.organizations().create(posted.idempotency_key(), by, profile).await;
-    match created.map_err(Problem::from) {
+    match use_cases::create(&visit.context(), posted.idempotency_key(), profile).await {
         Ok(_record) => Ok(redirect_to(routes::ORGANIZER_SETUP.path)),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {

@@ -495,6 +495,33 @@ mod methods {
         }
     }
 
+    impl crate::Problem {
+        pub fn error(self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+            self.with_field_error(pointer, detail)
+        }
+        pub fn error_at(self, line: usize, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+            self.with_field_error_at(line, pointer, detail)
+        }
+        pub fn with(self, member: &str, value: impl Into<serde_json::Value>) -> Self {
+            self.with_extension(member, value)
+        }
+        pub fn faulty(faults: Vec<marquee_state::catalog::validation::FieldFault>) -> Self {
+            Self::invalid_fields(faults)
+        }
+        pub fn hold_lapsed() -> Self {
+            Self::hold_expired()
+        }
+        pub fn too_many_places() -> Self {
+            Self::too_many_seats()
+        }
+        pub fn words(&self) -> String {
+            self.message()
+        }
+        pub fn member(&self, name: &str) -> Option<&serde_json::Value> {
+            self.extension(name)
+        }
+    }
+
     impl CallerCredentials {
         pub const fn signed(claims: &Claims) -> Self {
             Self::from_claims(claims)
@@ -987,4 +1014,12 @@ mod methods {
             self.send_test_event(id).await
         }
     }
+}
+
+pub(crate) mod problem_kinds {
+    pub use crate::kinds::ProblemKind as Kind;
+}
+
+pub(crate) mod problem_names {
+    pub use crate::problem::CommandDisposition as Fate;
 }

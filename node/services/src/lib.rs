@@ -3,6 +3,7 @@
 //!
 //! | area | modules |
 //! |---|---|
+//! | Use cases | [`RequestContext`] (the caller and the node), [`Problem`] (the error), [`access`], [`quotas`] |
 //! | Sales | [`selling`] (seats, holds, orders, tickets), [`office`] (tills, door scanning, branches), [`selling::wallets`] (Apple and Google passes) |
 //! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
 //! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`], [`catalog::reviews`], [`search`] (search and recommendations) |
@@ -17,14 +18,20 @@ pub mod accounting;
 pub mod accounts;
 pub mod catalog;
 mod compat;
+mod context;
 pub mod forecast;
 pub mod messaging;
 pub mod office;
 pub mod organizations;
 pub mod outbox;
+pub mod problem;
+pub mod quotas;
 pub mod search;
 pub mod selling;
 pub mod support;
+pub mod timestamps;
 pub mod webhooks;
 #[doc(hidden)]
 pub use crate::compat::*;
+pub use context::{NodeServices, RequestContext};
+pub use problem::{Problem, kinds};

@@ -3,12 +3,12 @@
 
 use axum::http::HeaderMap;
 use marquee_ledger::AccountId;
+use marquee_services::RequestContext;
 use marquee_services::accounts::{SessionTokens, second_factor};
 use marquee_services::selling::unpaid_limit::ClientNetwork;
 use marquee_services::{accounts::email_change, accounts::new_device_alerts};
 use marquee_state::accounts::Account;
 use marquee_state::accounts::second_factor::{OneTimeCode, SecondFactorNotice};
-use marquee_state::levels;
 use marquee_texts::Language;
 
 use crate::App;
@@ -19,9 +19,7 @@ use crate::extract::ClientIp;
 /// feature level does not support them yet.
 #[must_use]
 pub fn email_language(app: &App, language: Language) -> String {
-    let writes =
-        app.settings.cluster.mail.is_enabled() && app.replica.group().level() >= levels::EMAIL_VERIFICATION;
-    if writes { language.tag().to_owned() } else { String::new() }
+    RequestContext::new(app.clone(), None).with_language(language).email_language()
 }
 
 /// Queues a confirmation e-mail if the account has an unconfirmed e-mail address.

@@ -16,6 +16,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::AccountId;
 use marquee_services::accounts::{self as service, AccountPatch, NewAccount};
+use marquee_services::quotas::Quotas;
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -27,7 +28,6 @@ use super::extract::{
     Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query, RawBody,
     VerifiedClaims, parse_json,
 };
-use super::messaging::quotas::Quotas;
 use super::problem::Problem;
 use super::routing::Routes;
 use super::web::rate_limits::AuthAttempt;

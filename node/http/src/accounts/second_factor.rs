@@ -51,7 +51,7 @@ pub async fn confirm(
     code: Option<&str>,
     key: Option<RequestKey>,
 ) -> Result<(), Problem> {
-    Ok(Box::pin(service::confirm(&app.replica, ChangeRequest { by: claims, key, code })).await?)
+    app.context(&Caller::Account(*claims)).with_code(code).confirm(key).await
 }
 
 /// Returns the `otpauth://` URL that adds an account to an authenticator app.

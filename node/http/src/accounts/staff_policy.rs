@@ -5,14 +5,15 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use marquee_services::access::staff_denial;
 use marquee_services::accounts::second_factor::LOCAL_OPERATOR;
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{Denial, Principal, SecurityPolicy};
 
+use crate::App;
 use crate::extract::Caller;
 use crate::problem::Problem;
-use crate::{App, kinds};
 
 /// Returns the claims without the roles that the policy withholds.
 pub(crate) fn apply(app: &App, claims: Claims) -> Claims {
@@ -32,19 +33,11 @@ pub(crate) fn apply(app: &App, claims: Claims) -> Claims {
     Claims { roles: claims.roles.restrict_staff(reason), ..claims }
 }
 
-/// Returns the problem that explains why the policy withholds roles from this caller, if it does.
-pub(crate) fn denial(claims: &Claims) -> Option<Problem> {
-    Some(Problem::new(match claims.roles.staff_restriction()? {
-        StaffRestriction::NoSecondFactor => kinds::STAFF_TWO_FACTOR_REQUIRED,
-        StaffRestriction::SessionTooOld => kinds::STAFF_SESSION_EXPIRED,
-    }))
-}
-
 /// Replaces an API route's permission error if the policy withholds roles from the caller.
 pub(crate) fn explain(parts: &Parts, refused: Problem) -> Problem {
     match parts.extensions.get::<Caller>() {
         Some(Caller::Account(claims)) if refused.status() == StatusCode::FORBIDDEN => {
-            denial(claims).unwrap_or(refused)
+            staff_denial(claims).unwrap_or(refused)
         }
         Some(_) | None => refused,
     }

@@ -350,18 +350,3 @@ fn validate_required_text(pointer: &str, text: &str) -> Result<String, Problem> 
     let text = validate_text(pointer, text)?;
     if text.is_empty() { Err(Problem::invalid(pointer, "must not be empty")) } else { Ok(text) }
 }
-
-impl From<service::Error> for Problem {
-    fn from(error: service::Error) -> Self {
-        use marquee_state::reviews::Refusal;
-        use service::Error as Of;
-        match error {
-            Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),
-            Of::NotThere => Self::new(kinds::NO_TICKET),
-            Of::Forbidden(why) => Self::new(kinds::FORBIDDEN).detail(why),
-            Of::Refused(Refusal::UnknownReview) => Self::new(kinds::UNKNOWN_REVIEW),
-            Of::Refused(Refusal::TooLong) => Self::new(kinds::INVALID).detail(Refusal::TooLong.to_string()),
-            Of::Failed(failure) => failure.into(),
-        }
-    }
-}

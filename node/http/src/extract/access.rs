@@ -172,10 +172,7 @@ impl App {
         order: &Order,
         role: OrderRole,
     ) -> Result<(), Problem> {
-        if role != OrderRole::Seller || caller.account()?.roles.may_act_as(Role::Support) {
-            return Ok(());
-        }
-        self.authorize(caller, permission, Resource::sale(order)).map(drop)
+        self.context(caller).authorize_seller(permission, order, role)
     }
 
     /// Returns whether the account is an organizer, an operator or a member of an organization.
@@ -187,17 +184,5 @@ impl App {
         let catalog = self.replica.catalog_cache().read();
         let mut joined = catalog.organizations().of_member(claims.account);
         joined.any(|record| record.id.owner() != claims.account)
-    }
-}
-
-impl From<Denial> for Problem {
-    fn from(denial: Denial) -> Self {
-        let kind = match denial {
-            Denial::UnknownResource => kinds::NOT_FOUND,
-            Denial::NotAMember | Denial::Role(_) | Denial::Venue | Denial::Pending => kinds::FORBIDDEN,
-            Denial::SecondFactor => kinds::TWO_FACTOR_REQUIRED,
-            Denial::SessionTooOld => kinds::SESSION_TOO_OLD,
-        };
-        Self::new(kind).detail(denial.to_string())
     }
 }

@@ -9,7 +9,6 @@ use axum::http::request::Parts;
 use marquee_ledger::AccountId;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_services::office::staff::hash_secret;
-use marquee_state::accounts::tokens::TokenError;
 use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
@@ -60,14 +59,7 @@ impl Caller {
     /// `unauthenticated` for guests; `forbidden` for other accounts.
     pub fn require(&self, role: Role) -> Result<&VerifiedClaims, Problem> {
         let signed = self.account()?;
-        if signed.roles.may_act_as(role) {
-            return Ok(signed);
-        }
-        // Every denial is logged.
-        tracing::info!(account = %signed.account, %role, "access denied: the account lacks the required role");
-        Err(staff_policy::denial(signed).unwrap_or_else(|| {
-            Problem::new(kinds::FORBIDDEN).detail(format!("this requires the role {role}"))
-        }))
+        marquee_services::access::require_role(signed, role).map(|()| signed)
     }
 
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
@@ -175,16 +167,6 @@ impl Caller {
             csrf::check_guest_header(app, &PageCaller::new(visitor), headers)?;
         }
         Ok(visitor)
-    }
-}
-
-impl From<TokenError> for Problem {
-    fn from(error: TokenError) -> Self {
-        Self::new(match error {
-            TokenError::Invalid => kinds::TOKEN_INVALID,
-            TokenError::Expired => kinds::TOKEN_EXPIRED,
-            TokenError::Ended => kinds::SESSION_ENDED,
-        })
     }
 }
 

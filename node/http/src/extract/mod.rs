@@ -7,6 +7,7 @@
 //! | [`Pagination`] | `limit` and `cursor` of a list |
 //! | [`Json<T>`], [`RawBody`] | the body |
 //! | [`Caller`] | the caller of an API route |
+//! | [`RequestContext`](marquee_services::RequestContext) | the first argument of a use case |
 //! | [`Access`] | the authorization of an organization's member |
 //! | [`PageCaller`] | the visitor of a web page |
 //! | `IdempotencyKey` | the key that makes a retry safe |
@@ -19,6 +20,7 @@ mod access;
 mod body;
 mod caller;
 mod conditional;
+mod context;
 mod draft_access;
 mod idempotency;
 mod json_size;
@@ -40,5 +42,6 @@ pub(crate) use idempotency::{IdempotencyKey, KEY_BYTES_MAX};
 pub use page_caller::PageCaller;
 pub(crate) use pagination::PAGE_SIZE_RANGE;
 pub use pagination::{PagedList, Pagination, Query, encode_cursor};
+pub(crate) use path::ResourceId;
 pub use path::{Id, PreferHeader};
 pub use storefront::StorefrontUrl;

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
+use marquee_ledger::ids;
 
 use crate::App;
-use crate::problem::{Problem, ResourceId};
+use crate::problem::Problem;
 
 /// The path's `{id}`. A malformed id is rejected with 404.
 #[derive(Debug, Clone, Copy)]
@@ -50,4 +51,22 @@ impl FromRequestParts<App> for PreferHeader {
         });
         Ok(Self { wait: wait.map(Duration::from_secs) })
     }
+}
+
+/// An id type that appears in paths.
+pub(crate) trait ResourceId {
+    /// Name of the resource type, as used in the problem code `unknown-…`.
+    const WHAT: &'static str;
+}
+
+macro_rules! named {
+    ($($id:ident $what:literal),* $(,)?) => {
+        $(impl ResourceId for ids::$id { const WHAT: &'static str = $what; })*
+    };
+}
+
+named! {
+    VenueId "venue", HallId "hall", EventId "event", PerformanceId "performance", HoldId "hold",
+    OrderId "order", TicketId "ticket", AccountId "account", ConversationId "conversation",
+    TillId "till", AllotmentId "allotment", OrganizationId "organization",
 }

@@ -4,5 +4,7 @@ pub mod announcements;
 pub mod notification_text;
 pub mod notifications;
 pub mod preferences;
-pub mod quotas;
 pub mod scheduled;
+
+#[doc(hidden)]
+pub use crate::compat::messaging_paths::*;

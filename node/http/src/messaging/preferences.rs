@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_services::quotas::Quotas;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::phone::{CODE_UPPER_BOUND, PhoneNumber};
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
@@ -17,7 +18,6 @@ use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, ClientIp, IdempotencyKey, Json, VerifiedClaims};
-use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;

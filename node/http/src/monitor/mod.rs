@@ -28,6 +28,7 @@ pub use self::recorder::MetricsRecorder;
 use crate::App;
 #[doc(hidden)]
 pub use crate::compat::monitor::*;
+pub use crate::problem::ProblemCode;
 use crate::web::staleness::warm_up_reason;
 
 /// Response counters since startup.
@@ -38,10 +39,6 @@ pub struct ResponseCounters {
     /// Error responses by problem code.
     refused: Mutex<BTreeMap<&'static str, u64>>,
 }
-
-/// Response extension with the problem code of an error response.
-#[derive(Debug, Clone, Copy)]
-pub struct ProblemCode(pub &'static str);
 
 impl ResponseCounters {
     pub(crate) fn record(&self, answer: &Response) {

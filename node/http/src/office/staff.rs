@@ -157,7 +157,7 @@ impl std::str::FromStr for OfficePathId {
     }
 }
 
-impl crate::problem::ResourceId for OfficePathId {
+impl crate::extract::ResourceId for OfficePathId {
     const WHAT: &'static str = "office";
 }
 

@@ -1,11 +1,12 @@
 //! An organization's API keys.
 
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use jiff::Timestamp;
 use marquee_ledger::VenueId;
 use marquee_services::organizations::Error;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
-use marquee_state::organizations::{ApiKey, Edit, Refusal};
+use marquee_services::organizations::use_cases;
+use marquee_state::organizations::{ApiKey, Edit, Permission, Refusal};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -87,8 +88,8 @@ impl From<&ApiKey> for ApiKeyBody {
     responses((status = 200, description = "The keys, oldest first", body = PagedList<ApiKeyBody>)),
 )]
 async fn list_api_keys(request: OrganizationRequest) -> Result<axum::Json<PagedList<ApiKeyBody>>, Problem> {
-    request.refuse_api_key()?;
-    Ok(axum::Json(PagedList::new(request.record.api_keys.iter().map(ApiKeyBody::from).collect(), None::<()>)))
+    let record = use_cases::load(&request.context, request.record.id, Permission::ManageTeam).await?;
+    Ok(axum::Json(PagedList::new(record.api_keys.iter().map(ApiKeyBody::from).collect(), None::<()>)))
 }
 
 /// Create an API key
@@ -101,7 +102,6 @@ async fn list_api_keys(request: OrganizationRequest) -> Result<axum::Json<PagedL
 )]
 async fn create_api_key(
     request: OrganizationRequest,
-    headers: HeaderMap,
     key: IdempotencyKey,
     Json(form): Json<ApiKeyForm>,
 ) -> Result<(StatusCode, axum::Json<ApiKeyBody>), Problem> {
@@ -115,9 +115,8 @@ async fn create_api_key(
         expires_ms: expires_at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or_default()),
         secret: key.derive_secret("api key"),
     };
-    request.confirm(&headers, key.key()).await?;
-    let service = request.app.organizations();
-    let (created, text) = service.create_api_key(key.key(), &request.by, request.record.id, new).await?;
+    let (created, text) =
+        use_cases::create_api_key(&request.context, key.key(), request.record.id, new).await?;
     Ok((StatusCode::CREATED, axum::Json(ApiKeyBody { key: Some(text), ..ApiKeyBody::from(&created) })))
 }
 
@@ -132,9 +131,8 @@ async fn create_api_key(
     ),
     responses((status = 204, description = "The key was revoked")),
 )]
-async fn revoke_api_key(request: OrganizationRequest, headers: HeaderMap) -> Result<StatusCode, Problem> {
+async fn revoke_api_key(request: OrganizationRequest) -> Result<StatusCode, Problem> {
     let id = parse_id(request.parameter("key")).ok_or(Error::Refused(Refusal::UnknownApiKey))?;
-    request.confirm(&headers, None).await?;
-    request.change(None, Edit::RevokeApiKey(id)).await?;
+    request.apply(None, Edit::RevokeApiKey(id)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

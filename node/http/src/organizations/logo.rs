@@ -1,7 +1,8 @@
 //! Upload and removal of an organization's logo.
 
-use axum::extract::{FromRequest, Request};
+use axum::extract::{FromRequest, Request, State};
 use axum::http::StatusCode;
+use marquee_services::organizations::use_cases;
 use marquee_state::organizations::{Edit, ProfileField};
 
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
@@ -25,12 +26,14 @@ pub(super) fn router(app: &App) -> Routes {
     request_body(description = "The image file", content(("image/*"))),
     responses((status = 200, description = "The updated organization", body = OrganizationBody)),
 )]
-async fn upload_logo(target: OrganizationRequest, request: Request) -> OrganizationResult {
-    let app = &target.app;
-    let upload = async { RawBody::from_request(request, app).await.map(|body| body.0) };
-    let master = app.pictures.receive_upload(upload).await?;
-    let logo = app.pictures.store_logo(&app.replica, &target.record, master).await?;
-    target.change_and_show(None, Edit::Profile(vec![ProfileField::Logo(Some(logo))])).await
+async fn upload_logo(
+    State(app): State<App>,
+    target: OrganizationRequest,
+    request: Request,
+) -> OrganizationResult {
+    let upload = async { RawBody::from_request(request, &app).await.map(|body| body.0) };
+    let record = use_cases::set_logo(&target.context, target.record.id, upload).await?;
+    Ok(axum::Json(OrganizationBody::new(&target.context, &record)))
 }
 
 /// Remove an organization's logo
@@ -40,6 +43,6 @@ async fn upload_logo(target: OrganizationRequest, request: Request) -> Organizat
     responses((status = 204, description = "The organization has no logo")),
 )]
 async fn delete_logo(target: OrganizationRequest) -> Result<StatusCode, Problem> {
-    target.change(None, Edit::Profile(vec![ProfileField::Logo(None)])).await?;
+    target.apply(None, Edit::Profile(vec![ProfileField::Logo(None)])).await?;
     Ok(StatusCode::NO_CONTENT)
 }

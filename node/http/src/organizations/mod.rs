@@ -1,6 +1,7 @@
 //! Organizations: profiles, policies, venue shares and the operator's decisions.
 
 mod api_keys;
+mod compat;
 mod logo;
 pub mod payouts;
 pub mod team;
@@ -8,22 +9,22 @@ pub mod team;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::extract::{FromRequestParts, Path, State};
+use axum::extract::{FromRequestParts, Path};
+use axum::http::StatusCode;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use futures_util::future::try_join_all;
 use marquee_ledger::{OrganizationId, RequestKey, VenueId};
-use marquee_services::organizations::{Error, fee_for};
+use marquee_services::RequestContext;
+use marquee_services::organizations::{fee_for, use_cases};
 use marquee_services::selling::branding::Logo;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{
-    Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, Refusal, SecurityPolicy, VenueShare,
+    Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, SecurityPolicy, VenueShare,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::accounts::second_factor;
 use crate::api::created::created_response;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
@@ -50,9 +51,9 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(payouts::router(app))
 }
 
-/// An API or page request about an existing organization. The route's guard has checked the caller's permission.
+/// An API request about the organization in its path.
 pub struct OrganizationRequest {
-    app: App,
+    context: RequestContext,
     /// The caller.
     pub by: Claims,
     /// The organization as it was when the request arrived.
@@ -65,11 +66,12 @@ impl FromRequestParts<App> for OrganizationRequest {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let unknown = || Problem::new(kinds::UNKNOWN_ORGANIZATION);
-        let by = *Caller::from_request_parts(parts, app).await?.account()?;
+        let context = RequestContext::from_request_parts(parts, app).await?;
+        let by = *context.account()?;
         let path = Path::<BTreeMap<String, String>>::from_request_parts(parts, app).await;
         let Path(parameters) = path.map_err(|_not_utf8| unknown())?;
         let id: OrganizationId = parameters.get("id").and_then(|id| id.parse().ok()).ok_or_else(unknown)?;
-        Ok(Self { parameters, ..Self::new(app, by, id).await? })
+        Ok(Self { context, parameters, ..Self::new(app, by, id).await? })
     }
 }
 
@@ -80,79 +82,20 @@ impl OrganizationRequest {
     /// `unknown-organization`.
     pub async fn new(app: &App, by: Claims, id: OrganizationId) -> Result<Self, Problem> {
         let record = app.organizations().find(Some(&by), id).await?;
-        Ok(Self { app: app.clone(), by, record, parameters: BTreeMap::new() })
+        Ok(Self { context: app.context(&Caller::Account(by)), by, record, parameters: BTreeMap::new() })
     }
 
     fn parameter(&self, name: &str) -> &str {
         self.parameters.get(name).map_or("", String::as_str)
     }
 
-    /// Applies an edit as the caller, and returns the changed organization.
-    ///
-    /// # Errors
-    /// If the edit is invalid or refused.
-    pub async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<Arc<Organization>, Problem> {
-        Ok(Box::pin(self.app.organizations().change(key, Some(&self.by), self.record.id, edit)).await?)
+    async fn apply(&self, key: Option<RequestKey>, edit: Edit) -> Result<Arc<Organization>, Problem> {
+        use_cases::change(&self.context, key, self.record.id, edit).await
     }
 
     async fn change_and_show(&self, key: Option<RequestKey>, edit: Edit) -> OrganizationResult {
-        let record = self.change(key, edit).await?;
-        Ok(axum::Json(OrganizationBody::new(&self.app, &self.by, &record)))
-    }
-
-    /// Checks that the caller is a person.
-    ///
-    /// # Errors
-    /// `forbidden` for an API key.
-    pub fn refuse_api_key(&self) -> Result<(), Problem> {
-        let is_key = self.record.api_keys.iter().any(|key| key.id == self.by.account);
-        if is_key { Err(Error::Refused(Refusal::NotByApiKey).into()) } else { Ok(()) }
-    }
-
-    async fn confirm(&self, headers: &HeaderMap, key: Option<RequestKey>) -> Result<(), Problem> {
-        self.confirm_code(second_factor::code_from(headers), key).await
-    }
-
-    /// Admits a sensitive change: the caller must be a person, with a fresh code if the account has a second factor.
-    ///
-    /// # Errors
-    /// `forbidden` for an API key, or if the code is missing or wrong.
-    pub async fn confirm_code(&self, code: Option<&str>, key: Option<RequestKey>) -> Result<(), Problem> {
-        self.refuse_api_key()?;
-        // The account and the organization may share a journal, so the two commands need different keys.
-        let key = key.map(|key| RequestKey { id: key.id.rotate_left(64), ..key });
-        Box::pin(second_factor::confirm(&self.app, &self.by, code, key)).await
-    }
-}
-
-impl From<Error> for Problem {
-    fn from(error: Error) -> Self {
-        let detail = error.to_string();
-        let refusal = match error {
-            Error::Refused(refusal) => refusal,
-            Error::Invalid(faults) => return Self::invalid_fields(faults),
-            Error::CallerLacksSecondFactor => return Self::new(kinds::FORBIDDEN).detail(detail),
-            Error::Replica(failure) => return failure.into(),
-        };
-        Self::new(match refusal {
-            Refusal::LimitedOwner => return Self::invalid("/venues", &detail),
-            Refusal::UnknownOrganization => kinds::UNKNOWN_ORGANIZATION,
-            Refusal::UnknownMember | Refusal::UnknownApiKey | Refusal::UnknownInvitation => kinds::NOT_FOUND,
-            Refusal::InvitationOver => kinds::LINK_OVER,
-            Refusal::OtherEmail => kinds::LINK_OF_ANOTHER,
-            Refusal::NotAllowed | Refusal::NotByApiKey => kinds::FORBIDDEN,
-            Refusal::LastOwner => kinds::LAST_OWNER,
-            Refusal::AlreadyMember
-            | Refusal::NotApproved
-            | Refusal::AlreadyApproved
-            | Refusal::PayoutAccountTaken => kinds::ORGANIZATION_CONFLICT,
-            Refusal::TooManyMembers
-            | Refusal::TooManyInvitations
-            | Refusal::TooManyApiKeys
-            | Refusal::TooManyShares
-            | Refusal::TooManyOrganizations => kinds::ORGANIZATION_LIMIT,
-        })
-        .detail(detail)
+        let record = self.apply(key, edit).await?;
+        Ok(axum::Json(OrganizationBody::new(&self.context, &record)))
     }
 }
 
@@ -273,9 +216,10 @@ struct OrganizationBody {
 }
 
 impl OrganizationBody {
-    fn new(app: &App, by: &Claims, record: &Organization) -> Self {
-        let (profile, fee) = (record.profile.clone(), fee_for(record, &app.settings.cluster.organizations));
-        let membership = record.memberships().find(|(id, _access)| *id == by.account);
+    fn new(context: &RequestContext, record: &Organization) -> Self {
+        let (profile, fee) =
+            (record.profile.clone(), fee_for(record, &context.settings().cluster.organizations));
+        let membership = record.memberships().find(|(id, _access)| Some(*id) == context.account_id());
         let share = |share: &VenueShare| ShareBody { venue_id: share.venue, organization_id: share.guest };
         Self {
             id: record.id.to_string(),
@@ -333,26 +277,25 @@ struct OrganizationFilter {
     responses((status = 200, description = "The organizations, oldest first", body = PagedList<OrganizationBody>)),
 )]
 async fn list_organizations(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     Query(filter): Query<OrganizationFilter>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OrganizationBody>>, Problem> {
-    let (by, service) = (caller.account()?, app.organizations());
+    let (by, service) = (context.account()?, context.organizations());
     let unknown = || {
         Problem::new(kinds::INVALID_QUERY).detail("status: must be pending, active, suspended or declined")
     };
     let status = filter.status.filter(|name| !name.is_empty());
     let status = status.map(|name| OrganizationStatus::from_name(&name).ok_or_else(unknown)).transpose()?;
     let ids = if filter.all == Some(true) {
-        caller.require(Role::Operator)?;
+        context.require(Role::Operator)?;
         service.all_ids()
     } else {
         service.ids_of(by)
     };
     let after = page.decode_cursor::<OrganizationId>()?;
     let mut ids: Vec<_> = {
-        let catalog = app.replica.catalog_cache().read();
+        let catalog = context.replica().catalog_cache().read();
         let is_listed = |id: &OrganizationId| {
             Some(*id) > after && status.is_none_or(|status| catalog.organizations().status(*id) == status)
         };
@@ -362,7 +305,7 @@ async fn list_organizations(
     ids.truncate(page.limit);
     let lookups: Vec<_> = ids.into_iter().map(|id| service.find(Some(by), id)).collect();
     let records = try_join_all(lookups).await?;
-    let items = records.iter().map(|record| OrganizationBody::new(&app, by, record)).collect();
+    let items = records.iter().map(|record| OrganizationBody::new(&context, record)).collect();
     Ok(axum::Json(PagedList::new(items, next)))
 }
 
@@ -374,15 +317,13 @@ async fn list_organizations(
     responses((status = 201, description = "The organization", body = OrganizationBody)),
 )]
 async fn create_organization(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<OrganizationForm>,
 ) -> Result<Response, Problem> {
-    let by = caller.account()?;
-    let record = app.organizations().create(key.key(), by, vec![ProfileField::Name(form.name)]).await?;
+    let record = use_cases::create(&context, key.key(), vec![ProfileField::Name(form.name)]).await?;
     let location = format!("{}/{}", routes::ORGANIZATIONS.path, record.id);
-    created_response(location, &OrganizationBody::new(&app, by, &record))
+    created_response(location, &OrganizationBody::new(&context, &record))
 }
 
 /// Get an organization
@@ -392,7 +333,7 @@ async fn create_organization(
     responses((status = 200, description = "The organization", body = OrganizationBody)),
 )]
 async fn read_organization(request: OrganizationRequest) -> axum::Json<OrganizationBody> {
-    axum::Json(OrganizationBody::new(&request.app, &request.by, &request.record))
+    axum::Json(OrganizationBody::new(&request.context, &request.record))
 }
 
 /// Update an organization's profile
@@ -428,10 +369,8 @@ async fn update_organization(
 )]
 async fn set_security_policy(
     request: OrganizationRequest,
-    headers: HeaderMap,
     Json(form): Json<PolicyBody>,
 ) -> OrganizationResult {
-    request.confirm(&headers, None).await?;
     let session_max_ms = form.session_max_minutes.map(|minutes| minutes.saturating_mul(60_000));
     let policy = SecurityPolicy { requires_second_factor: form.requires_second_factor, session_max_ms };
     request.change_and_show(None, Edit::Policy(policy)).await
@@ -470,7 +409,7 @@ async fn unshare_venue(request: OrganizationRequest) -> Result<StatusCode, Probl
     let venue = request.parameter("venue").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE))?;
     let guest =
         request.parameter("guest").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_ORGANIZATION))?;
-    request.change(None, Edit::Unshare(VenueShare { venue, guest })).await?;
+    request.apply(None, Edit::Unshare(VenueShare { venue, guest })).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -489,10 +428,7 @@ async fn set_organization_status(
     let status = OrganizationStatus::from_name(&form.status);
     let status =
         status.ok_or_else(|| Problem::invalid("/status", "must be active, suspended or declined"))?;
-    let OrganizationRequest { app, by, record, .. } = &request;
-    let sends_email = app.settings.cluster.mail.is_enabled();
-    let record = app.organizations().set_status(by, record.id, status, sends_email).await?;
-    Ok(axum::Json(OrganizationBody::new(app, by, &record)))
+    request.change_and_show(None, Edit::Status(status)).await
 }
 
 /// Set an organization's fee
@@ -513,6 +449,6 @@ async fn set_organization_fee(request: OrganizationRequest, Json(form): Json<Fee
     responses((status = 204, description = "The default fee applies")),
 )]
 async fn reset_organization_fee(request: OrganizationRequest) -> Result<StatusCode, Problem> {
-    request.change(None, Edit::Fee(None)).await?;
+    request.apply(None, Edit::Fee(None)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,25 +1,21 @@
 //! An organization's members and invitations.
 
-use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use futures_util::future::try_join_all;
-use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, RequestKey, VenueId};
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::{AccountId, VenueId};
+use marquee_services::RequestContext;
 use marquee_services::organizations::Error;
-use marquee_services::organizations::invitations::NewInvitation;
+use marquee_services::organizations::use_cases;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal};
-use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest};
-use crate::accounts::account_emails::email_language;
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, IdempotencyKey, Json, PagedList};
-use crate::messaging::quotas::Quotas;
+use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -108,8 +104,8 @@ struct InvitationBody {
 }
 
 impl TeamMemberBody {
-    async fn load(app: &App, member: &Member) -> Result<Self, Failure> {
-        let account = app.replica.context().account(app.replica.id(), member.account).await?;
+    async fn load(replica: &Replica, member: &Member) -> Result<Self, Failure> {
+        let account = replica.context().account(replica.id(), member.account).await?;
         Ok(Self {
             id: member.account.to_string(),
             name: account.as_ref().map(|account| account.name.as_str().to_owned()),
@@ -147,32 +143,6 @@ pub fn parse_membership(role: &str, venues: Option<Vec<VenueId>>) -> Result<Memb
     Ok(Membership { role, venues: venues.unwrap_or_default() })
 }
 
-impl OrganizationRequest {
-    /// Invites someone, within the caller's quota. Returns the link if the cluster sends no e-mail.
-    ///
-    /// # Errors
-    /// If the invitation is invalid or refused, or the quota is used up.
-    #[compile_once]
-    pub async fn invite(
-        &self,
-        key: Option<RequestKey>,
-        id: u128,
-        email: EmailAddress,
-        membership: Membership,
-        language: Language,
-    ) -> Result<Option<String>, Problem> {
-        let (app, organization) = (&self.app, self.record.id);
-        let (service, language) = (app.organizations(), email_language(app, language));
-        let url = language.is_empty().then(|| {
-            format!("{}/invitations/{}", app.public_url, service.invitation_token(organization, id))
-        });
-        let new = NewInvitation { id, email, membership, language };
-        let invite = async { service.invite(key, &self.by, organization, new).await.map_err(Problem::from) };
-        Quotas::for_invitation(app, self.by.account).enforce(key, Box::pin(invite)).await?;
-        Ok(url)
-    }
-}
-
 fn member_in_path(request: &OrganizationRequest) -> Result<AccountId, Error> {
     match request.parameter("member") {
         "me" => Ok(request.by.account),
@@ -189,8 +159,12 @@ fn member_in_path(request: &OrganizationRequest) -> Result<AccountId, Error> {
 async fn list_team_members(
     request: OrganizationRequest,
 ) -> Result<axum::Json<PagedList<TeamMemberBody>>, Problem> {
-    let lookups: Vec<_> =
-        request.record.members.iter().map(|member| TeamMemberBody::load(&request.app, member)).collect();
+    let lookups: Vec<_> = request
+        .record
+        .members
+        .iter()
+        .map(|member| TeamMemberBody::load(request.context.replica(), member))
+        .collect();
     Ok(axum::Json(PagedList::new(try_join_all(lookups).await?, None::<()>)))
 }
 
@@ -205,12 +179,10 @@ async fn list_team_members(
 )]
 async fn set_team_member_role(
     request: OrganizationRequest,
-    headers: HeaderMap,
     Json(form): Json<MembershipForm>,
 ) -> Result<StatusCode, Problem> {
     let edit = Edit::SetMembership(member_in_path(&request)?, parse_membership(&form.role, form.venues)?);
-    request.confirm(&headers, None).await?;
-    request.change(None, edit).await?;
+    request.apply(None, edit).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -225,10 +197,9 @@ async fn set_team_member_role(
     ),
     responses((status = 204, description = "The member was removed")),
 )]
-async fn remove_team_member(request: OrganizationRequest, headers: HeaderMap) -> Result<StatusCode, Problem> {
+async fn remove_team_member(request: OrganizationRequest) -> Result<StatusCode, Problem> {
     let member = member_in_path(&request)?;
-    request.confirm(&headers, None).await?;
-    request.change(None, Edit::RemoveMember(member)).await?;
+    request.apply(None, Edit::RemoveMember(member)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -241,8 +212,7 @@ async fn remove_team_member(request: OrganizationRequest, headers: HeaderMap) ->
 async fn list_invitations(
     request: OrganizationRequest,
 ) -> Result<axum::Json<PagedList<InvitationBody>>, Problem> {
-    request.refuse_api_key()?;
-    let open = request.app.organizations().open_invitations(request.record.id)?;
+    let open = use_cases::open_invitations(&request.context, request.record.id)?;
     let items =
         open.iter().map(|open| InvitationBody::new(open.id, &open.email, &open.membership, open.expires_ms));
     Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
@@ -259,19 +229,19 @@ async fn list_invitations(
 )]
 async fn create_invitation(
     request: OrganizationRequest,
-    headers: HeaderMap,
     key: IdempotencyKey,
     Json(form): Json<InvitationForm>,
 ) -> Result<(StatusCode, axum::Json<InvitationBody>), Problem> {
     let email =
         form.email.parse::<EmailAddress>().map_err(|error| Problem::invalid("/email", &error.to_string()))?;
     let membership = parse_membership(&form.role, form.venues)?;
-    request.confirm(&headers, key.key()).await?;
     let mut id = [0; 16];
     id.copy_from_slice(&key.derive_secret("invitation")[..16]);
-    let (id, expires_ms) = (u128::from_be_bytes(id), request.app.replica.now_ms() + INVITATION_LIFETIME_MS);
+    let (id, expires_ms) =
+        (u128::from_be_bytes(id), request.context.replica().now_ms() + INVITATION_LIFETIME_MS);
     let mut body = InvitationBody::new(id, &email, &membership, expires_ms);
-    body.url = request.invite(key.key(), id, email, membership, Language::negotiate(&headers, None)).await?;
+    body.url =
+        use_cases::invite(&request.context, key.key(), request.record.id, id, email, membership).await?;
     Ok((StatusCode::CREATED, axum::Json(body)))
 }
 
@@ -288,7 +258,7 @@ async fn revoke_invitation(request: OrganizationRequest) -> Result<StatusCode, P
     let digits = request.parameter("invitation").strip_prefix(INVITATION_ID_PREFIX);
     let id = digits.and_then(|digits| u128::from_str_radix(digits, 16).ok());
     request
-        .change(None, Edit::RevokeInvitation(id.ok_or(Error::Refused(Refusal::UnknownInvitation))?))
+        .apply(None, Edit::RevokeInvitation(id.ok_or(Error::Refused(Refusal::UnknownInvitation))?))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -301,12 +271,10 @@ async fn revoke_invitation(request: OrganizationRequest) -> Result<StatusCode, P
     responses((status = 200, description = "The organization that you joined", body = OrganizationBody)),
 )]
 async fn accept_invitation(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<InvitationAcceptanceForm>,
 ) -> Result<axum::Json<OrganizationBody>, Problem> {
-    let by = caller.account()?;
-    let record = app.organizations().accept_invitation(key.key(), by, form.token.trim()).await?;
-    Ok(axum::Json(OrganizationBody::new(&app, by, &record)))
+    let record = use_cases::accept_invitation(&context, key.key(), &form.token).await?;
+    Ok(axum::Json(OrganizationBody::new(&context, &record)))
 }

@@ -212,21 +212,3 @@ impl PurchaseBody {
         Self { id: purchase.id, bookings: bookings.collect(), payments: payments.collect() }
     }
 }
-
-impl From<ExchangeRefusal> for Problem {
-    fn from(refusal: ExchangeRefusal) -> Self {
-        match refusal {
-            ExchangeRefusal::NotAllowed => Self::new(kinds::EXCHANGE_NOT_ALLOWED),
-            ExchangeRefusal::TicketCount(tickets) => Self::new(kinds::EXCHANGE_TICKET_COUNT)
-                .detail(refusal.to_string())
-                .with_extension("tickets", tickets),
-            ExchangeRefusal::OtherPerformance => Self::new(kinds::EXCHANGE_OTHER_PERFORMANCE),
-            ExchangeRefusal::TicketsChanged => Self::new(kinds::EXCHANGE_OUTDATED),
-            ExchangeRefusal::TooManyExchanges => Self::new(kinds::HISTORY_FULL).detail(refusal.to_string()),
-            ExchangeRefusal::PaymentRequired => Self::new(kinds::PAYMENT_METHOD_REQUIRED),
-            ExchangeRefusal::FixedPrice
-            | ExchangeRefusal::NotImportable
-            | ExchangeRefusal::CardPaymentOpen => Self::new(kinds::NOT_POSSIBLE).detail(refusal.to_string()),
-        }
-    }
-}

@@ -3,10 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use axum::extract::State;
-use axum::http::{HeaderValue, Uri, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
 use jiff::{SignedDuration, Timestamp};
@@ -15,8 +14,9 @@ use marquee_cluster::queries::debts::{DebtsQuery, OpenDebt};
 use marquee_cluster::queries::payments::{GatewayCallsQuery, PendingPayment, PendingPaymentsQuery};
 use marquee_ledger::OrderId;
 use marquee_ledger::gateway_calls::GatewayCall;
-use marquee_payments::{EventId, GatewayError};
+use marquee_payments::EventId;
 use marquee_replication::GroupId;
+use marquee_services::organizations::payouts::https_host;
 use marquee_services::outbox::DiscrepancyKind;
 use marquee_state::accounts::Role;
 use marquee_state::partition::Partition;
@@ -445,12 +445,6 @@ async fn register_wallet_domains(
     Ok(axum::Json(join_all(registered).await))
 }
 
-/// Returns the host of an HTTPS URL, or `None` for other schemes.
-pub(crate) fn https_host(url: &str) -> Option<String> {
-    let uri: Uri = url.parse().ok()?;
-    (uri.scheme_str() == Some("https")).then(|| uri.host().map(str::to_owned)).flatten()
-}
-
 /// Serves the Apple Pay domain verification file.
 async fn serve_apple_pay_file(State(app): State<App>) -> Result<Response, Problem> {
     let path = app.settings.cluster.payments.apple_pay_file.as_ref();
@@ -460,21 +454,6 @@ async fn serve_apple_pay_file(State(app): State<App>) -> Result<Response, Proble
         Problem::new(kinds::NOT_FOUND)
     })?;
     Ok(([(header::CONTENT_TYPE, HeaderValue::from_static("text/plain"))], file).into_response())
-}
-
-impl From<GatewayError> for Problem {
-    fn from(error: GatewayError) -> Self {
-        let problem = Self::new(kinds::GATEWAY_FAILED).detail(error.to_string());
-        match error {
-            GatewayError::Busy { retry_after } => {
-                problem.retry_after(retry_after.unwrap_or(Duration::from_secs(1)))
-            }
-            GatewayError::Unknown { .. }
-            | GatewayError::Unreachable { .. }
-            | GatewayError::Unauthorized { .. }
-            | GatewayError::Refused { .. } => problem,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::queue::{QueueAnswer, QueueError, QueueKey, RoomMode, RoomStatus, SaleState};
+use marquee_cluster::queue::{QueueAnswer, QueueKey, RoomMode, RoomStatus, SaleState};
 use marquee_cluster::waiting_room::{self, GateRequest, Verdict};
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
@@ -343,16 +343,4 @@ pub async fn admit_hold(
 /// Returns the identity that owns a new place. A guest without a cookie gets a random one.
 fn queue_owner(app: &App, caller: &Caller) -> CustomerKey {
     CustomerKey::from_holder(caller.hold_owner(Secret(app.random())))
-}
-
-impl From<QueueError> for Problem {
-    fn from(error: QueueError) -> Self {
-        match error {
-            QueueError::OtherRoom => Self::new(kinds::QUEUE_TOKEN_INVALID).detail(error.to_string()),
-            QueueError::Expired => Self::new(kinds::QUEUE_TOKEN_EXPIRED),
-            QueueError::Closed(SaleState::Canceled) => Self::new(kinds::PERFORMANCE_CANCELLED),
-            QueueError::Closed(SaleState::Over) => Self::new(kinds::SALE_OVER),
-            QueueError::Closed(SaleState::SoldOut | SaleState::Selling) => Self::new(kinds::SOLD_OUT),
-        }
-    }
 }

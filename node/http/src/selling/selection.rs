@@ -303,17 +303,3 @@ impl SeatResolver {
         }
     }
 }
-
-impl From<SalesError> for Problem {
-    fn from(not_done: SalesError) -> Self {
-        match not_done {
-            SalesError::Refused(refusal) => refusal.into(),
-            SalesError::TooMuchUnpaid(refused) => Self::new(kinds::TOO_MUCH_UNPAID)
-                .detail(refused.to_string())
-                .with_extension("max", refused.max)
-                .retry_after(refused.wait),
-            SalesError::Suspended => Self::new(kinds::SALES_SUSPENDED),
-            SalesError::Failed(failure) => failure.into(),
-        }
-    }
-}

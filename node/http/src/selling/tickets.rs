@@ -8,6 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::{Buyer, Order};
 use marquee_ledger::{EventId, OrderId, PerformanceId, RequestKey, TicketId};
+use marquee_services::quotas::Quotas;
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
 use marquee_services::selling::tickets::tickets_transferred_to;
@@ -24,7 +25,6 @@ use crate::extract::{
     Caller, ClientIp, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query,
     VerifiedClaims,
 };
-use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;

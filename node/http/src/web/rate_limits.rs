@@ -198,8 +198,7 @@ impl RateLimiter {
     /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
     /// center.
     pub fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
-        let sells = caller.account().is_ok_and(|signed| !signed.roles.is_customer_only());
-        self.limited_network(address).filter(|_network| !sells)
+        marquee_services::access::buyer_network(caller.account().ok(), self.limited_network(address))
     }
 
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.

@@ -184,20 +184,6 @@ impl From<Delivery> for DeliveryBody {
     }
 }
 
-impl From<Error> for Problem {
-    fn from(error: Error) -> Self {
-        match error {
-            Error::Refused(refusal @ (Refusal::UnknownEndpoint | Refusal::UnknownDelivery)) => {
-                Self::new(kinds::NOT_FOUND).detail(refusal.to_string())
-            }
-            Error::Refused(refusal @ (Refusal::TooManyEndpoints | Refusal::TooMuch)) => {
-                Self::new(kinds::INVALID).detail(refusal.to_string())
-            }
-            Error::Replica(failure) => failure.into(),
-        }
-    }
-}
-
 /// Returns the network destinations that the configuration allows, or `None` if webhooks are disabled.
 #[must_use]
 pub const fn allowed_destinations(receivers: AllowedEndpoints) -> Option<DestinationPolicy> {

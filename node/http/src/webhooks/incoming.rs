@@ -5,10 +5,9 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use data_encoding::BASE64;
 use marquee_services::messaging::bounces;
-use marquee_services::outbox::GatewayWebhookError;
+use marquee_services::organizations::payouts::activate_account;
 
 use crate::extract::RawBody;
-use crate::organizations::payouts::activate_account;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -76,17 +75,4 @@ async fn receive_payment_webhook(
         Box::pin(activate_account(&app, organization, payout)).await?;
     }
     Ok(StatusCode::NO_CONTENT)
-}
-
-impl From<GatewayWebhookError> for Problem {
-    fn from(refused: GatewayWebhookError) -> Self {
-        match refused {
-            GatewayWebhookError::UnknownGateway => Self::new(kinds::NOT_FOUND),
-            GatewayWebhookError::NotYet => Self::new(kinds::NOT_HOME),
-            GatewayWebhookError::NotBelieved(error) => {
-                tracing::warn!(%error, "payment webhook rejected: verification failed");
-                Self::new(kinds::WEBHOOK_NOT_BELIEVED).detail(error.to_string())
-            }
-        }
-    }
 }

@@ -7,10 +7,10 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::accounts::{deserialize_password, second_factor, start_password_attempt};
 use marquee_http::extract::{ClientIp, Query};
-use marquee_http::messaging::quotas::Quotas;
 use marquee_http::{Problem, accounts::account_emails, kinds};
 use marquee_services::accounts::AccountPatch;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::quotas::Quotas;
 use marquee_state::accounts::Password;
 use serde::Deserialize;
 

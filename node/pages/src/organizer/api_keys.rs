@@ -8,6 +8,7 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_http::{Problem, routes};
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
+use marquee_services::organizations::use_cases;
 use marquee_state::organizations::{ApiKey, Edit};
 use marquee_texts::FormattedTime;
 
@@ -72,10 +73,9 @@ async fn apply_change(
     revoked: Option<&ApiKey>,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (request, form, key) = (&context.request, &posted.form, posted.idempotency_key());
+    let (form, key) = (&posted.form, posted.idempotency_key());
     if let Some(revoked) = revoked {
-        context.confirm(posted).await?;
-        request.change(key, Edit::RevokeApiKey(revoked.id)).await?;
+        context.change(key, Edit::RevokeApiKey(revoked.id)).await?;
         return Ok(redirect_to(routes::ORGANIZER_API_KEYS.path));
     }
     let days = form.get_non_empty("days").map(|days| days.parse::<u16>()).transpose();
@@ -86,12 +86,10 @@ async fn apply_change(
         expires_ms: days.map(|days| context.desk.say.now_ms() + u64::from(days) * DAY_MS),
         secret: posted.derive_secret(),
     };
-    context.confirm(posted).await?;
-    let service = context.desk.visit.app.organizations();
-    let (created, text) = service.create_api_key(key, &request.by, request.record.id, new).await?;
+    let (created, text) = use_cases::create_api_key(&context.caller, key, context.record.id, new).await?;
     let mut page = build_page(context, None, &FormState::default());
     // The record was loaded before the change, unless the form was resubmitted.
-    if request.record.api_keys.iter().all(|known| known.id != created.id) {
+    if context.record.api_keys.iter().all(|known| known.id != created.id) {
         page.keys.push(key_row(context, &created));
     }
     context.desk.visit.render(&ApiKeysPage { secret: Some(text), ..page })
@@ -102,7 +100,7 @@ fn selected_key<'c>(
     values: &FormValues,
 ) -> Result<Option<&'c ApiKey>, Problem> {
     let Some(id) = values.get_non_empty("revoke").map(|id| parse_id(&id)) else { return Ok(None) };
-    let key = context.request.record.api_keys.iter().find(|key| Some(key.id) == id);
+    let key = context.record.api_keys.iter().find(|key| Some(key.id) == id);
     key.map(Some).ok_or_else(|| Problem::not_found("API key"))
 }
 
@@ -125,7 +123,7 @@ fn build_page(context: &OrganizationContext, revoked: Option<&ApiKey>, filled: &
         let group = FieldGroup::new(say.t("api-keys-create"), fields);
         context.sensitive_form(path, group, filled).with_submit_label(say.t("api-keys-create"))
     };
-    let shown = revoked.map_or(context.request.record.api_keys.as_slice(), std::slice::from_ref);
+    let shown = revoked.map_or(context.record.api_keys.as_slice(), std::slice::from_ref);
     ApiKeysPage {
         frame: context.desk.visit.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(say)],

@@ -5,6 +5,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::Problem;
+use marquee_services::organizations::use_cases;
 
 use super::super::support::staff_names::load_account_names;
 use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token};
@@ -64,7 +65,6 @@ pub(super) async fn accept_invitation(
     Path(token): Path<String>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (by, service) = (visit.caller.caller().account()?, visit.app.organizations());
-    let record = Box::pin(service.accept_invitation(posted.idempotency_key(), by, &token)).await?;
+    let record = use_cases::accept_invitation(&visit.context(), posted.idempotency_key(), &token).await?;
     Ok(redirect_to_dashboard_of(&visit, record.id))
 }

@@ -1,12 +1,15 @@
 //! The shared parts of the pages that manage the organization itself: settings, team, API keys and payouts.
 
-use marquee_http::organizations::OrganizationRequest;
+use std::sync::Arc;
+
 use marquee_http::organizations::team::parse_membership;
 use marquee_http::{Problem, kinds};
-use marquee_ledger::VenueId;
-use marquee_state::organizations::{MemberRole, Membership};
+use marquee_ledger::{RequestKey, VenueId};
+use marquee_services::RequestContext;
+use marquee_services::organizations::use_cases;
+use marquee_state::organizations::{Edit, MemberRole, Membership, Organization, Permission};
 
-use super::super::web::visit::{PageContext, PostedForm};
+use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
@@ -14,38 +17,37 @@ use super::form_state::FormState;
 /// An authorized request about the acting organization.
 pub(super) struct OrganizationContext {
     pub(super) desk: OrganizerContext,
-    pub(super) request: OrganizationRequest,
+    pub(super) caller: RequestContext,
+    /// The organization as it was when the request arrived.
+    pub(super) record: Arc<Organization>,
 }
 
 impl OrganizationContext {
     pub(super) async fn load(visit: PageContext) -> Result<Self, Problem> {
         let desk = OrganizerContext::authorize(visit)?;
-        let by = *desk.visit.caller.caller().account()?;
-        let request =
-            Box::pin(OrganizationRequest::new(&desk.visit.app, by, desk.grant.organization)).await?;
-        request.refuse_api_key()?;
-        Ok(Self { desk, request })
+        let caller = desk.visit.context();
+        caller.refuse_api_key()?;
+        let record = use_cases::load(&caller, desk.grant.organization, Permission::View).await?;
+        Ok(Self { desk, caller, record })
     }
 
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
     pub(super) async fn load_for(visit: PageContext, form: &FormValues) -> Result<Self, Problem> {
         let context = Self::load(visit).await?;
-        if form.get("organization") != context.request.record.id.to_string() {
+        if form.get("organization") != context.record.id.to_string() {
             return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
                 .detail("you have switched to another organization; open the page again"));
         }
-        Ok(context)
+        Ok(Self { caller: context.caller.with_code(form.get_non_empty("code").as_deref()), ..context })
     }
 
-    /// Admits a sensitive change with the form's one-time code.
-    pub(super) async fn confirm(&self, posted: &PostedForm<FormValues>) -> Result<(), Problem> {
-        let code = posted.form.get_non_empty("code");
-        self.request.confirm_code(code.as_deref(), posted.idempotency_key()).await
+    pub(super) async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<(), Problem> {
+        use_cases::change(&self.caller, key, self.record.id, edit).await.map(drop)
     }
 
     pub(super) fn form(&self, action: &str, groups: Vec<FieldGroup>, filled: &FormState) -> FormView {
         FormView::new(&self.desk.say, action.to_owned(), groups, filled)
-            .with_hidden_field("organization", self.request.record.id.to_string())
+            .with_hidden_field("organization", self.record.id.to_string())
     }
 
     /// Builds a form that also asks for a one-time code if the account has a second factor.
@@ -53,7 +55,7 @@ impl OrganizationContext {
         let say = &self.desk.say;
         // The session may be older than the second factor.
         let was_asked = filled.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
-        if was_asked || self.request.by.roles.has_second_factor() {
+        if was_asked || self.caller.claims.is_some_and(|claims| claims.roles.has_second_factor()) {
             let code = Field::text("code", say.t("two-factor-code")).with_hint(say.t("two-factor-code-hint"));
             group.fields.push(code.autocomplete("one-time-code").required());
         }
@@ -67,8 +69,7 @@ impl OrganizationContext {
 
     /// Returns the organization's venues, ordered by name.
     pub(super) fn venue_options(&self) -> Vec<FieldOption> {
-        let (catalog, owner) =
-            (self.desk.visit.app.replica.catalog_cache().read(), self.request.record.id.owner());
+        let (catalog, owner) = (self.desk.visit.app.replica.catalog_cache().read(), self.record.id.owner());
         let own = catalog.venues_all().filter(|venue| venue.stamp.owner == owner);
         let mut options: Vec<_> =
             own.map(|venue| FieldOption::new(venue.id.to_string(), venue.facts.name.clone())).collect();

@@ -2,9 +2,9 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::organizations::payouts::PayoutStatus;
 use marquee_http::{Problem, routes};
 use marquee_services::organizations::fee_for;
+use marquee_services::organizations::payouts::{self, PayoutStatus};
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
 use super::form::{FieldGroup, FormValues, FormView, first_pointer_segment};
@@ -31,7 +31,7 @@ struct PayoutsPage {
 /// Shows the account's current state. The gateway returns here after onboarding.
 pub(super) async fn show_payouts(visit: PageContext) -> Result<Response, Problem> {
     let context = OrganizationContext::load(visit).await?;
-    let status = context.request.check_payouts().await?;
+    let status = payouts::check_payouts(&context.caller, context.record.id).await?;
     context.desk.visit.render(&build_page(&context, status, &FormState::default()))
 }
 
@@ -42,18 +42,21 @@ pub(super) async fn start_onboarding(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(visit, &posted.form).await?;
     let mut filled = FormState::from_submission(&posted);
-    if filled.record_result(context.confirm(&posted).await, first_pointer_segment)?.is_none() {
-        let status = context.request.check_payouts().await?;
+    let return_url = context.desk.visit.absolute_url(routes::ORGANIZER_PAYOUTS.path);
+    let started =
+        payouts::start_onboarding(&context.caller, posted.idempotency_key(), context.record.id, &return_url)
+            .await;
+    let Some(url) = filled.record_result(started, first_pointer_segment)? else {
+        let status = payouts::check_payouts(&context.caller, context.record.id).await?;
         return context.desk.show_rejected_form(&filled, &build_page(&context, status, &filled));
-    }
-    let url = context.request.start_onboarding(&context.desk.visit.absolute_url("")).await?;
+    };
     let page = build_page(&context, PayoutStatus::Onboarding, &filled);
     context.desk.visit.render(&PayoutsPage { onboarding_url: Some(url), ..page })
 }
 
 fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
     let (say, visit) = (&context.desk.say, &context.desk.visit);
-    let fee = fee_for(&context.request.record, &visit.app.settings.cluster.organizations);
+    let fee = fee_for(&context.record, &visit.app.settings.cluster.organizations);
     let percent = say.texts().percentage(u16::try_from(fee.basis_points).unwrap_or(u16::MAX));
     let button = match status {
         PayoutStatus::NotConnected => Some(say.t("payouts-connect")),
@@ -66,7 +69,7 @@ fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &Form
         heading: say.t("payouts-title"),
         problem: filled.problem_view(),
         status: status.name(),
-        account: context.request.payout_account().map(|payout| payout.account.clone()),
+        account: payouts::payout_account(&visit.app, &context.record).map(|payout| payout.account.clone()),
         fee: match (fee.basis_points, fee.fixed) {
             (0, 0) => say.t("payouts-fee-none"),
             (_, 0) => say.with("payouts-fee-percent", "percent", &percent),

@@ -77,7 +77,9 @@ pub(super) async fn update_settings(
         "unshare" => (Section::Share, read_share(form).map(Edit::Unshare)),
         _profile => (Section::Profile, read_profile(form).map(Edit::Profile)),
     };
-    save(&context, section, filled, edit).await
+    // Repeating these edits has no further effect, so they need no idempotency key.
+    let result = async { context.change(None, edit?).await }.await;
+    show_result(&context, section, filled, result)
 }
 
 pub(super) async fn update_policy(
@@ -96,20 +98,18 @@ pub(super) async fn update_policy(
         requires_second_factor: posted.form.contains("requires_second_factor"),
         session_max_ms: minutes.map(|minutes| minutes.saturating_mul(MINUTE_MS)),
     };
-    let edit = context.confirm(&posted).await.map(|()| Edit::Policy(policy));
-    save(&context, Section::Policy, filled, edit).await
+    let result = context.change(posted.idempotency_key(), Edit::Policy(policy)).await;
+    show_result(&context, Section::Policy, filled, result)
 }
 
-async fn save(
+fn show_result(
     context: &OrganizationContext,
     section: Section,
     mut filled: FormState,
-    edit: Result<Edit, Problem>,
+    result: Result<(), Problem>,
 ) -> Result<Response, Problem> {
-    // Repeating these edits has no further effect, so they need no idempotency key.
-    let result = async { context.request.change(None, edit?).await }.await;
     match filled.record_result(result, first_pointer_segment)? {
-        Some(_record) => Ok(redirect_to("/organizer/settings?saved")),
+        Some(()) => Ok(redirect_to("/organizer/settings?saved")),
         None => context.desk.show_rejected_form(&filled, &build_page(context, Some((section, &filled)))),
     }
 }
@@ -137,7 +137,7 @@ fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
 
 /// Builds the page from the stored values, except for a `rejected` form.
 fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
-    let (desk, record, stored) = (&context.desk, &context.request.record, stored_values(context));
+    let (desk, record, stored) = (&context.desk, &context.record, stored_values(context));
     let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
     let share_row = |share: &VenueShare| {
         let venue = context.venue_name(share.venue);
@@ -163,7 +163,7 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
 }
 
 fn stored_values(context: &OrganizationContext) -> FormState {
-    let (profile, policy) = (context.request.record.profile.clone(), context.request.record.policy);
+    let (profile, policy) = (context.record.profile.clone(), context.record.policy);
     FormState::from_fields(FormValues::from_pairs([
         ("name", profile.name),
         ("legal_name", profile.legal_name),
@@ -227,7 +227,7 @@ fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormV
 
 /// Returns other organizations' next performances at this one's venues. They remain after a share has ended.
 fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
-    let (say, host) = (&context.desk.say, context.request.record.id.owner());
+    let (say, host) = (&context.desk.say, context.record.id.owner());
     let catalog = context.desk.visit.app.replica.catalog_cache().read();
     let mut found = Vec::new();
     for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == host) {

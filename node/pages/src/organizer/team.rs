@@ -7,8 +7,9 @@ use futures_util::future::try_join_all;
 use jiff::tz::TimeZone;
 use marquee_http::{Problem, routes};
 use marquee_ledger::AccountId;
+use marquee_services::organizations::use_cases;
 use marquee_state::accounts::EmailAddress;
-use marquee_state::organizations::{Edit, Member, MemberRole, Permission};
+use marquee_state::organizations::{Edit, Member, MemberRole, Permission, Resource};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -85,21 +86,18 @@ pub(super) async fn update_team(
     }
 }
 
-/// Removes a member. Every member may leave, and the state machine lets only owners remove others.
+/// Removes a member. Every member may leave, and only owners may remove others.
 pub(super) async fn remove_member(
     visit: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(visit, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
-    let removed = async {
-        context.confirm(&posted).await?;
-        context.request.change(posted.idempotency_key(), Edit::RemoveMember(member.account)).await
-    };
+    let removed = context.change(posted.idempotency_key(), Edit::RemoveMember(member.account));
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(removed.await, first_pointer_segment)? {
-        Some(_record) if member.account == context.request.by.account => Ok(redirect_to("/account")),
-        Some(_record) => Ok(redirect_to(routes::ORGANIZER_TEAM.path)),
+        Some(()) if member.account == context.desk.grant.account => Ok(redirect_to("/account")),
+        Some(()) => Ok(redirect_to(routes::ORGANIZER_TEAM.path)),
         None => context.desk.show_rejected_form(&filled, &build_page(&context, Some(member), &filled).await?),
     }
 }
@@ -109,23 +107,22 @@ async fn apply_change(
     member: Option<&Member>,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (request, key) = (&context.request, posted.idempotency_key());
+    let key = posted.idempotency_key();
     if let Some(id) = posted.form.get_non_empty("revoke") {
         let id: u128 = id.parse().map_err(|_no_id| Problem::not_found("invitation"))?;
-        request.change(key, Edit::RevokeInvitation(id)).await?;
+        context.change(key, Edit::RevokeInvitation(id)).await?;
         return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
     }
     let membership = read_membership(&posted.form)?;
     if let Some(member) = member {
-        context.confirm(posted).await?;
-        request.change(key, Edit::SetMembership(member.account, membership)).await?;
+        context.change(key, Edit::SetMembership(member.account, membership)).await?;
         return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
     }
     let email = posted.form.get("email").parse::<EmailAddress>();
     let email = email.map_err(|error| Problem::invalid("/email", &error.to_string()))?;
-    context.confirm(posted).await?;
-    let language = context.desk.say.texts().language();
-    let link = request.invite(key, posted.derive_token().0, email, membership, language).await?;
+    let invitation = posted.derive_token().0;
+    let link =
+        use_cases::invite(&context.caller, key, context.record.id, invitation, email, membership).await?;
     if link.is_none() {
         return Ok(redirect_to("/organizer/team?invited"));
     }
@@ -138,7 +135,7 @@ fn selected_member<'c>(
     values: &FormValues,
 ) -> Result<Option<&'c Member>, Problem> {
     let Some(id) = values.get_non_empty("member") else { return Ok(None) };
-    let member = id.parse().ok().and_then(|id| context.request.record.member(id));
+    let member = id.parse().ok().and_then(|id| context.record.member(id));
     member.map(Some).ok_or_else(|| Problem::not_found("member"))
 }
 
@@ -147,14 +144,14 @@ async fn build_page(
     selected: Option<&Member>,
     filled: &FormState,
 ) -> Result<TeamPage, Problem> {
-    let (desk, say, record) = (&context.desk, &context.desk.say, &context.request.record);
+    let (desk, say, record) = (&context.desk, &context.desk.say, &context.record);
     let shown = selected.map_or(record.members.as_slice(), std::slice::from_ref);
     let lookups: Vec<_> = shown.iter().map(|member| load_member(context, member)).collect();
     let members = try_join_all(lookups).await?;
-    let can_manage = desk.grant.has(Permission::ManageTeam);
+    let can_manage = context.caller.is_allowed(Permission::ManageTeam, Resource::Organization(record.id));
     let mut invitations = Vec::new();
     if can_manage && selected.is_none() {
-        let open = desk.visit.app.organizations().open_invitations(record.id)?;
+        let open = use_cases::open_invitations(&context.caller, record.id)?;
         invitations.extend(open.iter().map(|open| InvitationRow {
             id: open.id,
             email: open.email.to_string(),
@@ -163,7 +160,7 @@ async fn build_page(
         }));
     }
     let removal = selected.map(|member| {
-        let is_caller = member.account == context.request.by.account;
+        let is_caller = member.account == context.desk.grant.account;
         (
             routes::ORGANIZER_TEAM_REMOVAL.path,
             if is_caller { say.t("team-leave") } else { say.t("team-remove") },
@@ -217,6 +214,6 @@ async fn load_member(context: &OrganizationContext, member: &Member) -> Result<M
         email: account.map(|account| account.email.to_string()).unwrap_or_default(),
         access: context.describe_access(&member.membership),
         has_second_factor: account.is_some_and(|account| account.has_second_factor),
-        is_caller: member.account == context.request.by.account,
+        is_caller: member.account == context.desk.grant.account,
     })
 }

@@ -6,12 +6,12 @@
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::extract::{ClientIp, Id};
-use marquee_http::messaging::quotas::Quotas;
 use marquee_http::{App, Problem};
 use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::{Order, OrderId};
+use marquee_services::quotas::Quotas;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::levels;

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use askama::Template;
@@ -13,7 +14,7 @@ use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
 use marquee_cluster::audit_notes;
 use marquee_http::extract::{
-    Access, Caller, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl, selected_organization,
+    Access, Caller, ClientIp, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl, selected_organization,
 };
 use marquee_http::routing::find_route;
 use marquee_http::web::bookings_cookie::ORDER_COOKIE_SECONDS;
@@ -25,6 +26,7 @@ use marquee_http::{kinds, routes, selling::guest_tokens, web::staleness};
 use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, RequestKey, TicketId};
+use marquee_services::RequestContext;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::support::AgentScope;
 use marquee_state::accounts::{Account, Role};
@@ -42,6 +44,7 @@ use crate::{web::assets, web::style_sheets};
 pub(crate) struct PageContext {
     pub(crate) app: App,
     pub(crate) caller: PageCaller,
+    ip: IpAddr,
     /// On an organizer page, the visitor's authorization and the route's permission.
     pub(crate) access: Option<Box<(Grant, Permission)>>,
     /// The organization that the browser has selected. It is not authorized.
@@ -212,6 +215,15 @@ pub(crate) enum NavItem {
 }
 
 impl PageContext {
+    /// Returns the visitor as the caller of a use case.
+    pub(crate) fn context(&self) -> RequestContext {
+        let mut context = self.app.context(self.caller.caller()).with_ip(self.ip);
+        context.language = self.texts.language();
+        context.selected_organization = self.organization;
+        (context.token, context.ticket_token) = (self.order_token, self.ticket_token);
+        context
+    }
+
     /// Returns the translations for the visitor's language.
     pub(crate) fn texts(&self) -> Texts {
         self.texts
@@ -536,6 +548,7 @@ impl FromRequestParts<App> for PageContext {
         let texts = Texts::for_language(language).with_browser_country(&parts.headers);
         let csrf = csrf::token(app, &caller);
         let Ok(StorefrontUrl(front)) = StorefrontUrl::from_request_parts(parts, app).await;
+        let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
         let Ok(has) = IfNoneMatch::from_request_parts(parts, app).await;
         let path = parts.uri.path().to_owned();
         let remembered = RememberedBookings::from_headers(&parts.headers);
@@ -547,6 +560,7 @@ impl FromRequestParts<App> for PageContext {
             organization: selected_organization(&parts.headers),
             app: app.clone(),
             caller,
+            ip,
             visitor,
             offer_holder: cookies::get(&parts.headers, OFFER_COOKIE).and_then(guest_tokens::decode),
             order_token: order_token.or_else(|| remembered.token_for_path(&path)),

@@ -7,7 +7,9 @@ pub mod api_keys;
 mod audit_detail;
 mod decisions;
 pub mod invitations;
+pub mod payouts;
 pub mod suspension;
+pub mod use_cases;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;

@@ -9,9 +9,8 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 pub(crate) use body::{IMAGE_ROLES, ImageBody};
 use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
-use marquee_cluster::images::ReplicateError;
 use marquee_services::catalog::CatalogWriter;
-use marquee_services::catalog::images::{AddImageError, Album, InvalidImage};
+use marquee_services::catalog::images::Album;
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 pub(crate) use serving::{is_image_path, serve_image};
@@ -191,34 +190,4 @@ fn image_list_response(album: &Album) -> Response {
 fn image_created_response(picture: &CatalogImage) -> Response {
     let body = ImageBody::new(picture);
     (StatusCode::CREATED, [(header::LOCATION, body.url.clone())], axum::Json(body)).into_response()
-}
-
-impl From<InvalidImage> for Problem {
-    fn from(unfit: InvalidImage) -> Self {
-        let cause = match unfit {
-            InvalidImage::Svg => "svg",
-            InvalidImage::Heif => "heif",
-            InvalidImage::Unknown => "format",
-            InvalidImage::TooManyPixels => "pixels",
-            InvalidImage::Damaged => "damaged",
-        };
-        Self::new(kinds::PICTURE_UNFIT).detail(unfit.to_string()).with_extension("cause", cause)
-    }
-}
-
-impl From<AddImageError> for Problem {
-    fn from(error: AddImageError) -> Self {
-        let detail = error.to_string();
-        match error {
-            AddImageError::Unfit(unfit) => unfit.into(),
-            AddImageError::Download(_) | AddImageError::NoDownloads => {
-                Self::new(kinds::PICTURE_UNREACHABLE).with_field_error("/url", detail)
-            }
-            AddImageError::Replicate(ReplicateError::NoMajority { .. }) => {
-                Self::new(kinds::PICTURE_UNAVAILABLE).detail(detail).retry_after(serving::RETRY_AFTER)
-            }
-            AddImageError::Replicate(ReplicateError::Failed(failure)) => failure.into(),
-            AddImageError::Write(error) => error.into(),
-        }
-    }
 }

@@ -1,19 +1,15 @@
 //! Serves `/pictures/{hash}/{width}.webp` and `.jpg`. The files are public and immutable, so any cache may
 //! store them.
 
-use std::time::Duration;
-
 use axum::extract::{Path, State};
 use axum::http::{HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
 use marquee_services::catalog::images::Encoding;
+use marquee_services::catalog::images::RETRY_AFTER;
 use marquee_state::catalog::presentation::IMAGE_WIDTHS;
 
 use crate::extract::{ETag, IfNoneMatch};
 use crate::{App, Problem, kinds, routes, routing};
-
-/// `Retry-After` when all nodes that store an image are unreachable.
-pub(super) const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// Returns whether the path is for an image. Images have a separate rate limit and no caller-dependent
 /// headers.

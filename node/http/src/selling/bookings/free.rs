@@ -6,10 +6,10 @@ use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Selectio
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{Hold, OrderId, RequestKey};
+use marquee_services::quotas::Quotas;
 use marquee_services::selling::SalesError;
 
 use crate::App;
-use crate::messaging::quotas::Quotas;
 use crate::problem::Problem;
 use crate::web::rate_limits::ClientNetwork;
 

@@ -2,15 +2,13 @@
 
 mod form;
 
-use std::time::Duration;
-
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 pub use form::{PercentInput, PromoCodeForm, WaivedFees};
 use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::Reduction;
-use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode, PromoRefusal, normalize_code};
+use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode, normalize_code};
 use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
 use marquee_services::selling::hall::SeatIdPrefix;
 use marquee_services::selling::promo_codes::random_codes;
@@ -378,28 +376,6 @@ impl PromoCodeBody {
             uses_overrun,
             budget_overrun,
             codes: Vec::new(),
-        }
-    }
-}
-
-impl From<PromoRefusal> for Problem {
-    fn from(refusal: PromoRefusal) -> Self {
-        let detail = refusal.to_string();
-        match refusal {
-            PromoRefusal::Unknown => Self::new(kinds::PROMO_CODE_INVALID),
-            PromoRefusal::UsedUp(left) => {
-                let problem = Self::new(kinds::PROMO_CODE_USED_UP).with_extension("remaining", left);
-                if left > 0 { problem.detail(detail) } else { problem }
-            }
-            PromoRefusal::OverBudget => Self::new(kinds::PROMO_CODE_USED_UP).detail(detail),
-            PromoRefusal::OtherCurrency(_) => Self::new(kinds::PROMO_CODE_CURRENCY).detail(detail),
-            PromoRefusal::NotCovered => Self::new(kinds::PROMO_CODE_NOT_APPLICABLE),
-            PromoRefusal::Required => Self::new(kinds::PROMO_CODE_REQUIRED),
-            PromoRefusal::Duplicate(_) => Self::new(kinds::ALREADY_EXISTS).with_field_error("/code", detail),
-            PromoRefusal::TooManyCodes(max) => Self::invalid("/count", &detail).with_extension("max", max),
-            PromoRefusal::TooManyGuesses(wait_ms) => {
-                Self::new(kinds::PROMO_CODE_GUESSES).retry_after(Duration::from_millis(wait_ms))
-            }
         }
     }
 }

@@ -20,6 +20,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::catalog::WriteError;
 
+/// How long a client should wait when an image is temporarily unavailable.
+pub const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(5);
+
 /// The maximum number of uploads and downloads that a node buffers in memory.
 pub const MAX_CONCURRENT_UPLOADS: usize = 4;
 /// The `Accept` header for downloads, by which image servers choose the format.

@@ -1,9 +1,11 @@
 //! Maps errors of the ledger, the other state machine components and the services to problem documents.
-//! Review errors are mapped in `reviews`. The matches have no `_` arm, so that every new error must be mapped
-//! explicitly.
+//! Those of single features are in `service_errors`.
+//! The matches have no `_` arm, so that every new error must be mapped explicitly.
 
 use std::time::Duration;
 
+use crate::accounts as service;
+use crate::catalog::WriteError;
 use marquee_cluster::divergence_resolution::ReconcileError;
 use marquee_cluster::planning::PlanError;
 use marquee_cluster::replica::Failure;
@@ -13,17 +15,15 @@ use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::waitlist::WaitlistRefusal;
-use marquee_services::accounts as service;
-use marquee_services::catalog::WriteError;
 use marquee_state::accounts;
 use marquee_state::accounts::passwords::PasswordError;
 use marquee_state::catalog;
 use marquee_state::directory;
 
-use crate::api::timestamps::format_timestamp;
-use crate::hashed_text;
+use super::hashed_text;
 use crate::kinds;
 use crate::problem::{CommandDisposition, Problem};
+use crate::timestamps::format_timestamp;
 
 /// `Retry-After` for overload and other transient failures.
 const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);

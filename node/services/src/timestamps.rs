@@ -12,7 +12,8 @@ pub fn format_timestamp(millis: u64) -> String {
 }
 
 /// Formats a timestamp as local time without an offset, as on a ticket.
-pub(crate) fn format_local_time(millis: u64, zone: &TimeZone) -> String {
+#[must_use]
+pub fn format_local_time(millis: u64, zone: &TimeZone) -> String {
     // Only times after the year 9999 are outside jiff's range.
     let instant = i64::try_from(millis).ok().and_then(|millis| Timestamp::from_millisecond(millis).ok());
     let at = zone.to_datetime(instant.unwrap_or(Timestamp::MAX));

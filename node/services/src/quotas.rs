@@ -4,23 +4,23 @@
 //! concurrent requests cannot exceed a quota. It is uncounted if it is then rejected for another reason.
 //!
 //! In this module, `network` is `None` for staff and exempt networks; see
-//! [`RateLimiter::buyer_network`](crate::web::rate_limits::RateLimiter::buyer_network).
+//! [`RequestContext::buyer_network`](crate::RequestContext::buyer_network).
 
 use std::time::Duration;
 
+use crate::messaging::quotas;
 use marquee_config::VisitorQuotas;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{AccountId, PerformanceId, RequestKey, TicketId};
-use marquee_services::messaging::quotas;
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
 use marquee_state::messages::sms_push::CODES_PER_DAY_MAX;
 
-use crate::App;
+use crate::NodeServices;
 use crate::kinds::{self, ProblemKind};
 use crate::problem::Problem;
-use crate::web::rate_limits::ClientNetwork;
+use crate::selling::unpaid_limit::ClientNetwork;
 
 /// The quota of an IPv6 /48 as a multiple of that of a /64.
 const IPV6_SITE_MULTIPLIER: u32 = 4;
@@ -37,7 +37,7 @@ const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
 
 /// The quotas that one request counts toward.
 pub struct Quotas<'a> {
-    app: &'a App,
+    node: &'a dyn NodeServices,
     /// Each charge with the name of its quota and the problem to report if it is exceeded.
     charges: Vec<(QuotaCharge, &'static str, &'static ProblemKind)>,
 }
@@ -45,8 +45,8 @@ pub struct Quotas<'a> {
 impl<'a> Quotas<'a> {
     /// Returns the quotas for a sign-up or a support question, which sends one e-mail.
     #[must_use]
-    pub fn for_email(app: &'a App, network: Option<ClientNetwork>) -> Self {
-        let mut all = Self::none(app);
+    pub fn for_email(node: &'a dyn NodeServices, network: Option<ClientNetwork>) -> Self {
+        let mut all = Self::none(node);
         all.add_network_email(QuotaKind::AccountMessages, network);
         all
     }
@@ -54,37 +54,39 @@ impl<'a> Quotas<'a> {
     /// Returns the quotas for changing one's own e-mail address to `to`.
     #[must_use]
     pub fn for_email_change(
-        app: &'a App,
+        node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         account: &Account,
         to: &EmailAddress,
     ) -> Self {
-        if !app.settings.cluster.mail.is_enabled() || account.email.folded() == to.folded() {
-            return Self::none(app);
+        if !node.settings().cluster.mail.is_enabled() || account.email.folded() == to.folded() {
+            return Self::none(node);
         }
-        let mut all = Self::for_email(app, network);
+        let mut all = Self::for_email(node, network);
         // The sender is identified by mailbox, which stays the same if the account is deleted and created again.
-        let (sender, max) = (mailbox(&account.email), settings(app).email_changes_per_account);
+        let (sender, max) = (mailbox(&account.email), settings(node).email_changes_per_account);
         all.add(QuotaKind::AccountMessages, "email_changes_per_account", sender.as_bytes(), 1, max);
         all
     }
 
     /// Returns the quotas for an invitation to an organization.
     #[must_use]
-    pub fn for_invitation(app: &'a App, sender: AccountId) -> Self {
-        let (mut all, max) = (Self::none(app), app.settings.cluster.organizations.invitations_per_account);
+    pub fn for_invitation(node: &'a dyn NodeServices, sender: AccountId) -> Self {
+        let (mut all, max) =
+            (Self::none(node), node.settings().cluster.organizations.invitations_per_account);
         all.add(QuotaKind::AccountMessages, "invitations_per_account", &sender.0.to_be_bytes(), 1, max);
         all
     }
 
     /// Returns the quotas for sending a verification code to a phone number.
-    pub(crate) fn for_phone_code(
-        app: &'a App,
+    #[must_use]
+    pub fn for_phone_code(
+        node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         account: &Account,
         number: &PhoneNumber,
     ) -> Self {
-        let (mut all, limits, kind) = (Self::none(app), settings(app), QuotaKind::AccountMessages);
+        let (mut all, limits, kind) = (Self::none(node), settings(node), QuotaKind::AccountMessages);
         let (name, sender) = ("codes_per_account", mailbox(&account.email));
         let subject = all.subject(name, sender.as_bytes());
         let by_sender = QuotaCharge { kind, subject, amount: 1, max: CODES_PER_DAY_MAX as u32 };
@@ -101,19 +103,19 @@ impl<'a> Quotas<'a> {
     }
 
     /// Returns the quotas for accepting a ticket transfer, which e-mails the ticket to `holder`.
-    pub(crate) async fn for_transfer(
-        app: &'a App,
+    pub async fn for_transfer(
+        node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         ticket: TicketId,
         holder: &Buyer,
     ) -> Self {
-        let (mut all, limits, kind) = (Self::none(app), settings(app), QuotaKind::TicketEmails);
-        if !app.settings.cluster.mail.is_enabled() {
+        let (mut all, limits, kind) = (Self::none(node), settings(node), QuotaKind::TicketEmails);
+        if !node.settings().cluster.mail.is_enabled() {
             return all;
         }
         all.add(kind, "transfers_per_ticket", &ticket.0.to_be_bytes(), 1, limits.transfers_per_ticket);
         if network.is_some() {
-            let recipient = recipient_key(app, holder).await;
+            let recipient = recipient_key(node, holder).await;
             all.add(kind, "transfers_per_recipient", &recipient, 1, limits.transfers_per_recipient);
             all.add_network_email(kind, network);
         }
@@ -122,43 +124,47 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for a buyer's correction of their e-mail address. Like a transfer, it e-mails tickets
     /// to a recipient of the caller's choice.
-    pub async fn for_buyer_correction(app: &'a App, network: Option<ClientNetwork>, buyer: &Buyer) -> Self {
-        let (mut all, kind) = (Self::none(app), QuotaKind::TicketEmails);
+    pub async fn for_buyer_correction(
+        node: &'a dyn NodeServices,
+        network: Option<ClientNetwork>,
+        buyer: &Buyer,
+    ) -> Self {
+        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
         if network.is_some() {
-            let recipient = recipient_key(app, buyer).await;
-            all.add(kind, "transfers_per_recipient", &recipient, 1, settings(app).transfers_per_recipient);
+            let recipient = recipient_key(node, buyer).await;
+            all.add(kind, "transfers_per_recipient", &recipient, 1, settings(node).transfers_per_recipient);
             all.add_network_email(kind, network);
         }
         all
     }
 
     /// Returns the quotas for booking `seats` seats of a performance without paying.
-    pub(crate) async fn for_free_booking(
-        app: &'a App,
+    pub async fn for_free_booking(
+        node: &'a dyn NodeServices,
         network: ClientNetwork,
         performance: PerformanceId,
         seats: u32,
         buyer: &Buyer,
     ) -> Self {
-        let (mut all, limits) = (Self::none(app), settings(app));
-        let capacity = app.selling.capacity(performance);
+        let (mut all, limits) = (Self::none(node), settings(node));
+        let capacity = node.selling().capacity(performance);
         for (range, networks) in network_ranges(Some(network)) {
             let subject = [range.as_slice(), performance.0.to_be_bytes().as_slice()].concat();
             let max = free_seat_limit(limits.free_seats_per_network, capacity, networks);
             all.add(QuotaKind::FreeSeats, "free_seats_per_network", &subject, seats, max);
         }
-        let (kind, recipient) = (QuotaKind::TicketEmails, recipient_key(app, buyer).await);
+        let (kind, recipient) = (QuotaKind::TicketEmails, recipient_key(node, buyer).await);
         all.add(kind, "free_bookings_per_recipient", &recipient, 1, limits.free_bookings_per_recipient);
         all.add_network_email(kind, Some(network));
         all
     }
 
     /// Returns the quotas for e-mailing an order of complimentary tickets.
-    pub(crate) async fn for_comps(app: &'a App, issuer: AccountId, recipient: &Buyer) -> Self {
-        let (mut all, kind) = (Self::none(app), QuotaKind::TicketEmails);
-        if app.settings.cluster.mail.is_enabled() {
+    pub async fn for_comps(node: &'a dyn NodeServices, issuer: AccountId, recipient: &Buyer) -> Self {
+        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
+        if node.settings().cluster.mail.is_enabled() {
             let (recipient, max) =
-                (recipient_key(app, recipient).await, settings(app).free_bookings_per_recipient);
+                (recipient_key(node, recipient).await, settings(node).free_bookings_per_recipient);
             all.add(kind, "free_bookings_per_recipient", &recipient, 1, max);
             all.add(kind, "comp_orders_per_account", &issuer.0.to_be_bytes(), 1, COMP_ORDERS_PER_ACCOUNT);
         }
@@ -166,8 +172,9 @@ impl<'a> Quotas<'a> {
     }
 
     /// Returns an empty set, for a request that sends nothing.
-    pub(crate) const fn none(app: &'a App) -> Self {
-        Self { app, charges: Vec::new() }
+    #[must_use]
+    pub const fn none(node: &'a dyn NodeServices) -> Self {
+        Self { node, charges: Vec::new() }
     }
 
     /// Counts the request and then runs `action`. A retry with the same idempotency key counts once.
@@ -190,9 +197,15 @@ impl<'a> Quotas<'a> {
     }
 
     /// Counts the request. Returns the action id for [`uncount`](Self::uncount) if this call added the charges.
-    pub(crate) async fn count(&self, key: Option<RequestKey>) -> Result<Option<u128>, Problem> {
-        let action = key.map_or_else(|| self.app.random(), |key| key.id ^ key.body.rotate_left(1));
-        match quotas::count(&self.app.replica, action, self.plain_charges()).await {
+    ///
+    /// # Errors
+    /// See [`enforce`](Self::enforce).
+    pub async fn count(&self, key: Option<RequestKey>) -> Result<Option<u128>, Problem> {
+        let action = key.map_or_else(
+            || u128::from_be_bytes(marquee_state::keys::random_bytes()),
+            |key| key.id ^ key.body.rotate_left(1),
+        );
+        match quotas::count(self.node.replica(), action, self.plain_charges()).await {
             Ok(is_new) => Ok(is_new.then_some(action)),
             Err(exceeded) => {
                 let (charge, name, kind) =
@@ -208,9 +221,9 @@ impl<'a> Quotas<'a> {
     }
 
     /// Reverts [`count`](Self::count).
-    pub(crate) async fn uncount(&self, counted: Option<u128>) {
+    pub async fn uncount(&self, counted: Option<u128>) {
         if let Some(action) = counted {
-            quotas::uncount(&self.app.replica, action, self.plain_charges()).await;
+            quotas::uncount(self.node.replica(), action, self.plain_charges()).await;
         }
     }
 
@@ -219,9 +232,9 @@ impl<'a> Quotas<'a> {
     }
 
     fn add_network_email(&mut self, kind: QuotaKind, network: Option<ClientNetwork>) {
-        let max = settings(self.app).emails_per_network;
+        let max = settings(self.node).emails_per_network;
         for (range, networks) in
-            network_ranges(network.filter(|_| self.app.settings.cluster.mail.is_enabled()))
+            network_ranges(network.filter(|_| self.node.settings().cluster.mail.is_enabled()))
         {
             self.add(kind, "emails_per_network", &range, 1, max.saturating_mul(networks));
         }
@@ -240,7 +253,7 @@ impl<'a> Quotas<'a> {
     /// Hashes a counter's subject with the cluster's secret. Phone numbers and IP addresses could be recovered
     /// from an unkeyed hash by trying them all.
     fn subject(&self, name: &str, subject: &[u8]) -> u128 {
-        let key = blake3::derive_key("marquee 2026 quota counters", &*self.app.request_secret);
+        let key = blake3::derive_key("marquee 2026 quota counters", self.node.request_secret().as_slice());
         let mut hash = [0; 16];
         let mut hasher = blake3::Hasher::new_keyed(&key);
         hasher.update(name.as_bytes()).update(&[0]).update(subject).finalize_xof().fill(&mut hash);
@@ -248,8 +261,8 @@ impl<'a> Quotas<'a> {
     }
 }
 
-fn settings(app: &App) -> &VisitorQuotas {
-    &app.settings.cluster.visitor_quotas
+fn settings(node: &dyn NodeServices) -> &VisitorQuotas {
+    &node.settings().cluster.visitor_quotas
 }
 
 /// Returns a key for the network and, for IPv6, one for its /48. Each comes with the number of networks that it
@@ -279,11 +292,11 @@ fn mailbox(email: &EmailAddress) -> String {
 
 /// Identifies the recipient of a ticket e-mail. The verified owner of an e-mail address has a separate counter,
 /// which strangers cannot use up.
-async fn recipient_key(app: &App, to: &Buyer) -> Vec<u8> {
+async fn recipient_key(node: &dyn NodeServices, to: &Buyer) -> Vec<u8> {
     let Ok(email) = to.email.parse::<EmailAddress>() else { return to.email.clone().into_bytes() };
     let mut is_owner = false;
     if let Some(account) = to.account {
-        let (context, group) = (app.replica.context(), app.replica.id());
+        let (context, group) = (node.replica().context(), node.replica().id());
         let found = tokio::time::timeout(ACCOUNT_LOOKUP_TIMEOUT, context.account(group, account)).await;
         is_owner = matches!(found, Ok(Ok(Some(own))) if own.address.is_proved && own.email.folded() == email.folded());
     }

@@ -2,7 +2,7 @@
 //! from this list.
 
 #[doc(hidden)]
-pub use crate::compat::kinds::*;
+pub use crate::compat::problem_kinds::*;
 
 /// A kind of problem.
 #[derive(Debug)]

@@ -3,26 +3,33 @@
 //! A problem has a [`ProblemKind`] with general advice, a detail about this occurrence, the invalid fields of the
 //! body, and extension members such as the list of unavailable seats.
 
+mod error_mapping;
+pub mod hashed_text;
+pub mod kinds;
+mod service_errors;
+
 use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use marquee_ledger::ids;
+use axum_core::response::{IntoResponse, Response};
+use http::{HeaderValue, StatusCode, header};
 use marquee_replication::GroupId;
 use marquee_state::catalog::validation::FieldFault;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
-use super::kinds::{self, ProblemKind};
-use super::monitor::ProblemCode;
+use self::kinds::ProblemKind;
 #[doc(hidden)]
-pub use crate::compat::problem::*;
+pub use crate::compat::problem_names::*;
 
 /// The media type of problem documents.
 pub const PROBLEM_JSON: &str = "application/problem+json";
+
+/// Response extension with the problem code of an error response.
+#[derive(Debug, Clone, Copy)]
+pub struct ProblemCode(pub &'static str);
 
 /// The error of a failed request.
 #[derive(Debug)]
@@ -69,7 +76,7 @@ pub struct FieldError {
 /// An error response (RFC 9457).
 #[derive(Serialize, ToSchema)]
 #[schema(as = Problem)]
-pub(crate) struct ProblemBody<'a> {
+pub struct ProblemBody<'a> {
     /// URL of the documentation for this kind of problem.
     #[schema(example = "/docs#problem-seats-taken")]
     r#type: String,
@@ -148,7 +155,7 @@ impl Problem {
 
     /// Records whether the handler's command was applied, so that the dispatcher can decide whether to retry.
     #[must_use]
-    pub(crate) fn with_disposition(mut self, fate: CommandDisposition) -> Self {
+    pub fn with_disposition(mut self, fate: CommandDisposition) -> Self {
         self.0.fate = fate;
         self
     }
@@ -304,24 +311,6 @@ fn auth_challenge(kind: &ProblemKind) -> HeaderValue {
         }
         _others => r#"Bearer realm="marquee""#,
     })
-}
-
-/// An id type that appears in paths.
-pub(crate) trait ResourceId {
-    /// Name of the resource type, as used in the problem code `unknown-…`.
-    const WHAT: &'static str;
-}
-
-macro_rules! named {
-    ($($id:ident $what:literal),* $(,)?) => {
-        $(impl ResourceId for ids::$id { const WHAT: &'static str = $what; })*
-    };
-}
-
-named! {
-    VenueId "venue", HallId "hall", EventId "event", PerformanceId "performance", HoldId "hold",
-    OrderId "order", TicketId "ticket", AccountId "account", ConversationId "conversation",
-    TillId "till", AllotmentId "allotment", OrganizationId "organization",
 }
 
 #[cfg(test)]

@@ -143,7 +143,7 @@ mod tests {
 
     #[test]
     fn every_key_is_pinned_and_keeps_its_placeholders() {
-        let pinned = include_str!("../../state/hashed-text.txt");
+        let pinned = include_str!("../../../state/hashed-text.txt");
         for (stored, displayed) in REWORDED {
             let quoted = format!("\"{stored}\"");
             assert!(pinned.lines().any(|line| line == quoted), "{stored}");

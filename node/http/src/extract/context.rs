@@ -1,0 +1,83 @@
+//! Builds the [`RequestContext`] of an API request.
+
+use std::net::IpAddr;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::replica::Replica;
+use marquee_config::Settings;
+use marquee_services::accounts::AccountService;
+use marquee_services::catalog::images::ImageService;
+use marquee_services::organizations::OrganizationService;
+use marquee_services::outbox::Outbox;
+use marquee_services::selling::SalesService;
+use marquee_services::selling::unpaid_limit::ClientNetwork;
+use marquee_services::{NodeServices, RequestContext};
+use marquee_state::keys::SecretKey;
+use marquee_texts::Language;
+
+use super::{Caller, ClientIp, selected_organization};
+use crate::accounts::second_factor::code_from;
+use crate::selling::guest_tokens::{self, X_ORDER_TOKEN, X_TICKET_TOKEN};
+use crate::{App, Problem};
+
+impl FromRequestParts<App> for RequestContext {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let caller = Caller::from_request_parts(parts, app).await?;
+        let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
+        let headers = &parts.headers;
+        let mut context = app.context(&caller).with_ip(ip).with_code(code_from(headers));
+        context.language = Language::negotiate(headers, None);
+        context.selected_organization = selected_organization(headers);
+        context.token = guest_tokens::from_header(headers, X_ORDER_TOKEN);
+        context.ticket_token = guest_tokens::from_header(headers, X_TICKET_TOKEN);
+        Ok(context)
+    }
+}
+
+impl App {
+    /// Returns a context that has only the caller's identity. Handlers extract a complete one instead.
+    #[must_use]
+    pub fn context(&self, caller: &Caller) -> RequestContext {
+        RequestContext::new(self.clone(), caller.account().ok().copied())
+    }
+}
+
+impl NodeServices for App {
+    fn replica(&self) -> &Replica {
+        &self.replica
+    }
+    fn settings(&self) -> &Settings {
+        &self.settings
+    }
+    fn request_secret(&self) -> &SecretKey {
+        &self.request_secret
+    }
+    fn public_url(&self) -> &str {
+        &self.public_url
+    }
+    fn geo(&self) -> &GeoRouter {
+        &self.geo
+    }
+    fn selling(&self) -> &SalesService {
+        &self.selling
+    }
+    fn outbox(&self) -> &Outbox {
+        &self.outbox
+    }
+    fn pictures(&self) -> &ImageService {
+        &self.pictures
+    }
+    fn accounts(&self) -> AccountService<'_> {
+        Self::accounts(self)
+    }
+    fn organizations(&self) -> OrganizationService<'_> {
+        Self::organizations(self)
+    }
+    fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork> {
+        self.limits.limited_network(ip)
+    }
+}

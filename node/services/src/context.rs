@@ -1,0 +1,240 @@
+//! The first argument of every use case: the caller, and the node that serves the request.
+
+use std::net::{IpAddr, Ipv4Addr};
+use std::ops::Deref;
+use std::sync::Arc;
+
+use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
+use marquee_config::Settings;
+use marquee_ledger::command::Secret;
+use marquee_ledger::{AccountId, Order, OrganizationId, RequestKey};
+use marquee_state::accounts::{Claims, Role};
+use marquee_state::keys::SecretKey;
+use marquee_state::levels;
+use marquee_state::organizations::{Grant, Permission, Refusal, Resource};
+use marquee_texts::Language;
+
+use crate::accounts::AccountService;
+use crate::accounts::second_factor::{self, ChangeRequest};
+use crate::catalog::images::ImageService;
+use crate::organizations::OrganizationService;
+use crate::outbox::Outbox;
+use crate::selling::SalesService;
+use crate::selling::permissions::{CallerCredentials, OrderRole};
+use crate::selling::unpaid_limit::ClientNetwork;
+use crate::{Problem, access, kinds, organizations};
+
+/// The parts of a node that use cases need. Only the HTTP layer's `App` is meant to implement it.
+pub trait NodeServices: Send + Sync {
+    /// Returns the local replica of the group that serves the request.
+    fn replica(&self) -> &Replica;
+    /// Returns the node's configuration.
+    fn settings(&self) -> &Settings;
+    /// Returns the cluster secret that keys request hashes and signed links.
+    fn request_secret(&self) -> &SecretKey;
+    /// Returns the node's public base URL, without a trailing slash.
+    fn public_url(&self) -> &str;
+    /// Returns the router that knows the nodes' URLs and locations.
+    fn geo(&self) -> &GeoRouter;
+    /// Returns the service for holds, orders and tickets.
+    fn selling(&self) -> &SalesService;
+    /// Returns the outbox, which calls the payment gateway.
+    fn outbox(&self) -> &Outbox;
+    /// Returns the service for images.
+    fn pictures(&self) -> &ImageService;
+    /// Returns the service for accounts and sessions.
+    fn accounts(&self) -> AccountService<'_>;
+    /// Returns the service for organizations.
+    fn organizations(&self) -> OrganizationService<'_>;
+    /// Returns the network of an IP address, or `None` if it is exempt from the limits.
+    fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork>;
+}
+
+/// The caller of a use case. Dereferences to the [`NodeServices`].
+#[derive(Clone)]
+pub struct RequestContext {
+    node: Arc<dyn NodeServices>,
+    /// The verified account or API key, after the staff policy was applied. `None` for guests.
+    pub claims: Option<Claims>,
+    /// The client's IP address.
+    pub ip: IpAddr,
+    /// The network that limits and quotas count against; `None` if it is exempt.
+    pub network: Option<ClientNetwork>,
+    /// The caller's language.
+    pub language: Language,
+    /// The organization that the client has selected. It is not authorized.
+    pub selected_organization: Option<OrganizationId>,
+    /// A guest's access token for an order or a conversation. It is not verified.
+    pub token: Option<Secret>,
+    /// The access token for a ticket or its transfer. It is not verified.
+    pub ticket_token: Option<Secret>,
+    code: Option<String>,
+    is_confirmed: bool,
+}
+
+impl Deref for RequestContext {
+    type Target = dyn NodeServices;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.node
+    }
+}
+
+impl RequestContext {
+    /// Creates a context in English, without a network or guest tokens.
+    #[must_use]
+    pub fn new(node: impl NodeServices + 'static, claims: Option<Claims>) -> Self {
+        Self {
+            node: Arc::new(node),
+            claims,
+            ip: Ipv4Addr::UNSPECIFIED.into(),
+            network: None,
+            language: Language::English,
+            selected_organization: None,
+            token: None,
+            ticket_token: None,
+            code: None,
+            is_confirmed: false,
+        }
+    }
+
+    /// Sets the client's IP address and its network.
+    #[must_use]
+    pub fn with_ip(self, ip: IpAddr) -> Self {
+        Self { ip, network: self.limited_network(ip), ..self }
+    }
+
+    /// Sets the caller's language.
+    #[must_use]
+    pub fn with_language(self, language: Language) -> Self {
+        Self { language, ..self }
+    }
+
+    /// Sets the one-time code that [`confirm`](Self::confirm) checks.
+    #[must_use]
+    pub fn with_code(self, code: Option<&str>) -> Self {
+        Self { code: code.map(str::to_owned), ..self }
+    }
+
+    /// Makes [`confirm`](Self::confirm) pass. Only for released functions whose callers check the code themselves.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn already_confirmed(self) -> Self {
+        Self { is_confirmed: true, ..self }
+    }
+
+    /// Returns the node, for functions that do not depend on the caller.
+    #[must_use]
+    pub fn node(&self) -> &dyn NodeServices {
+        &*self.node
+    }
+
+    /// Returns the Unix time in milliseconds, from the clock that timestamps this node's commands.
+    #[must_use]
+    pub fn now_ms(&self) -> u64 {
+        self.replica().clock_ms()
+    }
+
+    /// Returns the caller's account or API key.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests.
+    pub fn account(&self) -> Result<&Claims, Problem> {
+        self.claims.as_ref().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))
+    }
+
+    /// Returns the account id, or `None` for guests.
+    #[must_use]
+    pub fn account_id(&self) -> Option<AccountId> {
+        self.claims.map(|claims| claims.account)
+    }
+
+    /// Returns the caller's credentials for an order, a ticket or a conversation.
+    #[must_use]
+    pub fn credentials(&self) -> CallerCredentials {
+        let account = self.claims.map(|claims| (claims.account, claims.roles));
+        CallerCredentials { account, token: self.token, ticket_token: self.ticket_token }
+    }
+
+    /// Returns the network whose seat limits and quotas apply, or `None` for staff and exempt networks.
+    #[must_use]
+    pub fn buyer_network(&self) -> Option<ClientNetwork> {
+        access::buyer_network(self.claims.as_ref(), self.network)
+    }
+
+    /// Returns the language tag for account e-mails, or an empty string if the cluster cannot send them.
+    #[must_use]
+    pub fn email_language(&self) -> String {
+        let can_send = self.settings().cluster.mail.is_enabled()
+            && self.replica().group().level() >= levels::EMAIL_VERIFICATION;
+        if can_send { self.language.tag().to_owned() } else { String::new() }
+    }
+
+    /// Returns the caller's account if it may act in a role of the platform.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests; otherwise see [`access::require_role`].
+    pub fn require(&self, role: Role) -> Result<&Claims, Problem> {
+        let claims = self.account()?;
+        access::require_role(claims, role).map(|()| claims)
+    }
+
+    /// Checks that the caller has a permission for a resource of an organization.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests; otherwise the reason for the denial.
+    pub fn authorize(&self, permission: Permission, resource: Resource) -> Result<Grant, Problem> {
+        Ok(access::authorize(self.replica(), self.account()?, permission, resource)?)
+    }
+
+    /// Like [`authorize`](Self::authorize), but logs nothing, so it suits lists and links.
+    #[must_use]
+    pub fn is_allowed(&self, permission: Permission, resource: Resource) -> bool {
+        self.claims.is_some_and(|claims| access::is_allowed(self.replica(), &claims, permission, resource))
+    }
+
+    /// Checks that a caller who acts as an order's seller has a permission. Buyers and support staff pass.
+    ///
+    /// # Errors
+    /// See [`authorize`](Self::authorize).
+    pub fn authorize_seller(
+        &self,
+        permission: Permission,
+        order: &Order,
+        role: OrderRole,
+    ) -> Result<(), Problem> {
+        if role != OrderRole::Seller || self.account()?.roles.may_act_as(Role::Support) {
+            return Ok(());
+        }
+        self.authorize(permission, Resource::sale(order)).map(drop)
+    }
+
+    /// Checks that the caller is a signed-in person.
+    ///
+    /// # Errors
+    /// `unauthenticated` for guests; `forbidden` for an API key.
+    pub fn refuse_api_key(&self) -> Result<(), Problem> {
+        if self.account()?.is_api_key() {
+            return Err(organizations::Error::Refused(Refusal::NotByApiKey).into());
+        }
+        Ok(())
+    }
+
+    /// Uses up the one-time code to confirm a sensitive change. Passes if the account has no second factor.
+    ///
+    /// Pass an idempotency key only if the change itself is idempotent under that key, because a retry with the same
+    /// key and code passes again.
+    ///
+    /// # Errors
+    /// `unauthenticated`, `code-required`, `code-wrong` or `too-many-codes`.
+    #[compile_once]
+    pub async fn confirm(&self, key: Option<RequestKey>) -> Result<(), Problem> {
+        let request = ChangeRequest { by: self.account()?, key, code: self.code.as_deref() };
+        if !self.is_confirmed {
+            second_factor::confirm(self.replica(), request).await?;
+        }
+        Ok(())
+    }
+}
