@@ -22,7 +22,7 @@ pub enum WorkClass {
     Background,
     /// Updates of open seat maps. They are sent less often.
     LiveUpdates,
-    /// Searches and pages that are not cached.
+    /// Searches, reports, exports and pages that are not cached.
     Browsing,
     /// New accounts.
     SignUps,

@@ -209,9 +209,25 @@ pub mod reviews {
 }
 
 pub(crate) mod routes {
-    pub use crate::routes::{
-        NOINDEX_PATH_PREFIXES as PAGES_UNLISTED, PRIVATE_PATH_PREFIXES as PAGES_PERSONAL,
-    };
+    pub use self::{NOINDEX_PATH_PREFIXES as PAGES_UNLISTED, PRIVATE_PATH_PREFIXES as PAGES_PERSONAL};
+
+    /// Path prefixes of personal pages. The node uses each route's policy instead.
+    pub const PRIVATE_PATH_PREFIXES: [&str; 12] = [
+        "/account",
+        "/bookings",
+        "/checkout",
+        "/conversations",
+        "/letters",
+        "/lists",
+        "/operator",
+        "/organizer",
+        "/preview",
+        "/support",
+        "/tickets",
+        "/waitlist",
+    ];
+    /// Path prefixes of public pages that are not indexed. The node uses each route's policy instead.
+    pub const NOINDEX_PATH_PREFIXES: [&str; 3] = ["/performances", "/styleguide", "/v1"];
 }
 
 pub(crate) mod routing {

@@ -70,6 +70,7 @@ mod repeated_checkout;
 mod repeated_forms;
 mod response_log;
 mod reviews_and_follows;
+mod route_policies;
 mod routes;
 mod sales_fixture;
 mod sales_rules;

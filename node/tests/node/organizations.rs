@@ -49,6 +49,10 @@ async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
         (&json!("Ann"), &json!("invited role=finance venues=all"))
     );
 
+    call_ok(&show, &ann, "GET", "customers", Value::Null).await;
+    let log = call_ok(&show, &ann, "GET", &path("/audit-log?action=customers"), Value::Null).await;
+    assert_eq!(log["items"][0]["action"], "customers.view", "{log}");
+
     call_ok(&show, &support, "GET", "support", Value::Null).await;
     let found = call_ok(&show, &support, "GET", "accounts?email=ann@example.com", Value::Null).await;
     let search = format!("audit-log?to=9999-12-31&target={}", found["items"][0]["id"].as_str().unwrap());

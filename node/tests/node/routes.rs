@@ -6,7 +6,7 @@ use std::path::Path;
 use marquee_config::{ByteSize, Limits, Mail, MailServer, PasswordCost, RateLimit, Settings};
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_node::http::routes;
-use marquee_node::http::routing::{AccessRule, BodyLimit, RateLimitClass, Route, RoutingRule};
+use marquee_node::http::routing::{AccessRule, BodyLimit, RateLimitClass, Route, RoutePolicy, RoutingRule};
 use serde_json::json as value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -26,9 +26,13 @@ fn render_routes_page() -> String {
         - **Handled by**: *leader for X* is the Raft leader of the group that owns X. You can send the request to any \
         node, which forwards it.\n\
         - **Cost**: the number of requests that a call counts as in the [rate limits](overload.md#route-costs).\n\
+        - **Shedding**: the route's class in [load shedding](overload.md#load-shedding).\n\
+        - **Caching**: the [caches](security.md#caching-and-indexing) that may store a response.\n\
+        - **Audit**: the [audit log](organizations.md#audit-log) records a `Change`, `Import`, `List` or `Export` by \
+        members, API keys, support staff and operators, and a `Read` only by the last two.\n\
         - ¹ A stricter rate limit applies (`limits.sign_in`). ² The body size limit is `limits.upload` instead of \
         `limits.body`. ³ The body is an [image](pictures.md).\n\n\
-        | Method | Path | Access | Handled by | Cost |\n|---|---|---|---|---|\n"
+        | Method | Path | Access | Handled by | Cost | Shedding | Caching | Audit |\n|---|---|---|---|---|---|---|---|\n"
         .to_owned();
     for route in routes::ALL {
         let Route { method, path, decider, who, rate, body, .. } = route;
@@ -64,7 +68,9 @@ fn render_routes_page() -> String {
             RoutingRule::HallId => "leader for `hall_id`",
             RoutingRule::PerformanceId => "leader for `performance_id`",
         };
-        writeln!(page, "| {method} | `{path}`{mark} | {who} | {decider} | {} |", route.cost()).unwrap();
+        let RoutePolicy { shedding, caching, auditing, .. } = route.policy();
+        let policy = format!("{} | {shedding:?} | {caching:?} | {auditing:?}", route.cost());
+        writeln!(page, "| {method} | `{path}`{mark} | {who} | {decider} | {policy} |").unwrap();
     }
     page
 }

@@ -117,6 +117,15 @@ async fn events_appear_in_feeds_and_sitemaps() {
     {
         show.get(path, &[]).await.assert_problem(404, "not-found");
     }
-    assert!(text("/robots.txt").await.contains("Disallow: /account\n"));
+    let robots = text("/robots.txt").await;
+    let rules: Vec<_> = robots.lines().filter_map(|line| line.strip_prefix("Disallow: ")).collect();
+    for path in ["/account", "/bookings", "/invitations", "/new-password", "/performances", "/v1"] {
+        assert!(rules.contains(&path), "{path}: {robots}");
+    }
+    for path in
+        ["/", "/events/evt_1", "/sellers/org_1", "/assets/1/a.js", "/pictures/1/a.jpg", "/sitemap-0.xml"]
+    {
+        assert!(!rules.iter().any(|rule| path.starts_with(rule)), "{path}: {robots}");
+    }
     show.close().await;
 }

@@ -12,7 +12,7 @@ use utoipa::OpenApi;
 
 use crate::extract::{ETag, IfNoneMatch, KEY_BYTES_MAX};
 use crate::problem::{FieldError, PROBLEM_JSON, ProblemBody};
-use crate::routing::Route;
+use crate::routing::RouteFlag;
 use crate::{api::constraints, routes};
 
 const DESCRIPTION: &str = "Find events, choose seats, and buy or cancel tickets.\n\n**Errors** are problem documents (RFC 9457) \
@@ -22,37 +22,6 @@ const DESCRIPTION: &str = "Find events, choose seats, and buy or cancel tickets.
  `cursor`. **Reads** return an `ETag`; **updates** send it in `If-Match` and fail with 412 if the \
  resource has changed. Timestamps are RFC 3339 in UTC. Money is an integer in minor units (cents) with an \
  ISO 4217 currency.";
-
-/// Reads that return 304 when `If-None-Match` has their current `ETag`.
-static CONDITIONAL_READS: &[&Route] = &[
-    &routes::ACCOUNT,
-    &routes::EVENT,
-    &routes::EVENTS,
-    &routes::EVENT_DETAILS,
-    &routes::EVENT_PERFORMANCES,
-    &routes::EVENT_REVIEWS,
-    &routes::HALL,
-    &routes::HALL_PLAN,
-    &routes::HALL_SEAT_MAP,
-    &routes::MOVIE,
-    &routes::MOVIES,
-    &routes::MOVIE_DETAILS,
-    &routes::MOVIE_PERFORMANCES,
-    &routes::PERFORMANCE,
-    &routes::PERFORMANCE_SEATS,
-    &routes::PERFORMANCE_SEATS_GEOMETRY,
-    &routes::PERFORMANCE_SEATS_STATUS,
-    &routes::SEARCH,
-    &routes::SUGGEST,
-    &routes::THEATER,
-    &routes::THEATERS,
-    &routes::THEATER_MOVIES,
-    &routes::TICKET_KEYS,
-    &routes::VENUE,
-    &routes::VENUES,
-    &routes::VENUE_EVENTS,
-    &routes::VENUE_HALLS,
-];
 
 #[derive(OpenApi)]
 #[openapi(
@@ -168,7 +137,7 @@ fn describe_conditional_reads(document: &mut Value) {
         "description": "The `ETag` of a cached response. If it is still current, the status is 304.",
         "schema": {"type": "string"},
     });
-    for route in CONDITIONAL_READS {
+    for route in routes::ALL.iter().filter(|route| route.has(RouteFlag::ETag)) {
         let operation = &mut document["paths"][route.path]["get"];
         add_parameter(operation, "IfNoneMatch");
         if operation["responses"]["304"].is_null() {

@@ -17,10 +17,11 @@ use marquee_state::audit::{AuditEntry, Capacity, TEXT_BYTES_MAX};
 use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::partition::Partition;
 
-use super::{delivery, rules};
+use super::action_names::action_name;
+use super::delivery;
 use crate::extract::{Access, Caller, PageCaller};
-use crate::routing::{AccessRule, Route, find_route};
-use crate::{App, Problem, kinds, routes};
+use crate::routing::{AccessRule, Auditing, Route, find_route};
+use crate::{App, Problem, kinds};
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -50,7 +51,8 @@ pub(crate) async fn record_request(
     };
     let is_read = route.method.is_safe();
     let by = caller.and_then(|caller| caller.account().ok().copied());
-    let Some(by) = by.filter(|by| !is_read || by.roles.may_act_as(Role::Support) || rules::is_export(route))
+    let Some(by) =
+        by.filter(|by| route.policy().auditing.includes_members() || by.roles.may_act_as(Role::Support))
     else {
         return next.run(Request::from_parts(parts, body)).await;
     };
@@ -86,7 +88,7 @@ impl AuditedRequest {
                 actor: self.by.account,
                 capacity,
                 organization,
-                action: rules::action_name(self.route),
+                action: action_name(self.route),
                 target: truncate(target),
                 request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
                 detail: truncate(notes.details.join("; ")),
@@ -99,10 +101,10 @@ impl AuditedRequest {
     /// A form that returns a page without proposing a command is a preview.
     fn has_succeeded(&self, status: StatusCode, notes: &AuditNotes) -> bool {
         // A dry run succeeds without a change, and an import that fails midway keeps its changes.
-        if self.route.index == routes::IMPORTS.index {
+        if self.route.policy().auditing == Auditing::Import {
             return notes.has_command;
         }
-        if self.route.method.is_safe() || !rules::is_page(self.route) {
+        if self.route.method.is_safe() || self.route.is_api() {
             return status.is_success();
         }
         status == StatusCode::SEE_OTHER || (status.is_success() && notes.has_command)
@@ -149,7 +151,7 @@ impl AuditedRequest {
         } else {
             return None;
         };
-        let is_recorded = capacity.is_platform_staff() || !route.method.is_safe() || rules::is_export(route);
+        let is_recorded = capacity.is_platform_staff() || route.policy().auditing.includes_members();
         is_recorded.then_some((capacity, organization))
     }
 

@@ -12,9 +12,9 @@ use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::organizations::{Denial, Grant, OrganizationId, Permission, Resource};
 
 use super::Caller;
-use crate::routing::{Route, RoutingRule, find_route};
+use crate::routing::{Route, RouteFlag, find_route};
 use crate::web::cookies;
-use crate::{App, Problem, kinds, routes};
+use crate::{App, Problem, kinds};
 
 /// The header with which an API client selects one of the caller's organizations.
 pub const ORGANIZATION_HEADER: &str = "marquee-organization";
@@ -58,7 +58,7 @@ impl Access {
             match access::authorize(&app.replica, claims, permission, resource) {
                 Err(Denial::UnknownResource) => {}
                 Err(Denial::NotAMember)
-                    if returns_only_own_data(route) && !is_founder(app, claims, resource) => {}
+                    if route.has(RouteFlag::OwnData) && !is_founder(app, claims, resource) => {}
                 decided => return Ok(Self(decided?)),
             }
         }
@@ -76,14 +76,6 @@ impl Access {
         }
         Ok(Self(grant))
     }
-}
-
-/// Returns whether the route may name another organization's resource, because it only selects among the
-/// caller's own data: messages about an event, or balances and documents in a shared hall.
-fn returns_only_own_data(route: &Route) -> bool {
-    route.decider == RoutingRule::Session
-        || route.index == routes::ORGANIZER_BALANCES.index
-        || route.path.contains("/venues/{id}/documents")
 }
 
 /// Returns whether the resource's organization has the id of the caller's account. Messages under that id are

@@ -13,7 +13,7 @@ use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::erased_handler::ErasedHandler;
-use super::{AccessRule, BodyLimit, Route};
+use super::{AccessRule, Auditing, BodyLimit, Route};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::web::{csrf, large_bodies, staleness};
 use crate::{App, Problem};
@@ -118,10 +118,10 @@ fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>
         // The image service has its own queue.
         BodyLimit::Photo => handler.route_layer(Extension(UploadLimit(route.body))),
     };
-    let handler: MethodRouter<App> = if crate::audit::is_audited(route) {
-        handler.route_layer(from_fn_with_state((app.clone(), route), crate::audit::record_request))
-    } else {
+    let handler: MethodRouter<App> = if route.policy().auditing == Auditing::Off {
         handler
+    } else {
+        handler.route_layer(from_fn_with_state((app.clone(), route), crate::audit::record_request))
     };
     match route.who {
         AccessRule::Anyone | AccessRule::Holder => handler,

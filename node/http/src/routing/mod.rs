@@ -6,8 +6,8 @@
 
 pub(crate) mod erased_handler;
 mod handlers;
-mod load_classes;
 mod partition_lookup;
+mod policy;
 
 use std::sync::LazyLock;
 
@@ -15,16 +15,17 @@ use axum::http::Method;
 use axum::routing::MethodFilter;
 pub use handlers::Routes;
 pub(crate) use handlers::authorize;
-pub(crate) use load_classes::request_cost;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Permission;
 pub(crate) use partition_lookup::RoutingInput;
+pub(crate) use policy::request_cost;
+pub use policy::{Auditing, Caching, RouteFlag, RouteKind, RoutePolicy, Shedding};
 
 use super::routes;
 #[doc(hidden)]
 pub use crate::compat::routing::*;
 
-/// A route's method, path, routing rule, authorization and limits.
+/// A route's method, path, routing rule, authorization and limits. [`Route::policy`] returns its other columns.
 #[derive(Debug)]
 pub struct Route {
     /// The position in [`routes::ALL`]. It can differ between versions.

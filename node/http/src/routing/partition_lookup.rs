@@ -124,7 +124,7 @@ impl RoutingInput<'_> {
 
     /// Returns a field of a JSON or form body.
     fn body_field(&self, name: &str) -> Option<String> {
-        if self.found.route.path.starts_with("/v1/") {
+        if self.found.route.is_api() {
             let body: Value = serde_json::from_slice(self.body).ok()?;
             return Some(body.get(name)?.as_str()?.to_owned());
         }

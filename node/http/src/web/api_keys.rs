@@ -13,8 +13,8 @@ use marquee_state::organizations::Edit;
 use marquee_state::organizations::command::KEY_USE_INTERVAL_MS;
 use moka::sync::Cache;
 
-use crate::routing::{AccessRule, Route};
-use crate::{App, Problem, kinds, routes};
+use crate::routing::{AccessRule, Route, RouteFlag};
+use crate::{App, Problem, kinds};
 
 /// The lifetime of a key's token. A token is reused for the first half, so that it outlasts forwarding.
 const TOKEN_LIFETIME_MS: u64 = 120_000;
@@ -72,10 +72,8 @@ pub(super) async fn exchange(app: &App, route: Option<&Route>, key: &str) -> Res
 pub(crate) fn check_route(route: Option<&Route>) -> Result<(), Problem> {
     let Some(route) = route else { return Ok(()) };
     let is_public_read = route.who == AccessRule::Anyone && route.method.is_safe();
-    let others =
-        [&routes::ORGANIZATIONS, &routes::OFFICES, &routes::HEALTH, &routes::OPENAPI, &routes::PICTURE];
-    let is_allowed = (route.path.starts_with("/v1/") && (route.permission.is_some() || is_public_read))
-        || others.iter().any(|other| other.index == route.index);
+    let is_allowed =
+        (route.is_api() && (route.permission.is_some() || is_public_read)) || route.has(RouteFlag::AnyKey);
     if is_allowed { Ok(()) } else { Err(Problem::new(kinds::API_KEY_REFUSED)) }
 }
 

@@ -14,8 +14,9 @@ use subtle::ConstantTimeEq;
 
 use crate::extract::{Caller, PageCaller};
 use crate::problem::Problem;
+use crate::routing::{self, RouteFlag};
 use crate::web::cookies;
-use crate::{App, kinds, routes, routing};
+use crate::{App, kinds};
 
 /// The header in which page scripts send the token.
 pub const HEADER: &str = "x-csrf-token";
@@ -52,13 +53,8 @@ pub fn check(app: &App, caller: &PageCaller, token: &str) -> Result<(), Problem>
 /// # Errors
 /// `csrf-token-wrong` if the token was not issued to this caller, or if another site may have sent the form.
 pub fn check_form(app: &App, caller: &PageCaller, request: &Parts, token: &str) -> Result<(), Problem> {
-    let is_public_form = routing::find_route(&request.method, request.uri.path()).is_some_and(|found| {
-        found.is(&routes::PAGE_HOLD)
-            || found.is(&routes::PAGE_QUEUE_POST)
-            || found.is(&routes::PAGE_RETURNS)
-            || found.is(&routes::PAGE_WAITLIST_JOIN)
-            || found.is(&routes::PAGE_LANGUAGE)
-    });
+    let is_public_form = routing::find_route(&request.method, request.uri.path())
+        .is_some_and(|found| found.route.has(RouteFlag::GuestForm));
     check_token_or_origin(app, caller, &request.headers, token, is_public_form)
 }
 

@@ -77,7 +77,7 @@ pub(crate) async fn dispatch(
 ) -> Response {
     let context = front.app.replica.context();
     if let Some(class) = shedding::class_to_shed(&context.load, route) {
-        return Box::pin(shedding::reject(&front.app, class, request)).await;
+        return Box::pin(shedding::reject(&front.app, class, route, request)).await;
     }
     if context.home_client.is_standalone() {
         let _purchase = route.and_then(|route| shedding::count_purchase(&context.load, route));
@@ -123,7 +123,7 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
             if is_queue_served_here(app, found, owner) {
                 return handle_locally(front, Request::from_parts(parts, Body::from(body))).await;
             }
-            let is_page = !found.route.path.starts_with("/v1/");
+            let is_page = !found.route.is_api();
             let mut changed = Vec::new();
             if is_page
                 && app.is_remote_box_office(app.replica.context().owning_group(owner, app.replica.id()))

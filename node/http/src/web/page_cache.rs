@@ -27,7 +27,7 @@ use tower::ServiceExt;
 
 use crate::accounts::sessions::user_agent;
 use crate::extract::{ETag, IfNoneMatch, StorefrontUrl};
-use crate::routing::{self, Route};
+use crate::routing::{self, Caching};
 use crate::selling::queue::has_scheduled_pass;
 use crate::web::cookies;
 use crate::web::csrf;
@@ -36,21 +36,6 @@ use crate::web::precompressed::CachedBody;
 use crate::web::request_pipeline::PeerIp;
 use crate::web::shared_cache::CACHE_BYTES_MAX;
 use crate::{App, routes};
-
-/// The pages that are the same for all guests with the same language and location.
-static PUBLIC_PAGES: [&Route; 11] = [
-    &routes::PAGE_EVENTS,
-    &routes::PAGE_EVENT,
-    &routes::PAGE_PERFORMANCE,
-    &routes::PAGE_VENUE,
-    &routes::PAGE_PERSON,
-    &routes::PAGE_SEARCH,
-    &routes::PAGE_HELP,
-    &routes::PAGE_HELP_ARTICLE,
-    &routes::PAGE_TERMS,
-    &routes::PAGE_PRIVACY,
-    &routes::PAGE_IMPRINT,
-];
 
 /// How long a page is served while the catalog is unchanged.
 const PAGE_TTL: Duration = Duration::from_secs(1);
@@ -250,12 +235,9 @@ impl PageKey {
     /// Returns `None` unless a guest requests a public page that this node can render.
     fn for_request(app: &App, request: &Request) -> Option<Self> {
         let (uri, headers) = (request.uri(), request.headers());
-        if !matches!(*request.method(), Method::GET | Method::HEAD) || uri.path().starts_with("/v1/") {
-            return None;
-        }
         let found = routing::find_route(request.method(), uri.path())?;
         let url = uri.path_and_query()?.as_str();
-        if !PUBLIC_PAGES.iter().any(|route| found.is(route))
+        if found.route.policy().caching != Caching::Guests
             || url.len() > URL_BYTES_MAX
             || uri.query().is_some_and(has_promo_code)
             || cookies::has_session(headers)

@@ -27,7 +27,7 @@ use tracing::Instrument;
 
 use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
-use crate::routing::{self, AccessRule, Route};
+use crate::routing::{self, AccessRule, Caching, Route, RouteKind};
 use crate::web::api_keys;
 use crate::web::content_encoding::accepts_encoding;
 use crate::web::dispatch::dispatch;
@@ -35,7 +35,7 @@ use crate::web::group_servers::{GroupServer, GroupServers};
 use crate::web::json_compression::compress_small_json;
 use crate::web::page_cache::{self, PublicPage};
 use crate::web::trace_headers::{self, X_REQUEST_ID};
-use crate::{App, catalog::images, kinds, web::siblings};
+use crate::{App, kinds, web::siblings};
 
 /// Smaller bodies are not compressed, because they fit in one packet anyway.
 pub(super) const COMPRESS_BYTES_MIN: u64 = 1_024;
@@ -96,11 +96,11 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     if client != peer {
         request.extensions_mut().insert(PeerIp(client));
     }
-    let is_picture = images::is_image_path(request.uri().path());
+    let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
+    let is_picture = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
     let origin = app.siblings.allowed_origin(&app.geo, request.headers()).filter(|_origin| !is_picture);
     let accepts_gzip = accepts_encoding(request.headers(), "gzip");
     let started = Instant::now();
-    let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
     let span = tracing::debug_span!(
         "request",
         id = trace.request_id(),
@@ -145,6 +145,9 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     }
     app.answered.record(&response);
     app.metrics.record_request(route, started.elapsed());
+    if let Some(route) = route {
+        route.policy().caching.restrict(response.headers_mut());
+    }
     let is_kept = response.status() == StatusCode::NOT_MODIFIED;
     add_common_headers(app, response.headers_mut(), is_kept, id);
     if !is_picture && app.siblings.has_peers(&app.geo) {
@@ -171,10 +174,12 @@ async fn run_handler(
                 Err(problem) => return problem.into_response(),
             }
         }
-        let request = match page_cache::serve(front, request).await {
-            ControlFlow::Break(page) => return page,
-            ControlFlow::Continue(request) => request,
-        };
+        if route.is_some_and(|route| route.policy().caching == Caching::Guests) {
+            request = match page_cache::serve(front, request).await {
+                ControlFlow::Break(page) => return page,
+                ControlFlow::Continue(request) => request,
+            };
+        }
         dispatch(front, servers, route, request).await
     };
     // Unwinding is safe: the locks do not poison, and writes are atomic commands.

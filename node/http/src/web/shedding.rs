@@ -14,7 +14,7 @@ use marquee_texts::{Language, Texts};
 
 use crate::monitor::ProblemCode;
 use crate::problem::Problem;
-use crate::routing::Route;
+use crate::routing::{Route, Shedding};
 use crate::web::cookies;
 use crate::{App, kinds};
 
@@ -34,7 +34,7 @@ pub(crate) fn class_to_shed(load: &LoadShedder, route: Option<&Route>) -> Option
 ///
 /// Call it only on the node that runs the handler, or an unreachable leader would throttle all other venues.
 pub(crate) fn count_purchase(load: &LoadShedder, route: &Route) -> Option<GaugeGuard> {
-    (route.is_checkout() || route.work_class() == Some(WorkClass::NewHolds)).then(|| load.purchases.enter())
+    matches!(route.policy().shedding, Shedding::Hold | Shedding::Order).then(|| load.purchases.enter())
 }
 
 /// The API's response to a request that was shed.
@@ -43,12 +43,12 @@ pub(crate) fn overload_problem() -> Problem {
 }
 
 /// Responds with 503: a problem document for the API, and otherwise a page that needs no session or template.
-pub(crate) async fn reject(app: &App, class: WorkClass, request: Request) -> Response {
+pub(crate) async fn reject(app: &App, class: WorkClass, route: Option<&Route>, request: Request) -> Response {
     app.replica.context().load.record_rejection(class);
     let (parts, body) = request.into_parts();
     // If the body is larger or incomplete, the connection closes after the response.
     _ = axum::body::to_bytes(body, DRAINED_BYTES_MAX).await;
-    if parts.uri.path().starts_with("/v1/") {
+    if route.is_some_and(Route::is_api) {
         return overload_problem().into_response();
     }
     let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));

@@ -42,10 +42,8 @@ pub(super) async fn show_invitation(
         venues.map(|venue| venue.facts.name.clone()).collect()
     };
     let (texts, role) = (visit.texts(), invitation.membership.role.name());
-    let mut frame = visit.layout(NavItem::Elsewhere);
-    frame.unlisted = true;
     let page = InvitationPage {
-        frame,
+        frame: visit.layout(NavItem::Elsewhere),
         path: format!("/invitations/{token}"),
         request: random_token(),
         organization: record.profile.name.clone(),

@@ -16,13 +16,13 @@ use marquee_cluster::audit_notes;
 use marquee_http::extract::{
     Access, Caller, ClientIp, ETag, IfNoneMatch, PageCaller, RawBody, StorefrontUrl, selected_organization,
 };
-use marquee_http::routing::find_route;
+use marquee_http::routing::{Caching, Route, RouteFlag, find_route};
 use marquee_http::web::bookings_cookie::ORDER_COOKIE_SECONDS;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
-use marquee_http::{kinds, routes, selling::guest_tokens, web::staleness};
+use marquee_http::{kinds, selling::guest_tokens, web::staleness};
 use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, RequestKey, TicketId};
@@ -73,6 +73,8 @@ pub(crate) struct PageContext {
     /// The CSRF token for this page's forms.
     csrf: String,
     path: String,
+    /// `None` if the request matches no route.
+    route: Option<&'static Route>,
     front: String,
     has: IfNoneMatch,
     /// Set if this request previews a draft.
@@ -241,8 +243,7 @@ impl PageContext {
         PageLayout {
             assets: assets::url_prefix(),
             address: format!("{}{}", self.front, self.path),
-            unlisted: is_under_any_path(&self.path, &routes::PRIVATE_PATH_PREFIXES)
-                || is_under_any_path(&self.path, &routes::NOINDEX_PATH_PREFIXES),
+            unlisted: !self.route.is_some_and(|route| route.has(RouteFlag::Indexed)),
             csrf: self.csrf.clone(),
             signed_in: self.caller.claims().is_some(),
             is_told: self.caller.claims().is_some() && self.app.settings.cluster.mail.is_enabled(),
@@ -286,7 +287,7 @@ impl PageContext {
     }
 
     fn respond_with_page(&self, html: String) -> Response {
-        if is_under_any_path(&self.path, &routes::PRIVATE_PATH_PREFIXES) {
+        if self.route.is_none_or(|route| route.policy().caching == Caching::NoStore) {
             return self.with_language_headers(Html(html));
         }
         if self.caller.is_anonymous() {
@@ -403,7 +404,7 @@ impl PageContext {
 
     /// Returns whether the page's path is `root` or below it.
     pub(crate) fn is_under_path(&self, root: &str) -> bool {
-        is_under_any_path(&self.path, &[root])
+        self.path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
     /// Builds the cookie that grants access to the checkout of an exchange.
@@ -489,13 +490,6 @@ pub(crate) fn render_template(page: &impl Template) -> Result<String, Problem> {
     page.render().map_err(|error| Problem::internal(&error))
 }
 
-/// Returns whether `path` is one of `roots` or below one.
-fn is_under_any_path(path: &str, roots: &[&str]) -> bool {
-    roots
-        .iter()
-        .any(|root| path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
-}
-
 /// Names and lifetimes of the path-scoped cookies for bookings, tickets and checkouts.
 const ORDER_COOKIE: &str = "marquee_order";
 const BUYER_COOKIE: &str = "marquee_buyer";
@@ -551,10 +545,11 @@ impl FromRequestParts<App> for PageContext {
         let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
         let Ok(has) = IfNoneMatch::from_request_parts(parts, app).await;
         let path = parts.uri.path().to_owned();
+        let route = find_route(&parts.method, &path).map(|found| found.route);
         let remembered = RememberedBookings::from_headers(&parts.headers);
         Ok(Self {
             access: parts.extensions.get::<Access>().and_then(|Access(grant)| {
-                let permission = find_route(&parts.method, parts.uri.path())?.route.permission?;
+                let permission = route?.permission?;
                 Some(Box::new((grant.clone(), permission)))
             }),
             organization: selected_organization(&parts.headers),
@@ -574,6 +569,7 @@ impl FromRequestParts<App> for PageContext {
             back,
             csrf,
             path,
+            route,
             front,
             has,
             preview: None,
@@ -708,16 +704,6 @@ mod tests {
                 format_age(Texts::for_language(Language::English), Duration::from_secs(seconds)),
                 words
             );
-        }
-    }
-
-    #[test]
-    fn path_prefixes_match_whole_segments() {
-        for path in ["/account", "/account/password", "/bookings/ord_1"] {
-            assert!(is_under_any_path(path, &routes::PRIVATE_PATH_PREFIXES), "{path}");
-        }
-        for path in ["/", "/accounting", "/events/evt_1", "/performances/prf_1"] {
-            assert!(!is_under_any_path(path, &routes::PRIVATE_PATH_PREFIXES), "{path}");
         }
     }
 

@@ -13,7 +13,7 @@ use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::images::Album;
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
-pub(crate) use serving::{is_image_path, serve_image};
+pub(crate) use serving::serve_image;
 use utoipa_axum::router::UtoipaMethodRouter;
 
 use crate::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};

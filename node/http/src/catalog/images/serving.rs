@@ -2,25 +2,14 @@
 //! store them.
 
 use axum::extract::{Path, State};
-use axum::http::{HeaderValue, Method, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use marquee_services::catalog::images::Encoding;
 use marquee_services::catalog::images::RETRY_AFTER;
 use marquee_state::catalog::presentation::IMAGE_WIDTHS;
 
 use crate::extract::{ETag, IfNoneMatch};
-use crate::{App, Problem, kinds, routes, routing};
-
-/// Returns whether the path is for an image. Images have a separate rate limit and no caller-dependent
-/// headers.
-pub(crate) fn is_image_path(path: &str) -> bool {
-    let art = [&routes::EVENT_POSTER, &routes::EVENT_BACKDROP, &routes::VENUE_BACKDROP];
-    let is_art = || {
-        routing::find_route(&Method::GET, path)
-            .is_some_and(|found| art.iter().any(|art| art.path == found.route.path))
-    };
-    path.starts_with("/pictures/") || path.ends_with(".svg") && is_art()
-}
+use crate::{App, Problem, kinds};
 
 pub(crate) async fn serve_image(
     State(app): State<App>,

@@ -3,12 +3,14 @@
 //! A sitemap may only list URLs at or below its own directory, so all parts are at the root. They are also
 //! served under `/sitemap/0` and so on, for search engines that have stored those URLs.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use axum::extract::{Path, State};
 use axum::response::Response;
 use marquee_http::api::timestamps::format_timestamp;
 use marquee_http::extract::StorefrontUrl;
+use marquee_http::routing::RouteFlag;
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem, kinds, routes};
 use marquee_ledger::EventId;
@@ -67,11 +69,17 @@ pub(crate) async fn serve_sitemap_part(
     Ok(cacheable_response("application/xml; charset=utf-8", body))
 }
 
-/// Serves `robots.txt`, which disallows personal and unlisted pages.
+/// Serves `robots.txt`, which disallows every top-level path without an indexed route.
 pub(crate) async fn serve_robots_txt(front: StorefrontUrl) -> Response {
     let mut text = String::from("User-agent: *\n");
-    for path in routes::PRIVATE_PATH_PREFIXES.iter().chain(&routes::NOINDEX_PATH_PREFIXES) {
-        _ = writeln!(text, "Disallow: {path}");
+    let reads = routes::ALL.iter().filter(|route| route.method.is_safe());
+    let mut roots: BTreeSet<_> = reads.filter_map(|route| route.path.split('/').nth(1)).collect();
+    for route in routes::ALL.iter().filter(|route| route.has(RouteFlag::Indexed)) {
+        // A rule matches every path that starts with it, also within a segment.
+        roots.retain(|root| !route.path.trim_start_matches('/').starts_with(root));
+    }
+    for root in roots {
+        _ = writeln!(text, "Disallow: /{root}");
     }
     _ = writeln!(text, "Sitemap: {}/sitemap.xml", front.0);
     cacheable_response("text/plain; charset=utf-8", text)
