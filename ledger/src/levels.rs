@@ -37,3 +37,6 @@ pub const ORGANIZATIONS: Level = Level(11);
 /// From this feature level on, holds and orders store [order lines](crate::pricing), and the other features that
 /// build on them are available.
 pub const ORDER_LINES: Level = Level(12);
+
+/// From this feature level on, the ledger accepts [`ExtendedCommand`](crate::ExtendedCommand)s.
+pub const EXTENSIONS: Level = Level(13);

@@ -73,6 +73,7 @@ pub mod documents;
 pub mod erasure;
 mod error;
 pub mod exchange;
+mod extended;
 pub mod gateway_calls;
 pub mod hall_schedule;
 pub mod history;
@@ -116,6 +117,7 @@ pub use booking_number::{BookingNumber, NotABookingNumber};
 pub use change::Change;
 pub use command::{Answer, Command, Outcome, Request, RequestKey};
 pub use error::FatalError;
+pub use extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use hold::Hold;
 pub use ids::{
     AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,

@@ -15,6 +15,10 @@ use crate::FatalError;
 /// Length of the checksum in bytes.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
 
+/// The first byte of an extended command or answer. No `MessagePack` value starts with it, so the released types
+/// never decode one by mistake.
+pub const EXTENSION_MARKER: u8 = 0xc1;
+
 /// Initial size of the encoding buffer in bytes. A typical order fits without reallocation.
 const INITIAL_CAPACITY: usize = 512;
 
@@ -43,6 +47,29 @@ pub fn encode_without_checksum<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     #[expect(clippy::expect_used, reason = "see above")]
     rmp_serde::encode::write(&mut buffer, value).expect("a record encodes");
     buffer.0
+}
+
+/// Encodes an extended command or answer, without a checksum.
+#[must_use]
+pub fn encode_extension<T: Serialize>(value: &T) -> Vec<u8> {
+    let mut bytes = encode_without_checksum(value);
+    bytes.insert(0, EXTENSION_MARKER);
+    bytes
+}
+
+/// Returns whether the bytes start with [`EXTENSION_MARKER`].
+#[must_use]
+pub const fn is_extension(bytes: &[u8]) -> bool {
+    matches!(bytes, [EXTENSION_MARKER, ..])
+}
+
+/// Decodes an extended command or answer.
+///
+/// # Errors
+/// Returns [`FatalError::Damaged`] if the bytes were not produced by [`encode_extension`] for a value of this type.
+pub fn decode_extension<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
+    let content = bytes.strip_prefix(&[EXTENSION_MARKER]);
+    decode_without_checksum(content.ok_or_else(|| FatalError::damaged("the extension marker is missing"))?)
 }
 
 /// The encoder's output. Most writes are single marker bytes, for which a plain `Vec` would call `memcpy`.

@@ -1,5 +1,6 @@
 //! The state machine that a group replicates.
 
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
@@ -102,6 +103,12 @@ pub trait Machine: Send + 'static {
         commands: &[Bytes],
         answers: &mut Vec<Self::Answer>,
     ) -> Result<(), MachineError>;
+
+    /// Returns the responses of the last [`apply`](Self::apply) that [`Answer`](Self::Answer) cannot represent, encoded,
+    /// by the position of their commands. [`Group::propose_extended`](crate::Group::propose_extended) delivers them.
+    fn take_extended_answers(&mut self) -> BTreeMap<usize, Bytes> {
+        BTreeMap::new()
+    }
 
     /// Signals that everything applied since the last call is committed and visible to readers. Called before
     /// the responses are sent.

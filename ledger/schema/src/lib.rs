@@ -129,6 +129,55 @@ impl<T: Stored> Stored for Arc<T> {
     }
 }
 
+/// A type that has all values of a released, exhaustive type, and can gain more.
+pub trait Extends: Sized {
+    /// The released type.
+    type Base;
+
+    /// Wraps a released value.
+    fn from_base(base: Self::Base) -> Self;
+
+    /// Unwraps a released value.
+    ///
+    /// # Errors
+    /// Returns `self` if the released type cannot represent it.
+    fn into_base(self) -> Result<Self::Base, Self>;
+}
+
+impl<T: Extends, E: Extends> Extends for Result<T, E> {
+    type Base = Result<T::Base, E::Base>;
+
+    fn from_base(base: Self::Base) -> Self {
+        base.map(T::from_base).map_err(E::from_base)
+    }
+
+    fn into_base(self) -> Result<Self::Base, Self> {
+        match self {
+            Ok(outcome) => outcome.into_base().map(Ok).map_err(Ok),
+            Err(refusal) => refusal.into_base().map(Err).map_err(Err),
+        }
+    }
+}
+
+/// Implements [`Extends`] for enums whose variant `Base` holds the released type.
+#[macro_export]
+macro_rules! extends {
+    ($($extended:ty: $base:ty),+) => {$(
+        impl $crate::Extends for $extended {
+            type Base = $base;
+
+            fn from_base(base: $base) -> Self {
+                Self::Base(base)
+            }
+
+            #[allow(irrefutable_let_patterns, reason = "the enum may have no other variant yet")]
+            fn into_base(self) -> Result<$base, Self> {
+                if let Self::Base(base) = self { Ok(base) } else { Err(self) }
+            }
+        }
+    )+};
+}
+
 /// Called by derived code to decide whether a value uses an added field.
 #[doc(hidden)]
 pub fn is_set<T: Default + PartialEq>(field: &T) -> bool {

@@ -83,8 +83,9 @@ mod waitlist;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use marquee_schema::Level;
+use marquee_schema::{Extends, Level};
 use redb::WriteTransaction;
+use serde::Serialize;
 
 use self::gateway_updates::GatewayUpdate;
 use self::history::Cause;
@@ -92,8 +93,9 @@ pub use self::hold_preview::HoldPreview;
 pub(crate) use self::office::RESERVATION_HOLDER;
 use crate::cache::LedgerCache;
 use crate::change::Change;
-use crate::command::{Answer, Cancellation, Command, Outcome, Request};
+use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey};
 use crate::error::FatalError;
+use crate::extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedResult};
 use crate::history::Actor;
 use crate::ids::PerformanceId;
 use crate::journal::{ChainLink, Journal, KeyLookup};
@@ -192,6 +194,9 @@ enum ApplyError {
 
 /// Result of a command handler.
 type CommandResult = Result<Outcome, ApplyError>;
+
+/// Result of an [`ExtendedCommand`]'s handler. `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
+type ExtendedCommandResult = Result<ExtendedResult, ApplyError>;
 
 impl Ledger {
     /// Creates a ledger whose tables are in `namespace`. Call [`open`](Self::open) before use.
@@ -330,43 +335,77 @@ impl LedgerEntry<'_> {
     /// # Errors
     /// Fails on a storage error or inconsistent records. See the module's invariant for how to recover.
     pub fn apply(&mut self, request: &Request) -> Result<Answer, FatalError> {
+        let Request { key, command } = request;
+        let is_owned = self.owns_command_venues(command);
+        let answer = self.apply_once(*key, command, command.partition(), is_owned, |entry| {
+            Ok(Ok(ExtendedOutcome::Base(entry.dispatch_command(command)?)))
+        })?;
+        // Only an extended command can have stored an extended result under this key.
+        Ok(answer.into_base().unwrap_or(Answer { index: self.at.index, result: Err(Refusal::KeyReused) }))
+    }
+
+    /// Like [`apply`](Self::apply), with which it shares idempotency keys.
+    ///
+    /// # Errors
+    /// See [`apply`](Self::apply).
+    pub fn apply_extended(
+        &mut self,
+        key: Option<RequestKey>,
+        command: &ExtendedCommand,
+    ) -> Result<ExtendedAnswer, FatalError> {
+        let venue = command.partition();
+        let is_owned = venue.is_none_or(|venue| self.memory.sells_venue(venue));
+        self.apply_once(key, command, venue, is_owned, |entry| entry.dispatch_extended(command))
+    }
+
+    /// Runs `handler` and journals its result, unless the key is known or the group does not own the command's venues.
+    fn apply_once(
+        &mut self,
+        key: Option<RequestKey>,
+        command: &impl Serialize,
+        venue: Option<u32>,
+        is_owned: bool,
+        handler: impl FnOnce(&mut Self) -> ExtendedCommandResult,
+    ) -> Result<ExtendedAnswer, FatalError> {
         let index = self.at.index;
-        if let Some(key) = request.key {
+        let refuse = |refusal| Ok(ExtendedAnswer::from_base(Answer { index, result: Err(refusal) }));
+        if let Some(key) = key {
             match self.journal.find(self.state, key)? {
                 KeyLookup::Nothing => {}
                 KeyLookup::Answered { index, answer } => {
-                    return Ok(Answer { index, result: record::decode_without_checksum(&answer)? });
+                    let result = match record::is_extension(&answer) {
+                        true => record::decode_extension(&answer)?,
+                        false => ExtendedResult::from_base(record::decode_without_checksum(&answer)?),
+                    };
+                    return Ok(ExtendedAnswer { index, result });
                 }
-                KeyLookup::Reused => return Ok(Answer { index, result: Err(Refusal::KeyReused) }),
+                KeyLookup::Reused => return refuse(Refusal::KeyReused),
             }
         }
-        if !self.owns_command_venues(&request.command) {
-            return Ok(Answer { index, result: Err(Refusal::Moved) });
+        if !is_owned {
+            return refuse(Refusal::Moved);
         }
-        let result = match self.dispatch_command(&request.command) {
-            Ok(outcome) => Ok(outcome),
-            Err(ApplyError::Refused(refusal)) => Err(refusal),
+        let result = match handler(self) {
+            Ok(result) => result,
+            Err(ApplyError::Refused(refusal)) => ExtendedResult::from_base(Err(refusal)),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
         if !self.waitlisted.is_empty() {
             self.offer_freed_seats()?;
         }
-        match request.key {
+        let (is_refused, base) = (result.is_err(), result.into_base());
+        let encoded = || base.as_ref().map_or_else(record::encode_extension, record::encode_without_checksum);
+        match key {
             // The client will repeat the request with a pass and the same key.
-            Some(_) if matches!(result, Err(Refusal::PassRequired)) => {}
-            Some(_) if matches!(result, Err(Refusal::Waitlist(WaitlistRefusal::OffersPending))) => {}
-            Some(key) => {
-                let owner = request.command.partition().unwrap_or(0);
-                self.journal.record(key, owner, &record::encode_without_checksum(&result));
-            }
+            Some(_) if matches!(base, Ok(Err(Refusal::PassRequired))) => {}
+            Some(_) if matches!(base, Ok(Err(Refusal::Waitlist(WaitlistRefusal::OffersPending)))) => {}
+            Some(key) => self.journal.record(key, venue.unwrap_or(0), &encoded()),
             // A rejected command without a key changed nothing and cannot be looked up, so it is not
             // journaled.
-            None if result.is_err() => {}
-            None => self
-                .journal
-                .record_unkeyed(hash_command(&request.command), &record::encode_without_checksum(&result)),
+            None if is_refused => {}
+            None => self.journal.record_unkeyed(hash_command(command), &encoded()),
         }
-        Ok(Answer { index, result })
+        Ok(ExtendedAnswer { index, result: base.map_or_else(|extended| extended, ExtendedResult::from_base) })
     }
 
     /// Writes the entry's buffered state and journal record, and appends its change events to `changes`.
@@ -489,6 +528,14 @@ impl LedgerEntry<'_> {
         }
     }
 
+    fn dispatch_extended(&mut self, command: &ExtendedCommand) -> ExtendedCommandResult {
+        match command {
+            ExtendedCommand::WithCreator { office, command, creator } => {
+                self.enroll_with_creator(*office, command, *creator)
+            }
+        }
+    }
+
     /// Returns whether this group sells every venue that the command concerns.
     fn owns_command_venues(&self, command: &Command) -> bool {
         if let Command::Anonymise { orders, .. } | Command::JoinAccount { orders, .. } = command {
@@ -568,7 +615,7 @@ impl<E: Into<FatalError>> From<E> for ApplyError {
 }
 
 /// Returns the hash that represents a command without an idempotency key in the journal.
-fn hash_command(command: &Command) -> u128 {
+fn hash_command(command: &impl Serialize) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new().update(&record::encode_without_checksum(command)).finalize_xof().fill(&mut hash);
     u128::from_le_bytes(hash)

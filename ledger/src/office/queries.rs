@@ -4,14 +4,14 @@ use super::allotment::{Allotment, AllotmentGrant, AllottedSeat, Branch, Consignm
 use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::rows::{
-    AllottedSeatList, BranchOrder, HostedBranch, OfficeRecord, OfficeRows, OpenAllotment, SalesLogRecord,
-    group_scope, sales_log_key,
+    AllottedSeatList, BranchOrder, HostedBranch, MemberCreator, OfficeRecord, OfficeRows, OpenAllotment,
+    SalesLogRecord, group_scope, sales_log_key,
 };
 use super::till::{DeviceJob, DoorNote, Receipt, ReceiptAnnotations, Reservation, Till};
 use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::{
-    AllotmentId, GROUP_PARTITION_FLAG, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
+    AccountId, AllotmentId, GROUP_PARTITION_FLAG, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
 };
 use crate::order::{Order, OrderStatus, TicketStatus};
 use crate::read::Reader;
@@ -26,6 +26,11 @@ impl Reader<'_> {
     /// Returns all members of an office, oldest first.
     pub fn members(&self, office: OfficeId) -> Result<Vec<Member>, FatalError> {
         self.read_office_records(office.0, |_number, member| member)
+    }
+
+    /// Returns the account or API key that enrolled a member, or `None` if it was not recorded.
+    pub fn member_creator(&self, office: OfficeId, number: u64) -> Result<Option<AccountId>, FatalError> {
+        Ok(self.read_office_record(office.0, number.into())?.map(|MemberCreator(creator)| creator))
     }
 
     /// Returns a till's state, or the default if it was never opened.

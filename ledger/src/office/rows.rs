@@ -19,7 +19,7 @@ use crate::documents::{Document, DocumentSeries, OrderDocuments};
 use crate::erasure::{DeferredErasures, RetentionCursor};
 use crate::error::FatalError;
 use crate::history::Actor;
-use crate::ids::{AllotmentId, OrderId, PerformanceId, TicketId, pack};
+use crate::ids::{AccountId, AllotmentId, OrderId, PerformanceId, TicketId, pack};
 use crate::migration::{TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
@@ -43,6 +43,7 @@ macro_rules! kinds {
 
 kinds! {
     1 Member;       // office, member number
+    22 MemberCreator; // office, member number
     2 Till;         // office, till number
     3 Receipt;      // till, receipt number
     4 ReceiptAnnotations; // till, receipt number
@@ -88,6 +89,11 @@ kinds! {
     62 EventCodes;  // `group_scope`, event
     63 HeldBackSeats; // performance, hold
 }
+
+/// The account or API key that enrolled an office member.
+#[derive(Stored, Deserialize)]
+#[stored(since = 13)]
+pub(crate) struct MemberCreator(pub(crate) AccountId);
 
 /// Index entry for an order that has a debt or a receivable.
 #[derive(Stored, Deserialize)]

@@ -8,8 +8,8 @@ use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    Answer, Command, EventId, HallId, Ledger, LogPosition, Options, OrderId, Outcome, PerformanceId, Refusal,
-    Request, RequestKey,
+    Answer, Command, EventId, ExtendedCommand, ExtendedResult, HallId, Ledger, LedgerEntry, LogPosition,
+    Options, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase};
@@ -80,6 +80,19 @@ impl TestLedger {
 
     /// Applies one log entry.
     pub(crate) fn apply_entry(&mut self, requests: &[Request]) -> Vec<Answer> {
+        self.with_entry(|entry| requests.iter().map(|request| entry.apply(request).unwrap()).collect())
+    }
+
+    /// Applies one extended command in its own entry.
+    pub(crate) fn apply_extended(
+        &mut self,
+        key: Option<RequestKey>,
+        command: &ExtendedCommand,
+    ) -> ExtendedResult {
+        self.with_entry(|entry| entry.apply_extended(key, command).unwrap().result)
+    }
+
+    fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {
         self.index += 1;
         let mut transaction = self.state.begin_write().unwrap();
         transaction.set_durability(self.durability).unwrap();
@@ -88,7 +101,7 @@ impl TestLedger {
         entry.set_webhook_events(self.tells_programs);
         entry.set_holder_notifications(self.writes_to_all);
         entry.guard_counter_sales(self.guards_counter_sales);
-        let answers = requests.iter().map(|request| entry.apply(request).unwrap()).collect();
+        let answers = apply(&mut entry);
         self.changes.clear();
         entry.finish(&mut self.changes).unwrap();
         transaction.commit().unwrap();

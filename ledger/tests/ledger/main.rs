@@ -32,6 +32,7 @@ mod hall_overlaps;
 mod hold_previews;
 mod idempotency;
 mod limits;
+mod member_creators;
 mod migration_coordinator;
 mod mixed_features;
 mod models;

@@ -13,13 +13,14 @@ use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::Action;
 use marquee_state::directory::{self, ConfinedOffice, DirectoryView, Placement};
-use marquee_state::machine::{Command, decode_command};
+use marquee_state::machine::{Command, LogCommand};
 use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageSubject};
 use marquee_state::{accounts, webhooks};
 
 #[doc(hidden)]
 pub use crate::compat::admission::*;
+use crate::queries::extended::ExtendedQuery;
 use crate::queries::{Found, Query};
 use crate::rpc::{HttpRequest, RpcRequest};
 
@@ -49,9 +50,10 @@ pub fn admit_request(
                 ..request
             }));
         }
-        RpcRequest::Command(ref command) => {
-            decode_command(command).is_some_and(|command| sender.allows_command(&command))
-        }
+        RpcRequest::Command(ref encoded) => match ExtendedQuery::decode(encoded) {
+            Some(query) => sender.allows_extended_query(&query),
+            None => LogCommand::decode(encoded).is_some_and(|command| sender.allows_log_command(&command)),
+        },
         RpcRequest::Query(ref query) => sender.allows_query(query),
         RpcRequest::Gateway { order, .. } => office.covers_partition(order.partition()),
         RpcRequest::WhoIsHome | RpcRequest::WatchSeats { .. } => true,
@@ -96,6 +98,20 @@ struct ConfinedSender<'v> {
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "new variants are rejected until they are listed here")]
 impl ConfinedSender<'_> {
+    fn allows_log_command(&self, command: &LogCommand) -> bool {
+        match command {
+            LogCommand::Base(command) => self.allows_command(command),
+            // This includes every `WithCreator` command: a box office could name any creator.
+            _ => false,
+        }
+    }
+
+    fn allows_extended_query(&self, query: &ExtendedQuery) -> bool {
+        match query {
+            ExtendedQuery::EndpointCreators(_) => false,
+        }
+    }
+
     fn allows_command(&self, command: &Command) -> bool {
         match command {
             Command::Ledger(request) => self.allows_ledger_command(&request.command),

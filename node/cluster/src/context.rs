@@ -10,6 +10,7 @@ use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_config::CatalogQuotas;
 use marquee_ledger::journal::ChainLink;
+use marquee_ledger::record::is_extension;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::accounts::event_lists::EventList;
@@ -18,11 +19,12 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::{CatalogCache, CreatedEntity, Outcome};
 use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT, SharedDirectoryView};
 use marquee_state::levels;
-use marquee_state::machine::Answer;
+use marquee_state::machine::{Answer, LogAnswer};
 use marquee_state::partition::Partition;
 use marquee_state::reviews::Review;
 use marquee_state::secret_files::SecretFiles;
 use parking_lot::RwLock;
+use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::leader_client::{LeaderClient, RpcError};
@@ -31,9 +33,10 @@ use super::public_cache::PublicCache;
 use super::queries::accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
+use super::queries::extended::ExtendedQuery;
 use super::queries::orders::OrdersByIdQuery;
 use super::queries::venues::VenueStateQuery;
-use super::queries::{Found, Query, RemoteQuery};
+use super::queries::{Found, Query, ReadQuery, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::admission;
 #[doc(hidden)]
@@ -211,12 +214,65 @@ impl NodeContext {
     /// If the request fails or times out.
     #[compile_once]
     pub async fn send_command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
+        Ok(self.send_log_command(group, command, again).await?.base)
+    }
+
+    /// Like [`send_command`](Self::send_command), but keeps an extended answer.
+    pub(crate) async fn send_log_command(
+        &self,
+        group: GroupId,
+        command: Bytes,
+        again: bool,
+    ) -> Result<LogAnswer, Failure> {
+        let answer = self.send_encoded(group, command, again).await?;
+        if is_extension(&answer) {
+            return Ok(LogAnswer::extended(answer));
+        }
+        Answer::decode(&answer).map(LogAnswer::from).map_err(|error| {
+            Failure::Broken(FatalError::Damaged { what: format!("response from group {group}: {error}") })
+        })
+    }
+
+    /// Runs an [`ExtendedQuery`] on the leader of the group that owns `partition`, following it if it moves.
+    /// [`Partition::Here`] addresses the group `here`.
+    ///
+    /// # Errors
+    /// If the request fails or times out, or [`Failure::TooNew`] if the leader's version lacks the query.
+    pub async fn query_extended<Q>(
+        &self,
+        here: GroupId,
+        partition: Partition,
+        query: Q,
+    ) -> Result<Q::Answer, Failure>
+    where
+        Q: ReadQuery<Answer: DeserializeOwned> + Into<ExtendedQuery>,
+    {
+        let request = ExtendedQuery::encode(&query.into());
+        let answer = self.send_extended_query(here, partition, request).await?;
+        crate::rpc::decode_message(&answer).ok_or_else(|| {
+            Failure::Broken(FatalError::Damaged { what: format!("query result for {partition:?}") })
+        })
+    }
+
+    #[compile_once]
+    async fn send_extended_query(
+        &self,
+        here: GroupId,
+        partition: Partition,
+        request: Bytes,
+    ) -> Result<Bytes, Failure> {
+        self.retry_during_move(|| {
+            self.send_encoded(self.owning_group(partition, here), request.clone(), true)
+        })
+        .await
+    }
+
+    /// Sends an encoded command or extended query, and returns the encoded response.
+    async fn send_encoded(&self, group: GroupId, request: Bytes, again: bool) -> Result<Bytes, Failure> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
-        let response = self.home_client.send(group, &RpcRequest::Command(command), deadline, again).await?;
+        let response = self.home_client.send(group, &RpcRequest::Command(request), deadline, again).await?;
         match response.reply {
-            Reply::Answer(answer) => Answer::decode(&answer).map_err(|error| {
-                Failure::Broken(FatalError::Damaged { what: format!("response from group {group}: {error}") })
-            }),
+            Reply::Answer(answer) => Ok(answer),
             other @ (Reply::Found(_)
             | Reply::Http(_)
             | Reply::NotHome { .. }

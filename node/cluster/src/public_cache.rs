@@ -28,11 +28,11 @@ use marquee_state::accounts::revocations::SessionRoles;
 use marquee_state::accounts::{Revocations, Roles, SessionId};
 use marquee_state::catalog::{self, CatalogCache, SeatMap};
 use marquee_state::directory::{self, SharedDirectoryView};
-use marquee_state::machine::{ChangePublisher, PublicChange, PublicSnapshot};
+use marquee_state::machine::{ChangePublisher, PublicChange, PublicExtensions, PublicSnapshot};
 use marquee_state::reviews::RatingSummary;
 use parking_lot::{Mutex, RwLock};
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use tokio::sync::watch;
 
 use crate::waiting_room::{RoomBoard, StatusUpdate};
@@ -219,12 +219,24 @@ impl PublicCache {
         told: PublicState<'_>,
         read_map: impl Fn(HallId, u32) -> Result<Option<SeatMap>, E>,
     ) -> Result<(), E> {
+        self.publish_all_extended(group, told, &PublicExtensions::default(), read_map)
+    }
+
+    /// Like [`publish_all`](Self::publish_all), with the extensions of the records.
+    pub(crate) fn publish_all_extended<E>(
+        &self,
+        group: GroupId,
+        public: PublicState<'_>,
+        extensions: &PublicExtensions,
+        read_map: impl Fn(HallId, u32) -> Result<Option<SeatMap>, E>,
+    ) -> Result<(), E> {
         let Some(feed) = self.feed.get() else { return Ok(()) };
-        let PublicState { stamp, all, seat_maps, away } = told;
+        let PublicState { stamp, all, seat_maps, away } = public;
         let head = feed_version(stamp);
         let object = |key, body| FeedObject { key, group, version: head, body: Some(body) };
-        let objects =
-            all.iter().filter_map(|change| Some(object(key_for_change(change)?, encode_change(change)?)));
+        let objects = all
+            .iter()
+            .filter_map(|change| Some(object(key_for_change(change)?, encode_extended(change, extensions)?)));
         let mut state = FeedState { head, objects: objects.collect(), kept: Vec::new() };
         // Keep the objects of venues that left this group. They were not deleted, and the new group's updates
         // are on their way.
@@ -317,6 +329,7 @@ impl PublicCache {
         &self,
         group: GroupId,
         changes: Vec<(FeedKey, FeedVersion, PublicChange)>,
+        extensions: &PublicExtensions,
         or_equal: bool,
     ) {
         let mut directory = Vec::new();
@@ -346,9 +359,10 @@ impl PublicCache {
                 }
             }
             // Publish while holding the lock, so that higher versions are published last.
-            self.copy.publish(catalog.into_iter().filter(|change| {
+            catalog.retain(|change| {
                 !matches!(change, catalog::Change::SeatMap(..) | catalog::Change::SeatMapGone(..))
-            }));
+            });
+            self.copy.publish_extended(catalog, extensions);
             self.views.apply_changes(&directory);
         }
         for change in &directory {
@@ -362,6 +376,14 @@ impl PublicCache {
 
 impl ChangePublisher for PublicCache {
     fn opened(&self, group: GroupId, opened: PublicSnapshot) {
+        self.opened_extended(group, opened, &PublicExtensions::default());
+    }
+
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>) {
+        self.committed_extended(group, changes, &PublicExtensions::default());
+    }
+
+    fn opened_extended(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions) {
         let PublicSnapshot { index, stamp, all, away } = opened;
         let versioned = |change: PublicChange| Some((key_for_change(&change)?, feed_version(stamp), change));
         let mut changes: Vec<_> = all.into_iter().filter_map(versioned).collect();
@@ -385,7 +407,7 @@ impl ChangePublisher for PublicCache {
             let change = decode_change(&key, None)?;
             Some((key, feed_version(stamp), change))
         }));
-        self.apply_newer(group, changes, true);
+        self.apply_newer(group, changes, extensions, true);
         if let Some(feed) = self.feed.get() {
             feed.mark_state_replaced(group);
         }
@@ -395,7 +417,12 @@ impl ChangePublisher for PublicCache {
         });
     }
 
-    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>) {
+    fn committed_extended(
+        &self,
+        group: GroupId,
+        changes: Vec<(u64, PublicChange)>,
+        extensions: &PublicExtensions,
+    ) {
         let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
         for (index, change) in &changes {
             // A box office's group has no accounts, and must not be able to grant roles.
@@ -437,19 +464,25 @@ impl ChangePublisher for PublicCache {
         if changes.is_empty() {
             return;
         }
-        self.publish(group, head, &changes);
-        self.apply_newer(group, changes, false);
+        self.publish(group, head, &changes, extensions);
+        self.apply_newer(group, changes, extensions, false);
     }
 }
 
 impl PublicCache {
-    fn publish(&self, group: GroupId, head: FeedVersion, changes: &[(FeedKey, FeedVersion, PublicChange)]) {
+    fn publish(
+        &self,
+        group: GroupId,
+        head: FeedVersion,
+        changes: &[(FeedKey, FeedVersion, PublicChange)],
+        extensions: &PublicExtensions,
+    ) {
         let Some(feed) = self.feed.get() else { return };
         let object = |(key, version, change): &(FeedKey, FeedVersion, PublicChange)| FeedObject {
             key: key.clone(),
             group,
             version: *version,
-            body: encode_change(change),
+            body: encode_extended(change, extensions),
         };
         feed.publish(group, head, changes.iter().map(object).collect(), self.is_leader(group));
     }
@@ -458,8 +491,9 @@ impl PublicCache {
 impl FeedSink for PublicCache {
     fn take(&self, objects: &[FeedObject]) {
         let mut by_group: BTreeMap<GroupId, Vec<_>> = BTreeMap::new();
+        let mut extensions = PublicExtensions::default();
         for object in objects {
-            match decode_change(&object.key, object.body.as_ref()) {
+            match decode_extended(object, &mut extensions) {
                 Some(change) => {
                     let changes = by_group.entry(object.group).or_default();
                     changes.push((object.key.clone(), object.version, change));
@@ -468,7 +502,7 @@ impl FeedSink for PublicCache {
             }
         }
         for (group, changes) in by_group {
-            self.apply_newer(group, changes, false);
+            self.apply_newer(group, changes, &extensions, false);
         }
     }
 
@@ -649,6 +683,31 @@ fn is_deletion(change: &PublicChange) -> bool {
             false
         }
     }
+}
+
+/// Encodes a record, followed by its extension. They form one feed object, so they arrive together. Older versions
+/// decode the record and ignore the rest, but store and relay all of it.
+fn encode_extended(change: &PublicChange, extensions: &PublicExtensions) -> Option<Bytes> {
+    let record = encode_change(change)?;
+    if let PublicChange::Catalog(change) = change
+        && let Some(extension) = extensions.organization(change)
+    {
+        return Some([record, encode(&**extension)].concat().into());
+    }
+    Some(record)
+}
+
+/// Decodes a feed object, and adds its extension to `extensions`.
+fn decode_extended(object: &FeedObject, extensions: &mut PublicExtensions) -> Option<PublicChange> {
+    let change = decode_change(&object.key, object.body.as_ref())?;
+    if let PublicChange::Catalog(catalog::Change::Organization(record)) = &change {
+        let mut rest = object.body.as_deref()?;
+        rmp_serde::from_read::<_, IgnoredAny>(&mut rest).ok()?;
+        if !rest.is_empty() {
+            extensions.set_organization(record, rmp_serde::from_slice(rest).ok()?);
+        }
+    }
+    Some(change)
 }
 
 fn encode_change(change: &PublicChange) -> Option<Bytes> {

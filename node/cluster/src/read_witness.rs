@@ -14,6 +14,7 @@ use marquee_replication::{GroupId, NodeId, ObservedVote};
 use tokio::task::futures::TaskLocalFuture;
 
 use crate::queries::Query;
+use crate::queries::extended::ExtendedQuery;
 use crate::rpc::RpcRequest;
 
 /// The node that forwarded a read, and the vote that it held in `group`.
@@ -36,8 +37,8 @@ pub(crate) fn begins_with_barrier(request: &RpcRequest) -> bool {
         RpcRequest::Http(request) => matches!(request.method.as_str(), "GET" | "HEAD"),
         RpcRequest::Query(query) => !matches!(query, Query::GroupStatus | Query::CopyStatus),
         RpcRequest::WatchSeats { .. } => true,
-        RpcRequest::Command(_)
-        | RpcRequest::WhoIsHome
+        RpcRequest::Command(request) => ExtendedQuery::is_query(request),
+        RpcRequest::WhoIsHome
         | RpcRequest::Reconcile { .. }
         | RpcRequest::Gateway { .. }
         | RpcRequest::Drill { .. } => false,

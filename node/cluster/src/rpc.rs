@@ -42,7 +42,7 @@ pub struct Envelope {
 /// A request from another node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum RpcRequest {
-    /// A command, encoded for the log.
+    /// A command, encoded for the log, or an encoded [`ExtendedQuery`](crate::queries::extended::ExtendedQuery).
     Command(Bytes),
     /// A read query.
     Query(Query),

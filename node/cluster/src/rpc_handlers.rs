@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_replication::NodeId;
+use marquee_state::machine::LogAnswer;
 
+use super::queries::extended::ExtendedQuery;
 use super::queries::{Found, Query};
 use super::rpc::Reply;
 use crate::replica::{Failure, Replica};
@@ -13,12 +15,18 @@ use crate::replica::{Failure, Replica};
 pub(crate) const DIVERGENCE_RESOLVED_REPLY: &[u8] = b"decided";
 const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
 
-/// Proposes an encoded command, if the replica exists and is the leader.
+/// Proposes an encoded command or answers an [`ExtendedQuery`], if the replica exists and is the leader.
 #[compile_once]
 pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
-    match replica.propose_forwarded(command).await {
-        Ok(answer) => match rmp_serde::to_vec(&answer) {
+    if let Some(query) = ExtendedQuery::decode(&command) {
+        let (venues, reads_many) = (query.sold(), query.reads_many());
+        return read_as_leader(replica, &venues, reads_many, |replica| query.run(replica).map(Reply::Answer))
+            .await;
+    }
+    match replica.check_and_propose(command).await {
+        Ok(LogAnswer { extended: Some(encoded), .. }) => Reply::Answer(encoded),
+        Ok(answer) => match rmp_serde::to_vec(&answer.base) {
             Ok(answer) => Reply::Answer(answer.into()),
             Err(error) => Reply::Failed(error.to_string()),
         },
@@ -63,34 +71,41 @@ pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
             Err(failure) => failure_reply(replica, &failure),
         };
     }
+    let (venues, reads_many) = (query.sold(), query.reads_many());
+    read_as_leader(replica, &venues, reads_many, |replica| replica.run_query(query).map(Reply::Found)).await
+}
+
+/// Runs `read` after a read barrier, on a blocking thread if `reads_many` is set.
+async fn read_as_leader(
+    replica: &Replica,
+    venues: &[u32],
+    reads_many: bool,
+    read: impl FnOnce(&Replica) -> Result<Reply, Failure> + Send + 'static,
+) -> Reply {
     if let Err(failure) = replica.read_barrier().await {
         return failure_reply(replica, &failure);
     }
-    if is_venue_in_other_group(replica, &query) {
+    if is_venue_in_other_group(replica, venues) {
         return Reply::Moved;
     }
-    let found = if query.reads_many() {
+    let reply = if reads_many {
         let reader = replica.clone();
-        let read = tokio::task::spawn_blocking(move || reader.run_query(query)).await;
-        read.unwrap_or(Err(Failure::Stopping))
+        tokio::task::spawn_blocking(move || read(&reader)).await.unwrap_or(Err(Failure::Stopping))
     } else {
-        replica.run_query(query)
+        read(replica)
     };
-    match found {
-        Ok(found) => Reply::Found(found),
-        Err(failure) => failure_reply(replica, &failure),
-    }
+    reply.unwrap_or_else(|failure| failure_reply(replica, &failure))
 }
 
 /// Returns whether the directory places a queried venue in another group. The caller's directory may be
 /// stale, so it must get a redirect rather than "not found".
-fn is_venue_in_other_group(replica: &Replica, query: &Query) -> bool {
+fn is_venue_in_other_group(replica: &Replica, venues: &[u32]) -> bool {
     let view = replica.context().views.current();
     let is_away = |venue: &u32| {
         let placement = view.placements().get(venue);
         placement.is_some_and(|placement| placement.group != replica.id())
     };
-    query.sold().iter().any(is_away)
+    venues.iter().any(is_away)
 }
 
 /// Returns a redirect to the leader, as far as the replica knows it.

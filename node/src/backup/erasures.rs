@@ -20,7 +20,7 @@ use marquee_ledger::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
 use marquee_replication::{CommittedEntry, GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
-use marquee_state::machine::{Command, RegisteredPart as _, decode_command, encode_command};
+use marquee_state::machine::{Command, ExtendedCommand, LogCommand, RegisteredPart as _, encode_command};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
 use marquee_state::organizations::{self, Organization, Organizations};
 use marquee_state::reviews::{self, Reviews};
@@ -70,7 +70,11 @@ impl Erasure {
     ) -> Result<Vec<Self>, FatalError> {
         let mut erasures = Vec::new();
         for (at_ms, commands) in entries.iter().filter_map(CommittedEntry::decode) {
-            for command in commands.iter().filter_map(decode_command) {
+            for command in commands.iter().filter_map(LogCommand::decode) {
+                let LogCommand::Base(command) = command else {
+                    erasures.extend(Self::from_extended_command(at_ms, &command));
+                    continue;
+                };
                 if let Some((_key, accounts::Command::Delete { account, .. })) = Accounts::asked(&command)
                     && accounts.account(*account)?.is_none()
                 {
@@ -80,6 +84,12 @@ impl Erasure {
             }
         }
         Ok(erasures)
+    }
+
+    fn from_extended_command(at_ms: u64, command: &LogCommand) -> Option<Self> {
+        let LogCommand::Extended(_key, ExtendedCommand::Ledger(command)) = command else { return None };
+        let repeated = LogCommand::Extended(None, command.erasure_to_repeat()?.into());
+        Some(Self::Ledger { at_ms, command: repeated.encode() })
     }
 
     fn from_command(at_ms: u64, command: &Command, hash_key: &[u8; 32]) -> Option<Self> {
@@ -140,7 +150,7 @@ pub(super) fn apply_erasures(
     restoration: &Restoration,
     groups: &[GroupId],
     list: &ErasureList,
-) -> Result<BTreeMap<GroupId, Vec<Command>>, RestoreBackupError> {
+) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
     let mut left_out =
         if list.erasures.is_empty() { BTreeMap::new() } else { apply_list(restoration, groups, list)? };
     // The node would send an erased person's queued e-mails before its outbox gets to these tasks.
@@ -157,7 +167,7 @@ fn apply_list(
     restoration: &Restoration,
     groups: &[GroupId],
     list: &ErasureList,
-) -> Result<BTreeMap<GroupId, Vec<Command>>, RestoreBackupError> {
+) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
     let (erasures, timed) = (&list.erasures, timed_commands(restoration, groups, list)?);
     let (mut teams, mut erased) = (Vec::new(), BTreeSet::new());
     for group in groups {
@@ -208,7 +218,7 @@ fn timed_commands(
     restoration: &Restoration,
     groups: &[GroupId],
     ErasureList { hash_key, erasures }: &ErasureList,
-) -> Result<Vec<(u64, Command)>, RestoreBackupError> {
+) -> Result<Vec<(u64, LogCommand)>, RestoreBackupError> {
     let (state, mut people) = (restoration.snapshot()?, BTreeMap::new());
     for group in groups {
         let recipients = messages::Snapshot::new(&state, &group.table_prefix()).recipient_keys()?;
@@ -219,19 +229,28 @@ fn timed_commands(
     }
     let unreadable =
         || ArchiveError::Unavailable("the archive lists an erasure from a later version".to_owned());
-    let mut commands: Vec<(u64, Command)> = Vec::new();
+    let mut commands: Vec<(u64, LogCommand)> = Vec::new();
     for erasure in erasures {
         commands.extend(match erasure {
             Erasure::Ledger { at_ms, command } => {
-                Some((*at_ms, decode_command(command).ok_or_else(unreadable)?))
+                Some((*at_ms, LogCommand::decode(command).ok_or_else(unreadable)?))
             }
             Erasure::Account { .. } => None,
             Erasure::Emails { at_ms, recipient, order } => people.get(recipient).map(|&(shard, first)| {
                 let (first, order) = (MessageId(first), order.map(OrderId));
-                (*at_ms, Messages::command(None, messages::Command::ForgetRecipient { shard, first, order }))
+                (
+                    *at_ms,
+                    LogCommand::Base(Messages::command(
+                        None,
+                        messages::Command::ForgetRecipient { shard, first, order },
+                    )),
+                )
             }),
             Erasure::Conversations { at_ms, guest } => people.get(guest).map(|&(shard, guest)| {
-                (*at_ms, Support::command(None, support::Command::ForgetGuest { shard, guest }))
+                (
+                    *at_ms,
+                    LogCommand::Base(Support::command(None, support::Command::ForgetGuest { shard, guest })),
+                )
             }),
         });
     }
@@ -243,7 +262,7 @@ fn timed_commands(
 fn pending_email_deletions(
     restoration: &Restoration,
     groups: &[GroupId],
-) -> Result<Vec<Command>, RestoreBackupError> {
+) -> Result<Vec<LogCommand>, RestoreBackupError> {
     let (state, mut commands) = (restoration.snapshot()?, Vec::new());
     for group in groups {
         let ledger = Reader::open(&state, &group.table_prefix())?;
@@ -258,7 +277,7 @@ fn pending_email_deletions(
             commands.push(Messages::command(None, messages::Command::forget_recipient(&to, Some(order))));
         }
     }
-    Ok(commands)
+    Ok(commands.into_iter().map(LogCommand::Base).collect())
 }
 
 type ReadCommands<'r> = &'r dyn Fn(&accounts::Snapshot<'_>) -> Result<Vec<Command>, FatalError>;
@@ -268,12 +287,12 @@ fn collect_commands(
     restoration: &Restoration,
     groups: &[GroupId],
     read: ReadCommands<'_>,
-) -> Result<Vec<Command>, RestoreBackupError> {
+) -> Result<Vec<LogCommand>, RestoreBackupError> {
     let (state, mut commands) = (restoration.snapshot()?, Vec::new());
     for group in groups {
         commands.extend(read(&accounts::Snapshot::new(&state, &group.table_prefix()))?);
     }
-    Ok(commands)
+    Ok(commands.into_iter().map(LogCommand::Base).collect())
 }
 
 /// Applies commands to each group. `commands_at` receives the time of the group's last entry, in Unix milliseconds.
@@ -281,18 +300,18 @@ fn collect_commands(
 fn apply_everywhere(
     restoration: &Restoration,
     groups: &[GroupId],
-    commands_at: &dyn Fn(u64) -> Vec<Command>,
-) -> Result<BTreeMap<GroupId, Vec<Command>>, RestoreBackupError> {
+    commands_at: &dyn Fn(u64) -> Vec<LogCommand>,
+) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
     let mut left_out = BTreeMap::new();
     for &group in groups {
         let machine = new_machine(group);
         let ahead_ms = machine.clock_offset_ms();
         let mut restored = restoration.open_group(group, machine)?;
         let commands = commands_at(restored.now_ms().saturating_sub(ahead_ms.load(Ordering::Acquire)));
-        let (commands, too_new): (Vec<Command>, Vec<Command>) =
+        let (commands, too_new): (Vec<_>, Vec<_>) =
             commands.into_iter().partition(|command| command.level() <= restored.level());
         left_out.insert(group, too_new);
-        let encoded: Vec<Bytes> = commands.iter().map(encode_command).collect();
+        let encoded: Vec<Bytes> = commands.iter().map(LogCommand::encode).collect();
         for batch in encoded.chunks(BATCH_COMMANDS) {
             restored.apply(batch)?;
         }

@@ -26,7 +26,7 @@ use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, NodeStatus};
 use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::machine::{
-    Answer, Command, GroupStateMachine, RegisteredPart as _, Subscribers, encode_command,
+    Answer, GroupStateMachine, LogCommand, RegisteredPart as _, Subscribers, encode_command,
 };
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
@@ -285,9 +285,9 @@ fn build_data_dir(
     Ok(RestoreSummary { node, cluster, found, lost: members, missing, stale, resolved_moves, problems })
 }
 
-fn push_command(entry: &mut OfflineEntry, command: &Command) {
+fn push_command(entry: &mut OfflineEntry, command: &LogCommand) {
     entry.level = entry.level.max(command.level());
-    entry.commands.push(encode_command(command));
+    entry.commands.push(command.encode());
 }
 
 /// Adds commands to the directory's `entry` that give the restored groups of confined box offices to `node`. The node
@@ -312,7 +312,7 @@ pub fn adopt_box_offices(
             directory::Command::SetStatus { node: office.node, status: NodeStatus::Removed },
             directory::Command::AdoptGroup { group: office.group(), node },
         ] {
-            push_command(entry, &Directory::command(None, command));
+            push_command(entry, &LogCommand::Base(Directory::command(None, command)));
         }
     }
     Ok(())

@@ -23,6 +23,7 @@
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
 //! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
 //! | 12 | 13 | Order lines with tax, fees and discounts. Promo codes. Exchanges and split payments. Waitlist offers. Bank transfers. Numbered documents and the accounting journal. |
+//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -31,7 +32,8 @@
 //!
 //! 1. **Add a level**, unless the latest one is still unreleased: record the current data format in `tests/recorded/`,
 //!    raise [`LATEST`], and add a row and a constant here. Below, `N` is the new level.
-//! 2. **Change the types.** If a type is public, exhaustive and released, `docs/compatibility.md` says where additions go.
+//! 2. **Change the types.** A public, exhaustive and released type never changes. Add to the part's `ExtendedCommand`,
+//!    `ExtendedOutcome` or `ExtendedRefusal`, or to a record beside the released one; `docs/compatibility.md` has the steps.
 //!    - Give a new variant or struct `#[stored(since = N, fields = M)]`, where `M` is its number of fields.
 //!    - Put a new field last, with `#[stored(since = N)]` and `#[serde(default)]`, and leave `fields` unchanged. Its
 //!      default must mean "behave as before". A type can gain any number of fields this way.
@@ -39,7 +41,8 @@
 //!      `#[stored(level = function)]`.
 //!    - Never remove, reorder or retype a field. A renamed field or variant needs `#[serde(rename)]`.
 //! 3. **Check the level where the command is created.** The leader rejects a command that [needs](required_for_command) more than
-//!    its group's level. Leave the field unset on a group below `N`, or handle the rejection.
+//!    its group's level. Give an extended command a `fallback`, leave the field unset on a group below `N`, or handle
+//!    the rejection.
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
 //!    [`EntryContext::level`](crate::part::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
@@ -61,7 +64,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(12);
+pub const LATEST: Level = Level(13);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
@@ -180,6 +183,9 @@ pub const SECOND_FACTORS: Level = Level(11);
 pub const AUDIT_LOG: Level = Level(11);
 /// Performances have sales rules, and orders have lines, numbered documents and journal entries.
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
+
+/// Groups accept [extended commands](crate::machine::ExtendedCommand), and credentials record their creators.
+pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

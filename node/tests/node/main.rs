@@ -37,6 +37,7 @@ mod erasure;
 mod event_publishing;
 mod exchange_pages;
 mod exchanges;
+mod extended_commands;
 mod follow_up;
 mod forecast;
 mod holder_notifications;

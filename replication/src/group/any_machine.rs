@@ -9,7 +9,7 @@ use super::snapshot::SnapshotTables;
 use crate::identity::Level;
 use crate::machine::{DigestLookup, EntryPosition, Machine, MachineError};
 
-/// A [`Machine::Answer`].
+/// A [`Machine::Answer`], paired with its entry in [`Machine::take_extended_answers`].
 pub(super) type AnyAnswer = Box<dyn Any + Send>;
 /// The answers to an entry's commands. Each is boxed only when the leader delivers it.
 pub(super) type AnyAnswers = Box<dyn ExactSizeIterator<Item = AnyAnswer> + Send>;
@@ -54,7 +54,13 @@ impl<M: Machine> AnyMachine for M {
     ) -> Result<AnyAnswers, MachineError> {
         let mut answers = Vec::with_capacity(commands.len());
         Machine::apply(self, state, at, commands, &mut answers)?;
-        Ok(Box::new(answers.into_iter().map(|answer| -> AnyAnswer { Box::new(answer) })))
+        let mut extended = self.take_extended_answers();
+        let answers = answers.into_iter().enumerate();
+        Ok(Box::new(
+            answers.map(move |(position, answer)| -> AnyAnswer {
+                Box::new((answer, extended.remove(&position)))
+            }),
+        ))
     }
 
     fn committed(&mut self) {

@@ -1,15 +1,16 @@
 //! Enrolling box office members and issuing their access keys.
 
 use super::{invalid_refusal, not_found_refusal};
-use crate::apply::{CommandResult, LedgerEntry};
+use crate::apply::{CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::ids::OfficeId;
+use crate::extended::{ExtendedOutcome, ExtendedRefusal};
+use crate::ids::{AccountId, OfficeId};
 use crate::office::member::{
     ClerkPermissions, HashedCredential, INVITATION_LIFETIME_MS, MAX_KEYS_PER_MEMBER, MEMBERS_MAX, Member,
     MemberCommand, OfficeRole, SIGN_IN_LIFETIME_MS,
 };
-use crate::office::rows::OfficeRows;
-use crate::office::{OfficeOutcome, OfficeRefusal};
+use crate::office::rows::{MemberCreator, OfficeRows};
+use crate::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
@@ -28,6 +29,7 @@ impl LedgerEntry<'_> {
             }
             MemberCommand::Dismiss(number) => {
                 self.tables.offices.delete_record::<Member>(office.0, (*number).into())?;
+                self.tables.offices.delete_record::<MemberCreator>(office.0, (*number).into())?;
                 Ok(Outcome::Done)
             }
             MemberCommand::SignIn { member, invitation, key } => {
@@ -41,6 +43,24 @@ impl LedgerEntry<'_> {
                 Ok(Outcome::Done)
             }
         }
+    }
+
+    pub(in crate::apply) fn enroll_with_creator(
+        &mut self,
+        office: OfficeId,
+        command: &MemberCommand,
+        creator: AccountId,
+    ) -> ExtendedCommandResult {
+        if !matches!(command, MemberCommand::Enrol { .. }) {
+            return Ok(Err(ExtendedRefusal::UnexpectedCreator));
+        }
+        let outcome = self.apply_office_command(office, &OfficeCommand::Member(command.clone()))?;
+        if let Outcome::Office(enrolled) = &outcome
+            && let OfficeOutcome::Member(number) = **enrolled
+        {
+            self.tables.offices.put_record(office.0, number.into(), &MemberCreator(creator))?;
+        }
+        Ok(Ok(ExtendedOutcome::Base(outcome)))
     }
 
     fn enroll_member(

@@ -106,6 +106,30 @@ fn earlier_versions_cannot_decode_a_draft() {
     }
 }
 
+#[test]
+fn organization_travels_with_its_extension_and_earlier_versions_still_decode_it() {
+    use marquee_state::organizations::{Organization, OrganizationExtension};
+
+    let record = Organization::implicit(OrganizationId(7), "Fox".to_owned());
+    let (mut extension, mut extensions) = (OrganizationExtension::default(), PublicExtensions::default());
+    extension.api_key_creators.insert(AccountId(8), AccountId(9));
+    extensions.set_organization(&record, extension.clone());
+    let change = PublicChange::Catalog(catalog::Change::Organization(Arc::new(record.clone())));
+    let body = encode_extended(&change, &extensions).unwrap();
+    assert_eq!(decode::<Organization>(&body), Some(record));
+
+    let copy = Arc::<CatalogCache>::default();
+    let cache = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
+    let receive = |index, body| {
+        let key = feed_key(kind::ORGANIZATION, 7);
+        cache.take(&[FeedObject { key, group: DIRECTORY_GROUP, version: feed_version(index), body }]);
+        copy.read().organizations().extension(OrganizationId(7)).clone()
+    };
+    assert_eq!(receive(5, Some(body)), extension);
+    assert_eq!(receive(4, encode_change(&change)), extension, "an older object changes nothing");
+    assert_eq!(receive(6, None), OrganizationExtension::default());
+}
+
 fn ephemeral_object(kind: u8, id: u128, body: Bytes) -> EphemeralObject {
     EphemeralObject { group: GroupId(2), key: feed_key(kind, id), seq: (1, 1), body }
 }

@@ -1,8 +1,8 @@
 //! Read queries that any node can send to a group's leader.
 //!
 //! A query is a type that implements [`ReadQuery`], which defines its result and how a replica reads it.
-//! [`NodeContext::query`] sends it to the leader. To add one, define the type and list it in `queries!`
-//! below. The names in that list are sent between nodes of different versions and must not change.
+//! [`NodeContext::query`] sends it to the leader. To add one, define the type and list it in [`extended`].
+//! The list in `queries!` below is closed. Its names are sent between nodes of different versions and must not change.
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
@@ -13,6 +13,7 @@ pub mod branches;
 pub mod dashboard;
 pub mod debts;
 pub mod demand;
+pub mod extended;
 pub mod kills;
 pub mod messages;
 pub mod orders;
@@ -311,20 +312,25 @@ impl Replica {
     /// # Errors
     /// If reading the state fails, or the group no longer has one of the venues or account shards.
     pub fn run_query(&self, query: Query) -> Result<Found, Failure> {
+        let state = self.snapshot_owning(query.sold(), query.shards())?;
+        query.read(self, &state)
+    }
+
+    /// Returns a snapshot, unless the group lacks one of these venues or account shards in it.
+    fn snapshot_owning(&self, venues: Vec<u32>, shards: Vec<u32>) -> Result<Snapshot, Failure> {
         let state = self.snapshot()?;
-        for venue in query.sold() {
+        for venue in venues {
             if !state.ledger()?.migration_state(venue)?.is_selling() {
                 return Err(Failure::Moved { group: self.id() });
             }
         }
-        let shards = query.shards();
         if !shards.is_empty() {
             let states = state.shards()?;
             if !shards.into_iter().all(|shard| states.is_readable(shard)) {
                 return Err(Failure::Moved { group: self.id() });
             }
         }
-        query.read(self, &state)
+        Ok(state)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Webhook queries, answered by the leader of the account's shard.
 
 use marquee_ledger::AccountId;
-use marquee_state::webhooks::{WebhookEventType, WebhookEventTypes};
+use marquee_state::webhooks::{EndpointId, WebhookEventType, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -24,5 +24,25 @@ impl ReadQuery for SubscribedEventsQuery {
         let endpoints = state.webhooks().endpoints(self.0)?;
         let is_wanted = |kind: &WebhookEventType| endpoints.iter().any(|endpoint| endpoint.kinds.has(*kind));
         Ok(WebhookEventType::ALL.into_iter().filter(is_wanted).collect())
+    }
+}
+
+/// Lists an account's webhook endpoints, oldest first, each with its creator if that is known.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct EndpointCreatorsQuery(pub AccountId);
+
+impl ReadQuery for EndpointCreatorsQuery {
+    type Answer = Vec<(EndpointId, Option<AccountId>)>;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let webhooks = state.webhooks();
+        let endpoints = webhooks.endpoints(self.0)?.into_iter();
+        endpoints
+            .map(|endpoint| Ok((endpoint.id, webhooks.extension(self.0, endpoint.id)?.creator)))
+            .collect()
     }
 }

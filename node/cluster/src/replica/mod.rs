@@ -27,8 +27,8 @@ use marquee_state::catalog::{self, Catalog, CatalogCache, SeatMap};
 use marquee_state::directory::{self, Directory};
 use marquee_state::levels;
 use marquee_state::machine::{
-    Answer, Command, CommitListener, GroupStateMachine, RegisteredPart, Subscribers, decode_command,
-    encode_command,
+    Answer, Command, CommitListener, ExtendedCommand, GroupStateMachine, LogAnswer, LogCommand,
+    RegisteredCommand, RegisteredPart, Subscribers, encode_command,
 };
 use marquee_state::messages::{self, Messages};
 use marquee_state::part::{CommandResult, Part};
@@ -178,7 +178,7 @@ impl Replica {
     #[compile_once]
     pub async fn submit_ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
         let again = request.key.is_some();
-        let answered = self.propose(&Command::Ledger(request), again).await?;
+        let answered = self.propose(&LogCommand::Base(Command::Ledger(request)), again).await?.base;
         if answered.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
@@ -199,11 +199,45 @@ impl Replica {
         command: P::Command,
     ) -> Result<CommandResult<P>, Failure> {
         let again = key.is_some() || P::may_repeat(&command);
-        let answer = self.propose(&P::command(key, command), again).await?;
+        let answer = self.propose(&LogCommand::Base(P::command(key, command)), again).await?.base;
         if answer.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
         P::decision(answer).map_err(|other| unexpected_answer(&other, self.0.id))
+    }
+
+    /// Submits an extended command of the ledger or of a part. If the owning group's feature level is too low for it,
+    /// submits its [fallback](LogCommand::fallback). `key` must be `None` for a part whose commands have no keys.
+    ///
+    /// # Errors
+    /// If there is no response, or [`Failure::TooNew`] if there is no fallback. A rejected command is returned as `Ok`.
+    pub async fn submit_extended<C: RegisteredCommand>(
+        &self,
+        key: Option<RequestKey>,
+        command: C,
+    ) -> Result<C::Answer, Failure> {
+        let answer = self.propose_with_fallback(key, command.into()).await?;
+        if answer.base.is_transient() {
+            return Err(Failure::Moved { group: self.0.id });
+        }
+        answer.into_answer_of::<C>().map_err(|other| unexpected_answer(&other, self.0.id))
+    }
+
+    #[compile_once]
+    async fn propose_with_fallback(
+        &self,
+        key: Option<RequestKey>,
+        command: ExtendedCommand,
+    ) -> Result<LogAnswer, Failure> {
+        let again = key.is_some() || command.is_idempotent();
+        let command = LogCommand::Extended(key, command);
+        let answer = self.propose(&command, again).await;
+        if matches!(answer, Err(Failure::TooNew { .. }))
+            && let Some(fallback) = command.fallback()
+        {
+            return self.propose(&fallback, again).await;
+        }
+        answer
     }
 
     /// Submits a catalog command, and waits for the created entities to reach this node's catalog.
@@ -299,14 +333,14 @@ impl Replica {
     ///
     /// A forwarded command follows a moving venue to its new group. A local rejection is returned to the
     /// caller instead, because the command may be based on local reads that are now stale.
-    async fn propose(&self, command: &Command, again: bool) -> Result<Answer, Failure> {
+    async fn propose(&self, command: &LogCommand, again: bool) -> Result<LogAnswer, Failure> {
         crate::audit_notes::note_command();
-        let (context, encoded) = (&self.0.context, encode_command(command));
-        let partition = Partition::from_command(command);
+        let (context, encoded) = (&self.0.context, command.encode());
+        let partition = command.partition();
         // Most commands are local, and need not allocate the much larger future that forwards them.
         if self.leads(context.owning_group(partition, self.0.id)) {
-            self.check_feature_level(command)?;
-            return self.propose_locally(encoded).await;
+            self.check_feature_level(command.level())?;
+            return self.propose_encoded(encoded).await;
         }
         self.forward(command, partition, encoded, again).await
     }
@@ -314,26 +348,27 @@ impl Replica {
     #[compile_once]
     async fn forward(
         &self,
-        command: &Command,
+        command: &LogCommand,
         partition: Partition,
         encoded: Bytes,
         again: bool,
-    ) -> Result<Answer, Failure> {
+    ) -> Result<LogAnswer, Failure> {
         let context = &self.0.context;
         let ask = || async {
             let group = context.owning_group(partition, self.0.id);
             if self.leads(group) {
-                return AttemptOutcome::Answered(match self.check_feature_level(command) {
-                    Ok(()) => self.propose_locally(encoded.clone()).await,
+                return AttemptOutcome::Answered(match self.check_feature_level(command.level()) {
+                    Ok(()) => self.propose_encoded(encoded.clone()).await,
                     Err(too_new) => Err(too_new),
                 });
             }
-            match context.send_command(group, encoded.clone(), again).await {
-                Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
+            match context.send_log_command(group, encoded.clone(), again).await {
+                Ok(answer) if answer.base.is_transient() => AttemptOutcome::Moved(Ok(answer)),
                 answered => AttemptOutcome::Answered(answered),
             }
         };
-        let traces = context.traces.to_attach(command);
+        let traces =
+            if let LogCommand::Base(base) = command { context.traces.to_attach(base) } else { Vec::new() };
         let deadline = move_retry::default_deadline();
         crate::trace::with_attached_traces(traces, retry_while_moving(&context.views, deadline, ask)).await
     }
@@ -357,11 +392,16 @@ impl Replica {
     /// # Errors
     /// If there is no response.
     pub async fn propose_forwarded(&self, command: Bytes) -> Result<Answer, Failure> {
-        match decode_command(&command) {
-            Some(read) => self.check_feature_level(&read)?,
+        Ok(self.check_and_propose(command).await?.base)
+    }
+
+    /// Like [`propose_forwarded`](Self::propose_forwarded), but keeps an extended answer.
+    pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<LogAnswer, Failure> {
+        match LogCommand::decode(&command) {
+            Some(read) => self.check_feature_level(read.level())?,
             None => return Err(Failure::TooNew { group: self.0.id, level: self.0.group.level() }),
         }
-        self.propose_locally(command).await
+        self.propose_encoded(command).await
     }
 
     /// Raises the group to this node's feature level, if it is lower. Call this on the leader once every
@@ -419,7 +459,7 @@ impl Replica {
             .filter(|replica| replica.is_leader() || context.home_client.is_standalone());
         match replica {
             Some(replica) => {
-                replica.check_feature_level(&command)?;
+                replica.check_feature_level(command.level())?;
                 replica.propose_locally(encode_command(&command)).await
             }
             None => context.send_command(group, encode_command(&command), true).await,
@@ -448,9 +488,9 @@ impl Replica {
         self.0.ledger.into()
     }
 
-    fn check_feature_level(&self, command: &Command) -> Result<(), Failure> {
+    fn check_feature_level(&self, required: Level) -> Result<(), Failure> {
         let level = self.0.group.level();
-        if levels::required_for_command(command) > level {
+        if required > level {
             return Err(Failure::TooNew { group: self.0.id, level });
         }
         Ok(())
@@ -462,7 +502,14 @@ impl Replica {
     /// If there is no response.
     #[compile_once]
     pub async fn propose_locally(&self, command: Bytes) -> Result<Answer, Failure> {
-        self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
+        Ok(self.propose_encoded(command).await?.base)
+    }
+
+    #[compile_once]
+    async fn propose_encoded(&self, command: Bytes) -> Result<LogAnswer, Failure> {
+        let proposed = self.0.group.propose_extended(command).await;
+        let (base, extended) = proposed.map_err(|error| from_propose_error(self.0.id, error))?;
+        Ok(extended.map_or_else(|| base.into(), LogAnswer::extended))
     }
 
     /// Resolves once local reads reflect every command that any node answered before this call. The first
@@ -580,7 +627,7 @@ impl Replica {
             seat_maps: catalog.seat_maps()?,
             away: catalog.venues_elsewhere()?,
         };
-        Ok(spread.publish_all(self.0.id, told, read_map)?)
+        Ok(spread.publish_all_extended(self.0.id, told, &snapshot.organizations().extensions()?, read_map)?)
     }
 
     /// Returns the time that a command proposed now would be evaluated at, in Unix milliseconds.

@@ -36,7 +36,8 @@ use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
 use super::images::ImageIndex;
 use super::tables::EntityKind;
-use crate::organizations::OrganizationIndex;
+use crate::machine::PublicExtensions;
+use crate::organizations::{OrganizationExtension, OrganizationIndex};
 use crate::reviews::RatingSummary;
 
 /// The number of ids that the Bloom filter is sized for. More ids raise the false positive rate, but never
@@ -50,7 +51,7 @@ pub struct CatalogCache {
     /// A Bloom filter that rejects unknown ids without locking the index. It can give false positives.
     ids: AtomicBloomFilter,
     index: RwLock<CatalogIndex>,
-    door: Mutex<Vec<Change>>,
+    door: Mutex<Vec<(Change, Option<Arc<OrganizationExtension>>)>>,
     waiting: AtomicBool,
 }
 
@@ -77,6 +78,11 @@ impl CatalogCache {
 
     /// Queues the changes of a commit. Does not wait for readers.
     pub fn publish(&self, changes: impl IntoIterator<Item = Change>) {
+        self.publish_extended(changes, &PublicExtensions::default());
+    }
+
+    /// Like [`publish`](Self::publish). Readers see a record and its extension change together.
+    pub fn publish_extended(&self, changes: impl IntoIterator<Item = Change>, extensions: &PublicExtensions) {
         let mut door = self.door.lock();
         for change in changes {
             match &change {
@@ -94,7 +100,8 @@ impl CatalogCache {
                 | Change::Organization(_)
                 | Change::OrganizationGone(_) => {}
             }
-            door.push(change);
+            let extension = extensions.organization(&change).cloned();
+            door.push((change, extension));
         }
         self.waiting.store(!door.is_empty(), Ordering::Release);
     }
@@ -115,7 +122,12 @@ impl CatalogCache {
             self.waiting.store(false, Ordering::Release);
             std::mem::take(&mut *door)
         };
-        changes.into_iter().for_each(|change| index.apply_change(change));
+        for (change, extension) in changes {
+            if let Change::Organization(record) = &change {
+                index.organizations.set_extension(record.id, extension);
+            }
+            index.apply_change(change);
+        }
         RwLockWriteGuard::downgrade(index)
     }
 

@@ -14,23 +14,29 @@
 //! them.
 
 mod command;
+mod extended;
 mod parts;
 mod placements;
 mod subscribers;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 pub use command::{decode_command, encode_command};
+pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
+use marquee_ledger::record::encode_extension;
 use marquee_ledger::{FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, Request, journal};
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
+use marquee_schema::Extends as _;
 use parts::Parts;
 pub use parts::{Answer, Command, RegisteredPart, news};
 use placements::PlacementTracker;
 use redb::WriteTransaction;
-pub use subscribers::{ChangePublisher, CommitListener, PublicChange, PublicSnapshot, Subscribers};
+pub use subscribers::{
+    ChangePublisher, CommitListener, PublicChange, PublicExtensions, PublicSnapshot, Subscribers,
+};
 
 use crate::accounts::Accounts;
 use crate::audit::Audit;
@@ -76,6 +82,8 @@ pub struct GroupStateMachine {
     ahead_ms: Arc<AtomicU64>,
     ledger_changes: Vec<marquee_ledger::Change>,
     public: Vec<(u64, PublicChange)>,
+    /// The extended answers of the last entry, by the position of their commands.
+    extended_answers: BTreeMap<usize, Bytes>,
     /// Whether messages were queued since the last commit.
     is_written: bool,
     /// Whether support e-mails became due since the last commit.
@@ -119,6 +127,7 @@ impl GroupStateMachine {
             ahead_ms: Arc::default(),
             ledger_changes: Vec::new(),
             public: Vec::new(),
+            extended_answers: BTreeMap::new(),
             is_written: false,
             is_answered: false,
             is_reported: false,
@@ -168,7 +177,8 @@ impl GroupStateMachine {
         // The journal has an entry for every change to the parts, so its last index dates the public data.
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
         let (stamp, away) = (index + catalog.change_stamp_offset(), catalog.venues_elsewhere());
-        self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away });
+        let extensions = self.parts.organizations.part.take_extensions();
+        self.publisher.opened_extended(self.group, PublicSnapshot { index, stamp, all, away }, &extensions);
         Ok(())
     }
 
@@ -196,28 +206,48 @@ impl GroupStateMachine {
             state,
         };
         let mut followed = 0;
-        for command in commands {
-            let answer = match decode_command(command) {
-                Some(command) if self.placed.is_venue_elsewhere(command.partition()) => Answer::Elsewhere,
-                Some(Command::Ledger(request)) => Answer::Ledger(ledger.apply(&request)?),
+        self.extended_answers.clear();
+        for (position, command) in commands.iter().enumerate() {
+            let answer: LogAnswer = match LogCommand::decode(command) {
+                Some(command) if self.placed.is_venue_elsewhere(command.partition()) => {
+                    Answer::Elsewhere.into()
+                }
+                Some(LogCommand::Base(Command::Ledger(request))) => {
+                    Answer::Ledger(ledger.apply(&request)?).into()
+                }
+                Some(LogCommand::Extended(key, ExtendedCommand::Ledger(command))) => {
+                    match ledger.apply_extended(key, &command)?.into_base() {
+                        Ok(base) => Answer::Ledger(base).into(),
+                        Err(extended) => LogAnswer::extended(encode_extension(&extended).into()),
+                    }
+                }
                 Some(command) => {
                     let mut sales = LedgerAdapter(&mut ledger);
                     let mut entry =
                         EntryContext { state, at: parts_at, level, sales: &mut sales, residents: &residents };
-                    self.parts.apply(&mut self.journal, &self.placed, &mut entry, &command)?
+                    let (journal, placed) = (&mut self.journal, &self.placed);
+                    match &command {
+                        LogCommand::Base(command) => {
+                            self.parts.apply(journal, placed, &mut entry, command)?.into()
+                        }
+                        LogCommand::Extended(key, command) => {
+                            self.parts.apply_extended(journal, placed, &mut entry, *key, command)?
+                        }
+                    }
                 }
                 None if level >= levels::STOP_ON_UNREADABLE => {
                     return Err(unreadable_command_error(at.index));
                 }
                 None => {
                     tracing::error!(index = at.index, "a command of the log cannot be read");
-                    Answer::Unreadable
+                    Answer::Unreadable.into()
                 }
             };
             let directory = &self.parts.directory.changes;
             self.placed.apply_changes(&directory[followed..]);
             followed = directory.len();
-            answers.push(answer);
+            answers.push(answer.base);
+            self.extended_answers.extend(answer.extended.map(|encoded| (position, encoded)));
         }
         self.journal.finish(state, &[])?;
         ledger.finish(&mut self.ledger_changes)?;
@@ -282,9 +312,14 @@ impl marquee_replication::Machine for GroupStateMachine {
         self.apply_entry(state, at, commands, answers).map_err(MachineError::from)
     }
 
+    fn take_extended_answers(&mut self) -> BTreeMap<usize, Bytes> {
+        std::mem::take(&mut self.extended_answers)
+    }
+
     fn committed(&mut self) {
         if !self.public.is_empty() {
-            self.publisher.committed(self.group, std::mem::take(&mut self.public));
+            let extensions = self.parts.organizations.part.take_extensions();
+            self.publisher.committed_extended(self.group, std::mem::take(&mut self.public), &extensions);
         }
         if !self.ledger_changes.is_empty() {
             for listener in &self.listeners {

@@ -3,15 +3,16 @@
 //! Each part has one entry in the list below. The macro generates its command and answer variants, and the
 //! code that visits its tables and applies its commands.
 
+use bytes::Bytes;
 use marquee_ledger::journal::KeyLookup;
-use marquee_ledger::record::encode_without_checksum;
+use marquee_ledger::record::{encode_without_checksum, is_extension};
 use marquee_ledger::{FatalError, Journal, Request, RequestKey};
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use redb::{ReadTransaction, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
-use super::PublicChange;
 use super::placements::PlacementTracker;
+use super::{LogAnswer, PublicChange};
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 use crate::{
@@ -91,14 +92,15 @@ macro_rules! parts {
             /// From the parts' journal: the idempotency key was already used for a different request.
             #[stored(since = 0)]
             KeyReused,
-            /// Only below feature level 1: this version cannot decode the command. Nothing was changed.
+            /// Below feature level 1: this version cannot decode the command. Nothing was changed. Also the
+            /// placeholder for an [extended answer](LogAnswer).
             #[stored(since = 0)]
             Unreadable,
         }
 
         /// The stored form of an answer.
         #[derive(Stored, Deserialize)]
-        enum Kept {
+        pub(super) enum Kept {
             $(#[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
         }
 
@@ -146,7 +148,7 @@ macro_rules! parts {
 
             /// The feature level that a group needs for this command.
             #[must_use]
-            pub fn level(&self) -> marquee_replication::Level {
+            pub fn level(&self) -> Level {
                 self.required_level()
             }
         }
@@ -283,7 +285,7 @@ parts! {
     audit::Audit(audit::Command)
 }
 
-fn wrong_part_error() -> FatalError {
+pub(super) fn wrong_part_error() -> FatalError {
     FatalError::Contradiction { what: "a command came to a part that it is not of".to_owned() }
 }
 
@@ -302,63 +304,92 @@ where
     Kept: From<CommandResult<P>>,
 {
     let Some((key, command)) = P::asked(command) else { return Err(wrong_part_error()) };
-    if let Some(answered) = find_recorded_answer(journal, entry.state, key)? {
-        return Ok(answered);
-    }
-    if is_moved {
-        return Ok(Answer::Shards(Err(shards::Refusal::Moved)));
-    }
-    let owner = P::partition(command);
-    if placed.is_owned_elsewhere(owner) {
-        return Ok(Answer::Elsewhere);
+    let mut scope = CommandScope { journal, key, owner: P::partition(command), level: entry.level };
+    if let Some(answer) = scope.early_answer(entry.state, placed, is_moved)? {
+        // Only an extended command can have stored an extended result under this key.
+        return Ok(if answer.extended.is_some() { Answer::KeyReused } else { answer.base });
     }
     let decision = held.part.apply(entry, command, &mut held.changes)?;
-    if decision.as_ref().is_err_and(P::is_transient) {
-        return Ok(Kept::from(decision).into());
-    }
     if decision.is_ok()
         && let Some((venue, answers)) = P::brings(command)
     {
         for kept in answers {
-            match journal.find(entry.state, kept.key)? {
-                KeyLookup::Nothing => journal.record(kept.key, venue, &kept.answer.0),
+            match scope.journal.find(entry.state, kept.key)? {
+                KeyLookup::Nothing => scope.journal.record(kept.key, venue, &kept.answer.0),
                 KeyLookup::Answered { .. } | KeyLookup::Reused => {}
             }
         }
     }
-    let was_refused = decision.is_err();
-    let kept = Kept::from(decision);
-    let journal_owner = match owner {
-        Partition::Shard(shard) if entry.level >= levels::SHARD_MOVES => shards::journal_owner(shard),
-        Partition::Shard(_) | Partition::Here | Partition::Venue(_) | Partition::Directory => owner.venue(),
-    };
-    match key {
-        Some(key) => journal.record(key, journal_owner, &encode_without_checksum(&kept)),
-        // A refused command without a key changed nothing, and its answer will never be looked up.
-        None if was_refused => {}
-        None => {
-            let mut hash = [0; 16];
-            blake3::Hasher::new().update(&encode_without_checksum(command)).finalize_xof().fill(&mut hash);
-            journal.record_unkeyed(u128::from_le_bytes(hash), &encode_without_checksum(&kept));
-        }
-    }
-    Ok(kept.into())
+    Ok(scope.record_result::<P>(command, decision))
 }
 
-/// Returns the answer recorded for an idempotency key, if any.
-fn find_recorded_answer(
-    journal: &Journal,
-    state: &WriteTransaction,
-    key: Option<RequestKey>,
-) -> Result<Option<Answer>, FatalError> {
-    let Some(key) = key else { return Ok(None) };
-    Ok(match journal.find(state, key)? {
-        KeyLookup::Nothing => None,
-        KeyLookup::Reused => Some(Answer::KeyReused),
-        KeyLookup::Answered { answer, .. } => {
-            let kept: Kept = rmp_serde::from_slice(&answer)
-                .map_err(|error| FatalError::Damaged { what: error.to_string() })?;
-            Some(kept.into())
+/// The steps before and after a part applies one command.
+pub(super) struct CommandScope<'j> {
+    pub(super) journal: &'j mut Journal,
+    pub(super) key: Option<RequestKey>,
+    pub(super) owner: Partition,
+    pub(super) level: Level,
+}
+
+impl CommandScope<'_> {
+    /// Returns an answer if the command must not be applied, because its key is known or its owner is elsewhere.
+    pub(super) fn early_answer(
+        &self,
+        state: &WriteTransaction,
+        placed: &PlacementTracker,
+        is_moved: bool,
+    ) -> Result<Option<LogAnswer>, FatalError> {
+        let answer = match self.key.map_or(Ok(KeyLookup::Nothing), |key| self.journal.find(state, key))? {
+            KeyLookup::Answered { answer, .. } if is_extension(&answer) => {
+                return Ok(Some(LogAnswer::extended(Bytes::copy_from_slice(&answer))));
+            }
+            KeyLookup::Answered { answer, .. } => rmp_serde::from_slice::<Kept>(&answer)
+                .map_err(|error| FatalError::Damaged { what: error.to_string() })?
+                .into(),
+            KeyLookup::Reused => Answer::KeyReused,
+            KeyLookup::Nothing if is_moved => Answer::Shards(Err(shards::Refusal::Moved)),
+            KeyLookup::Nothing if placed.is_owned_elsewhere(self.owner) => Answer::Elsewhere,
+            KeyLookup::Nothing => return Ok(None),
+        };
+        Ok(Some(answer.into()))
+    }
+
+    /// Journals a result, unless it is a temporary refusal.
+    pub(super) fn record_result<P: Part>(
+        &mut self,
+        command: &impl Serialize,
+        result: CommandResult<P>,
+    ) -> Answer
+    where
+        Kept: From<CommandResult<P>>,
+    {
+        let (is_refused, is_transient) = (result.is_err(), result.as_ref().is_err_and(P::is_transient));
+        let kept = Kept::from(result);
+        if !is_transient {
+            self.record(command, is_refused, &encode_without_checksum(&kept));
         }
-    })
+        kept.into()
+    }
+
+    pub(super) fn record(&mut self, command: &impl Serialize, is_refused: bool, answer: &[u8]) {
+        let journal_owner = match self.owner {
+            Partition::Shard(shard) if self.level >= levels::SHARD_MOVES => shards::journal_owner(shard),
+            Partition::Shard(_) | Partition::Here | Partition::Venue(_) | Partition::Directory => {
+                self.owner.venue()
+            }
+        };
+        match self.key {
+            Some(key) => self.journal.record(key, journal_owner, answer),
+            // A refused command without a key changed nothing, and its answer will never be looked up.
+            None if is_refused => {}
+            None => {
+                let mut hash = [0; 16];
+                blake3::Hasher::new()
+                    .update(&encode_without_checksum(command))
+                    .finalize_xof()
+                    .fill(&mut hash);
+                self.journal.record_unkeyed(u128::from_le_bytes(hash), answer);
+            }
+        }
+    }
 }

@@ -1,11 +1,12 @@
 //! Subscribers that are notified of committed changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_replication::GroupId;
 
 use crate::accounts::{self, Revocations};
+use crate::organizations::{Organization, OrganizationExtension, OrganizationId};
 use crate::{catalog, directory};
 
 /// Receives notifications of commits. Called on the commit thread, so it must not block.
@@ -32,6 +33,42 @@ pub trait ChangePublisher: Send + Sync {
 
     /// Called with committed changes in order, each with the sequence number of the log entry that caused it.
     fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>);
+
+    /// Like [`opened`](Self::opened), with the extensions of the records. The state machine calls this method.
+    fn opened_extended(&self, group: GroupId, opened: PublicSnapshot, _extensions: &PublicExtensions) {
+        self.opened(group, opened);
+    }
+
+    /// Like [`committed`](Self::committed), with the extensions of the records. The state machine calls this method.
+    fn committed_extended(
+        &self,
+        group: GroupId,
+        changes: Vec<(u64, PublicChange)>,
+        _extensions: &PublicExtensions,
+    ) {
+        self.committed(group, changes);
+    }
+}
+
+/// The data that accompanies a list of [`PublicChange`]s, because their exhaustive types cannot hold it.
+#[derive(Debug, Clone, Default)]
+pub struct PublicExtensions {
+    /// By id and version, because a list can have several versions of an organization.
+    organizations: BTreeMap<(OrganizationId, u64), Arc<OrganizationExtension>>,
+}
+
+impl PublicExtensions {
+    /// Sets the extension of this version of an organization.
+    pub fn set_organization(&mut self, record: &Organization, extension: OrganizationExtension) {
+        self.organizations.insert((record.id, record.version), Arc::new(extension));
+    }
+
+    /// Returns the extension of the organization that `change` stores, unless it is empty.
+    #[must_use]
+    pub fn organization(&self, change: &catalog::Change) -> Option<&Arc<OrganizationExtension>> {
+        let catalog::Change::Organization(record) = change else { return None };
+        self.organizations.get(&(record.id, record.version)).filter(|extension| !extension.is_empty())
+    }
 }
 
 /// The complete public data of a group's state.

@@ -1,16 +1,19 @@
 //! The organizations in a node's catalog copy.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use marquee_ledger::{AccountId, OrganizationId};
 
 use super::entity::{ApiKey, Membership, Organization, OrganizationStatus};
+use super::extension::OrganizationExtension;
 
 /// All stored organizations, indexed by id and by member.
 #[derive(Debug, Default)]
 pub struct OrganizationIndex {
     by_id: BTreeMap<OrganizationId, Arc<Organization>>,
+    /// The extensions that are not empty.
+    extensions: BTreeMap<OrganizationId, Arc<OrganizationExtension>>,
     /// The organizations of each member and API key.
     by_member: BTreeSet<(AccountId, OrganizationId)>,
     suspended: BTreeSet<OrganizationId>,
@@ -21,6 +24,13 @@ impl OrganizationIndex {
     #[must_use]
     pub fn get(&self, id: OrganizationId) -> Option<&Arc<Organization>> {
         self.by_id.get(&id)
+    }
+
+    /// Returns an organization's extension, which is empty if none is stored.
+    #[must_use]
+    pub fn extension(&self, id: OrganizationId) -> &OrganizationExtension {
+        static EMPTY: LazyLock<OrganizationExtension> = LazyLock::new(OrganizationExtension::default);
+        self.extensions.get(&id).map_or(&*EMPTY, Arc::as_ref)
     }
 
     /// Iterates over all records, oldest first.
@@ -56,7 +66,7 @@ impl OrganizationIndex {
     /// Adds or replaces a record.
     pub fn insert(&mut self, organization: Arc<Organization>) {
         let id = organization.id;
-        self.remove(id);
+        self.remove_record(id);
         if organization.status == OrganizationStatus::Suspended {
             self.suspended.insert(id);
         }
@@ -64,7 +74,23 @@ impl OrganizationIndex {
         self.by_id.insert(id, organization);
     }
 
+    pub(crate) fn set_extension(
+        &mut self,
+        id: OrganizationId,
+        extension: Option<Arc<OrganizationExtension>>,
+    ) {
+        match extension {
+            Some(extension) => self.extensions.insert(id, extension),
+            None => self.extensions.remove(&id),
+        };
+    }
+
     pub(crate) fn remove(&mut self, id: OrganizationId) {
+        self.set_extension(id, None);
+        self.remove_record(id);
+    }
+
+    fn remove_record(&mut self, id: OrganizationId) {
         self.suspended.remove(&id);
         if let Some(previous) = self.by_id.remove(&id) {
             previous.memberships().for_each(|(member, _access)| _ = self.by_member.remove(&(member, id)));

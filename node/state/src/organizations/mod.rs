@@ -7,6 +7,8 @@
 mod access;
 pub mod command;
 mod entity;
+mod extended;
+mod extension;
 mod index;
 mod part;
 mod permissions;
@@ -23,6 +25,8 @@ pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
 };
+pub use extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
+pub use extension::OrganizationExtension;
 pub use index::OrganizationIndex;
 pub use marquee_ledger::OrganizationId;
 pub use part::Organizations;

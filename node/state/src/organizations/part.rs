@@ -13,18 +13,23 @@ use super::command::{
     MEMBERS_MAX, ORGANIZATIONS_PER_ACCOUNT_MAX, Outcome, Refusal, SHARES_MAX,
 };
 use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus};
+use super::extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
+use super::extension::OrganizationExtension;
 use super::permissions::{MemberRole, Permission};
 use super::tables::{Snapshot, TableNames, Tables};
 use crate::accounts::EmailAddress;
 use crate::catalog;
 use crate::directory::TokenHash;
-use crate::machine::PublicChange;
+use crate::levels;
+use crate::machine::{PublicChange, PublicExtensions};
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 
 /// The organizations of the cluster.
 pub struct Organizations {
     names: TableNames,
+    /// The extensions of the records that were reported as changes, until they are published.
+    extensions: PublicExtensions,
 }
 
 impl Organizations {
@@ -34,7 +39,39 @@ impl Organizations {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace) }
+        Self { names: TableNames::new(namespace), extensions: PublicExtensions::default() }
+    }
+
+    pub(crate) fn take_extensions(&mut self) -> PublicExtensions {
+        std::mem::take(&mut self.extensions)
+    }
+
+    pub(crate) fn apply_extended(
+        &mut self,
+        entry: &EntryContext<'_>,
+        command: &ExtendedCommand,
+        changes: &mut Vec<Arc<Organization>>,
+    ) -> Result<ExtendedResult, FatalError> {
+        match self.context(entry, changes)?.apply_extended(command) {
+            Ok(result) => Ok(result),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(ExtendedRefusal::Base(refusal))),
+            Err(ApplyError::Fatal(error)) => Err(error),
+        }
+    }
+
+    fn context<'t, 'c>(
+        &'c mut self,
+        entry: &EntryContext<'t>,
+        changes: &'c mut Vec<Arc<Organization>>,
+    ) -> Result<ApplyContext<'t, 'c>, FatalError> {
+        Ok(ApplyContext {
+            tables: Tables::open(entry.state, &self.names, entry.level)?,
+            now_ms: entry.at.now_ms,
+            level: entry.level,
+            changes,
+            extensions: &mut self.extensions,
+            outcome: Outcome { versions: Vec::new(), api_key: None },
+        })
     }
 }
 
@@ -46,6 +83,7 @@ impl Part for Organizations {
 
     fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Self::Change>) -> Result<(), FatalError> {
         all.extend(self.names.load(state)?);
+        self.extensions = self.names.load_extensions(state, all)?;
         Ok(())
     }
 
@@ -59,12 +97,7 @@ impl Part for Organizations {
         command: &Command,
         changes: &mut Vec<Self::Change>,
     ) -> Result<CommandResult<Self>, FatalError> {
-        let mut context = ApplyContext {
-            tables: Tables::open(entry.state, &self.names)?,
-            now_ms: entry.at.now_ms,
-            changes,
-            outcome: Outcome { versions: Vec::new(), api_key: None },
-        };
+        let mut context = self.context(entry, changes)?;
         match context.apply(command) {
             Ok(()) => Ok(Ok(context.outcome)),
             Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
@@ -93,7 +126,11 @@ impl Part for Organizations {
     }
 }
 
+/// A record with version 0 is not stored, so reporting one publishes the organization's deletion.
 fn public_change(record: Arc<Organization>) -> PublicChange {
+    if record.version == 0 {
+        return PublicChange::Catalog(catalog::Change::OrganizationGone(record.id));
+    }
     PublicChange::Catalog(catalog::Change::Organization(record))
 }
 
@@ -108,7 +145,9 @@ enum ApplyError {
 struct ApplyContext<'t, 'c> {
     tables: Tables<'t>,
     now_ms: u64,
+    level: Level,
     changes: &'c mut Vec<Arc<Organization>>,
+    extensions: &'c mut PublicExtensions,
     outcome: Outcome,
 }
 
@@ -120,25 +159,63 @@ impl ApplyContext<'_, '_> {
                 let id = OrganizationId::from_owner(self.tables.next_id(self.now_ms, owner.partition())?);
                 let mut record = Organization { status: *status, ..Organization::new(id, *owner) };
                 profile.iter().for_each(|field| field.apply_to(&mut record.profile));
-                self.store(record, Vec::new())
+                self.store(record, OrganizationExtension::default(), Vec::new())
             }
             Command::Change { organization, implicit_name, by, edit } => {
-                let implicit =
-                    || implicit_name.clone().map(|name| Organization::implicit(*organization, name));
-                let mut record =
-                    self.tables.get(*organization)?.or_else(implicit).ok_or(Refusal::UnknownOrganization)?;
-                if let Some(by) = by {
-                    check_permission(&record, *by, edit)?;
+                let mut record = self.load(*organization, implicit_name.as_deref())?;
+                if let Some(by) = *by {
+                    check_permission(&record, by, edit.permission(), **edit == Edit::RemoveMember(by))?;
                 }
+                let mut extension = self.tables.extension(*organization)?;
                 let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
                 self.edit(&mut record, &mut invitations, *by, edit)?;
-                self.store(record, invitations)
+                if let Some(by) = *by
+                    && self.level >= levels::EXTENSIONS
+                {
+                    self.record_creator(&mut extension, by);
+                }
+                self.store(record, extension, invitations)
             }
             Command::Accept { organization, hash, account, email } => {
                 self.accept(*organization, hash, *account, email)
             }
             Command::ForgetAccount(account) => self.forget_account(*account),
         }
+    }
+
+    /// `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
+    fn apply_extended(mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
+        match command {
+            ExtendedCommand::Change { organization, implicit_name, by, edit } => {
+                let mut record = self.load(*organization, implicit_name.as_deref())?;
+                if let Some(by) = *by {
+                    check_permission(&record, by, edit.permission(), false)?;
+                }
+                let mut extension = self.tables.extension(*organization)?;
+                let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
+                match &**edit {
+                    ExtendedEdit::WithCreator { edit, creator } => {
+                        if !matches!(**edit, Edit::CreateApiKey { .. }) {
+                            return Ok(Err(ExtendedRefusal::UnexpectedCreator));
+                        }
+                        self.edit(&mut record, &mut invitations, *by, edit)?;
+                        self.record_creator(&mut extension, *creator);
+                    }
+                }
+                self.store(record, extension, invitations)?;
+            }
+        }
+        Ok(Ok(ExtendedOutcome::Base(self.outcome)))
+    }
+
+    fn load(&self, id: OrganizationId, implicit_name: Option<&str>) -> Result<Organization, ApplyError> {
+        let implicit = || implicit_name.map(|name| Organization::implicit(id, name.to_owned()));
+        Ok(self.tables.get(id)?.or_else(implicit).ok_or(Refusal::UnknownOrganization)?)
+    }
+
+    /// Records the creator of the credential that the current command has created, if any.
+    fn record_creator(&self, extension: &mut OrganizationExtension, creator: AccountId) {
+        extension.api_key_creators.extend(self.outcome.api_key.map(|key| (key, creator)));
     }
 
     fn edit(
@@ -252,7 +329,7 @@ impl ApplyContext<'_, '_> {
         ensure(record.members.len() < MEMBERS_MAX, Refusal::TooManyMembers)?;
         self.check_may_join(account)?;
         record.members.push(Member { account, membership: invitation.membership, joined_ms: self.now_ms });
-        self.store(record, invitations)
+        self.store(record, self.tables.extension(id)?, invitations)
     }
 
     fn forget_account(&mut self, account: AccountId) -> Result<(), ApplyError> {
@@ -275,7 +352,8 @@ impl ApplyContext<'_, '_> {
                     record.profile = OrganizationProfile::default();
                 }
             }
-            self.store(record, invitations)?;
+            let extension = self.tables.extension(record.id)?;
+            self.store(record, extension, invitations)?;
         }
         Ok(())
     }
@@ -285,10 +363,11 @@ impl ApplyContext<'_, '_> {
         Ok(ensure(count < ORGANIZATIONS_PER_ACCOUNT_MAX, Refusal::TooManyOrganizations)?)
     }
 
-    /// Stores a record with its invitations, and publishes it if it has changed.
+    /// Stores a record with its extension and invitations, and publishes it if it has changed.
     fn store(
         &mut self,
         mut record: Organization,
+        mut extension: OrganizationExtension,
         mut invitations: Vec<Invitation>,
     ) -> Result<(), ApplyError> {
         let is_owner = |account| {
@@ -297,25 +376,32 @@ impl ApplyContext<'_, '_> {
         invitations.retain(|open| open.by.is_none_or(is_owner));
         self.tables.put_invitations(record.id, &invitations)?;
         let before = self.tables.get(record.id)?;
-        let is_changed = before.as_ref() != Some(&record);
+        extension.prune(&record);
+        let is_changed = before.as_ref() != Some(&record) || self.tables.extension(record.id)? != extension;
         record.version += u64::from(is_changed);
         self.outcome.versions.push((record.id, record.version));
         if is_changed {
             self.tables.put(before.as_ref(), &record)?;
+            self.tables.put_extension(record.id, &extension)?;
+            self.extensions.set_organization(&record, extension);
             self.changes.push(Arc::new(record));
         }
         Ok(())
     }
 }
 
-fn check_permission(record: &Organization, by: AccountId, edit: &Edit) -> Result<(), Refusal> {
+fn check_permission(
+    record: &Organization,
+    by: AccountId,
+    permission: Option<Permission>,
+    is_leaving: bool,
+) -> Result<(), Refusal> {
     let (_id, membership) =
         record.memberships().find(|(id, _access)| *id == by).ok_or(Refusal::NotAllowed)?;
-    let permission = edit.permission().ok_or(Refusal::NotAllowed)?;
+    let permission = permission.ok_or(Refusal::NotAllowed)?;
     if matches!(permission, Permission::ManageTeam | Permission::ManagePayouts) {
         ensure(record.member(by).is_some(), Refusal::NotByApiKey)?;
     }
-    let is_leaving = *edit == Edit::RemoveMember(by);
     ensure(
         is_leaving || (membership.role.has(permission) && membership.venues.is_empty()),
         Refusal::NotAllowed,

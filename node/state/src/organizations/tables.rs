@@ -3,6 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `organizations_records` | organization id | [`Organization`] |
+//! | `organizations_extensions` | organization id | [`OrganizationExtension`], unless it is empty; from feature level 13 on |
 //! | `organizations_invitations` | organization id | its open [`Invitation`]s, oldest first |
 //! | `organizations_members` | account id, organization id | none; indexes the teams |
 //! | `organizations_payout_accounts` | gateway, the gateway's account id | organization id |
@@ -14,11 +15,14 @@
 use std::sync::Arc;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, OrganizationId, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, Level, OrganizationId, TableVisitor};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle as _, WriteTransaction};
 
 use super::command::Invitation;
 use super::entity::{Organization, PayoutAccount};
+use super::extension::OrganizationExtension;
+use crate::levels;
+use crate::machine::PublicExtensions;
 use crate::tables::read_table;
 
 type RecordBytes = &'static [u8];
@@ -29,6 +33,7 @@ const COUNTER_FLAG: u64 = 1 << 39;
 
 pub(super) struct TableNames {
     records: String,
+    extensions: String,
     invitations: String,
     members: String,
     payout_accounts: String,
@@ -40,6 +45,7 @@ impl TableNames {
         let name = |table: &str| format!("{namespace}/organizations_{table}");
         Self {
             records: name("records"),
+            extensions: name("extensions"),
             invitations: name("invitations"),
             members: name("members"),
             payout_accounts: name("payout_accounts"),
@@ -52,7 +58,8 @@ impl TableNames {
         visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.invitations))?;
         visitor.table::<(u128, u128), ()>(TableDefinition::new(&self.members))?;
         visitor.table::<PayoutKey, u128>(TableDefinition::new(&self.payout_accounts))?;
-        visitor.table::<(), u64>(TableDefinition::new(&self.counter))
+        visitor.table::<(), u64>(TableDefinition::new(&self.counter))?;
+        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.extensions))
     }
 
     /// Reads all records without creating a table.
@@ -62,6 +69,34 @@ impl TableNames {
         }
         decode_all(&state.open_table(TableDefinition::<u128, RecordBytes>::new(&self.records))?)
     }
+
+    /// Reads the extensions of `records` without creating a table.
+    pub(super) fn load_extensions(
+        &self,
+        state: &WriteTransaction,
+        records: &[Arc<Organization>],
+    ) -> Result<PublicExtensions, FatalError> {
+        if !state.list_tables()?.any(|table| table.name() == self.extensions) {
+            return Ok(PublicExtensions::default());
+        }
+        read_extensions(
+            &state.open_table(TableDefinition::<u128, RecordBytes>::new(&self.extensions))?,
+            records,
+        )
+    }
+}
+
+fn read_extensions(
+    table: &impl ReadableTable<u128, RecordBytes>,
+    records: &[Arc<Organization>],
+) -> Result<PublicExtensions, FatalError> {
+    let mut extensions = PublicExtensions::default();
+    for record in records {
+        if let Some(row) = table.get(record.id.0)? {
+            extensions.set_organization(record, decode(row.value())?);
+        }
+    }
+    Ok(extensions)
 }
 
 fn decode_all(records: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Arc<Organization>>, FatalError> {
@@ -71,6 +106,8 @@ fn decode_all(records: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Arc
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
     records: Table<'t, u128, RecordBytes>,
+    /// `None` below feature level 13.
+    extensions: Option<Table<'t, u128, RecordBytes>>,
     invitations: Table<'t, u128, RecordBytes>,
     members: Table<'t, (u128, u128), ()>,
     payout_accounts: Table<'t, PayoutKey, u128>,
@@ -78,9 +115,16 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &TableNames,
+        level: Level,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
             records: state.open_table(TableDefinition::new(&names.records))?,
+            extensions: (level >= levels::EXTENSIONS)
+                .then(|| state.open_table(TableDefinition::new(&names.extensions)))
+                .transpose()?,
             invitations: state.open_table(TableDefinition::new(&names.invitations))?,
             members: state.open_table(TableDefinition::new(&names.members))?,
             payout_accounts: state.open_table(TableDefinition::new(&names.payout_accounts))?,
@@ -90,6 +134,24 @@ impl<'t> Tables<'t> {
 
     pub(super) fn get(&self, id: OrganizationId) -> Result<Option<Organization>, FatalError> {
         self.records.get(id.0)?.map(|record| decode(record.value())).transpose()
+    }
+
+    pub(super) fn extension(&self, id: OrganizationId) -> Result<OrganizationExtension, FatalError> {
+        let row = self.extensions.as_ref().map(|table| table.get(id.0)).transpose()?.flatten();
+        Ok(row.map(|row| decode(row.value())).transpose()?.unwrap_or_default())
+    }
+
+    pub(super) fn put_extension(
+        &mut self,
+        id: OrganizationId,
+        extension: &OrganizationExtension,
+    ) -> Result<(), FatalError> {
+        match &mut self.extensions {
+            Some(table) if extension.is_empty() => _ = table.remove(id.0)?,
+            Some(table) => _ = table.insert(id.0, encode(extension).as_slice())?,
+            None => debug_assert!(extension.is_empty(), "an extension was set below its feature level"),
+        }
+        Ok(())
     }
 
     /// Stores a record, and updates the indexes. `before` is the record that it replaces.
@@ -192,6 +254,14 @@ impl<'s> Snapshot<'s> {
     pub fn all(&self) -> Result<Vec<Arc<Organization>>, FatalError> {
         let table = read_table::<u128, RecordBytes>(self.state, &self.names.records)?;
         table.map_or(Ok(Vec::new()), |table| decode_all(&table))
+    }
+
+    /// Returns the extensions of [`all`](Self::all) records.
+    pub fn extensions(&self) -> Result<PublicExtensions, FatalError> {
+        match read_table::<u128, RecordBytes>(self.state, &self.names.extensions)? {
+            Some(table) => read_extensions(&table, &self.all()?),
+            None => Ok(PublicExtensions::default()),
+        }
     }
 
     /// Returns an organization's invitations that are open at `now_ms`, oldest first.

@@ -53,6 +53,7 @@ pub struct ShardState {
 #[stored(since = 10, fields = 3)]
 pub struct ShardBatch {
     /// The name of the table that `rows` belong to, without the group's namespace.
+    #[stored(level = super::rows::table_level)]
     pub table: String,
     /// Keys and values, as stored.
     pub rows: Vec<(Blob, Blob)>,

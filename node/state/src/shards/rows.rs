@@ -11,12 +11,13 @@ use std::sync::Arc;
 
 use marquee_ledger::migration::Blob;
 use marquee_ledger::record::decode;
-use marquee_ledger::{AccountId, FatalError, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, Level, TableVisitor};
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value, WriteTransaction};
 
 use super::command::ShardBatch;
 use crate::accounts::{Account, Accounts};
 use crate::audit::Audit;
+use crate::levels;
 use crate::messages::Messages;
 use crate::messages::quotas::{FIRST_RECIPIENT_KIND, QUOTA_SHARD};
 use crate::part::Part;
@@ -97,6 +98,7 @@ pub(super) const TABLES: &[(&str, Owner)] = &[
     ("support_letters", Owner::Shard(0)),
     ("support_queue", Owner::Id(9)),
     (ENDPOINTS_TABLE, Owner::Shard(0)),
+    ("webhooks_extensions", Owner::Shard(0)),
     ("webhooks_deliveries", Owner::Endpoint(0)),
     ("webhooks_waiting", Owner::Endpoint(0)),
     ("webhooks_log", Owner::Endpoint(0)),
@@ -105,6 +107,15 @@ pub(super) const TABLES: &[(&str, Owner)] = &[
     ("audit_ids", Owner::Id(0)),
     ("audit_ages", Owner::Id(8)),
 ];
+
+/// Returns the feature level that a destination needs for a table's rows. The source's level can rise after the
+/// destination has checked it.
+pub(super) fn table_level(table: &str) -> Level {
+    match table {
+        "webhooks_extensions" => levels::EXTENSIONS,
+        _ => Level::FIRST,
+    }
+}
 
 fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
     bytes.get(offset..)?.first_chunk().copied()

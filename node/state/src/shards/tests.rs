@@ -22,7 +22,7 @@ use crate::audit::{self, Audit, AuditEntry, Capacity};
 use crate::directory::{self, DIRECTORY_GROUP, Directory, GroupKind, NodeDescription};
 use crate::levels;
 use crate::machine::{
-    self, Answer, GroupStateMachine, RegisteredPart, Subscribers, encode_command, parts_journal_name,
+    self, Answer, GroupStateMachine, LogCommand, RegisteredPart, Subscribers, parts_journal_name,
 };
 use crate::messages::{self, MessageDraft, MessageId, MessageSubject, Messages};
 use crate::part::CommandResult;
@@ -82,10 +82,14 @@ impl Group {
     }
 
     fn apply(&mut self, command: &machine::Command) -> Answer {
+        self.apply_log_command(&LogCommand::Base(command.clone()))
+    }
+
+    fn apply_log_command(&mut self, command: &LogCommand) -> Answer {
         self.index += 1;
         let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
         let at = EntryPosition { index: self.index, now_ms: NOW_MS, level: levels::LATEST };
-        self.machine.apply(&write, at, &[encode_command(command)], &mut answers).unwrap();
+        self.machine.apply(&write, at, &[command.encode()], &mut answers).unwrap();
         write.commit().unwrap();
         answers.remove(0)
     }
@@ -154,7 +158,9 @@ impl Group {
         let (id, kind) = (EndpointId(!account.0), WebhookEventType::BookingPaid);
         let (url, kinds) = ("https://example.com/".to_owned(), [kind].into_iter().collect());
         let secret = webhooks::Secret([1; 32]);
-        self.submit::<Webhooks>(webhooks::Command::Add { account, id, url, kinds, secret }).unwrap();
+        let command = Box::new(webhooks::Command::Add { account, id, url, kinds, secret });
+        let add = webhooks::ExtendedCommand::WithCreator { command, creator: account };
+        Webhooks::decision(self.apply_log_command(&LogCommand::Extended(None, add.into()))).unwrap().unwrap();
         let event = WebhookEvent {
             kind,
             at_ms: 7,
@@ -302,6 +308,18 @@ fn shard_moves_with_its_data_and_never_has_two_owners() {
     assert!(!source.accepts_writes(ann));
     assert_eq!((source.row_counts(), destination.row_counts()), (only_other.clone(), only_other));
     assert!(destination.create_account(other_email(true)) > ann, "the id counter continues");
+}
+
+#[test]
+fn webhook_creator_moves_only_to_a_group_that_can_store_it() {
+    let (mut source, mut destination) = (Group::new(2), Group::new(3));
+    let ann = source.populate(&email("ann"));
+    let (attempt, batches) = (destination.prepare(1), source.batches(RowReader::for_copy));
+    assert_eq!(marquee_schema::Stored::required_level(&batches), levels::EXTENSIONS);
+    destination.store(attempt, &batches);
+    let state = destination.state.begin_read().unwrap();
+    let extension = webhooks::Snapshot::new(&state, "g3").extension(ann, EndpointId(!ann.0)).unwrap();
+    assert_eq!(extension.creator, Some(ann));
 }
 
 #[test]

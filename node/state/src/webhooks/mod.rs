@@ -22,6 +22,7 @@
 
 pub mod command;
 pub mod entity;
+mod extended;
 mod part;
 mod tables;
 #[cfg(test)]
@@ -34,5 +35,6 @@ pub use entity::{
     Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, Secret,
     WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
+pub use extended::{EndpointExtension, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use part::Webhooks;
 pub use tables::{DeliveryCursor, Snapshot};

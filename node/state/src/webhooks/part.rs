@@ -13,6 +13,7 @@ use super::command::{
 use super::entity::{
     Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, WebhookEvent,
 };
+use super::extended::{EndpointExtension, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::tables::{DeliveryCursor, TableNames, Tables};
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -45,9 +46,24 @@ impl Webhooks {
     /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         if self.names.tables_exist(state)? {
-            Tables::open(state, &self.names)?.shards()
+            Tables::open(state, &self.names, Level::FIRST)?.shards()
         } else {
             Ok(BTreeSet::new())
+        }
+    }
+
+    pub(crate) fn apply_extended(
+        &self,
+        entry: &EntryContext<'_>,
+        command: &ExtendedCommand,
+        changes: &mut Vec<Change>,
+    ) -> Result<ExtendedResult, FatalError> {
+        let tables = Tables::open(entry.state, &self.names, entry.level)?;
+        let mut context = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
+        match context.apply_extended(command) {
+            Ok(result) => Ok(result),
+            Err(ApplyError::Refused(refusal)) => Ok(Err(ExtendedRefusal::Base(refusal))),
+            Err(ApplyError::Broken(broken)) => Err(broken),
         }
     }
 }
@@ -73,7 +89,7 @@ impl Part for Webhooks {
         command: &Command,
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
-        let tables = Tables::open(entry.state, &self.names)?;
+        let tables = Tables::open(entry.state, &self.names, entry.level)?;
         let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
         match step.apply_command(command) {
             Ok(outcome) => Ok(Ok(outcome)),
@@ -204,6 +220,23 @@ impl ApplyContext<'_> {
             Command::Settle { results, .. } => {
                 results.iter().try_for_each(|result| self.record_attempt(result))?;
                 Ok(Outcome::Noted)
+            }
+        }
+    }
+
+    /// `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
+    fn apply_extended(&mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
+        match command {
+            ExtendedCommand::WithCreator { command, creator } => {
+                let Command::Add { account, id, .. } = **command else {
+                    return Ok(Err(ExtendedRefusal::UnexpectedCreator));
+                };
+                let is_new = self.tables.endpoint(account, id)?.is_none();
+                let outcome = self.apply_command(command)?;
+                if is_new {
+                    self.tables.put_extension(account, id, &EndpointExtension { creator: Some(*creator) })?;
+                }
+                Ok(Ok(ExtendedOutcome::Base(outcome)))
             }
         }
     }

@@ -3,6 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `webhooks_endpoints` | shard, account id, endpoint id | [`Endpoint`] |
+//! | `webhooks_extensions` | shard, account id, endpoint id | [`EndpointExtension`]; from feature level 13 on |
 //! | `webhooks_deliveries` | endpoint id, delivery id | [`Delivery`] |
 //! | `webhooks_waiting` | endpoint id, due time, delivery id | account id; the delivery queue |
 //! | `webhooks_log` | endpoint id, creation time, delivery id | none; each endpoint's delivery log |
@@ -15,10 +16,12 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, Level, TableVisitor};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
 
 use super::entity::{Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus};
+use super::extended::EndpointExtension;
+use crate::levels;
 use crate::shards::ShardStates;
 use crate::tables::read_table;
 
@@ -39,6 +42,7 @@ pub type DeliveryCursor = (u64, DeliveryId);
 #[derive(Debug, Clone)]
 pub(super) struct TableNames {
     endpoints: String,
+    extensions: String,
     deliveries: String,
     waiting: String,
     log: String,
@@ -50,6 +54,7 @@ impl TableNames {
         let name = |table: &str| format!("{namespace}/webhooks_{table}");
         Self {
             endpoints: name("endpoints"),
+            extensions: name("extensions"),
             deliveries: name("deliveries"),
             waiting: name("waiting"),
             log: name("log"),
@@ -62,7 +67,8 @@ impl TableNames {
         visitor.table::<DeliveryKey, RecordBytes>(TableDefinition::new(&self.deliveries))?;
         visitor.table::<EndpointTimeKey, u128>(TableDefinition::new(&self.waiting))?;
         visitor.table::<EndpointTimeKey, ()>(TableDefinition::new(&self.log))?;
-        visitor.table::<AgeIndexKey, ()>(TableDefinition::new(&self.ages))
+        visitor.table::<AgeIndexKey, ()>(TableDefinition::new(&self.ages))?;
+        visitor.table::<EndpointKey, RecordBytes>(TableDefinition::new(&self.extensions))
     }
 
     /// Returns whether the tables have been created.
@@ -74,6 +80,8 @@ impl TableNames {
 /// The tables, open for writing.
 pub(super) struct Tables<'t> {
     endpoints: Table<'t, EndpointKey, RecordBytes>,
+    /// `None` below feature level 13.
+    extensions: Option<Table<'t, EndpointKey, RecordBytes>>,
     deliveries: Table<'t, DeliveryKey, RecordBytes>,
     waiting: Table<'t, EndpointTimeKey, u128>,
     log: Table<'t, EndpointTimeKey, ()>,
@@ -82,9 +90,16 @@ pub(super) struct Tables<'t> {
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &TableNames,
+        level: Level,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
             endpoints: state.open_table(TableDefinition::new(&names.endpoints))?,
+            extensions: (level >= levels::EXTENSIONS)
+                .then(|| state.open_table(TableDefinition::new(&names.extensions)))
+                .transpose()?,
             deliveries: state.open_table(TableDefinition::new(&names.deliveries))?,
             waiting: state.open_table(TableDefinition::new(&names.waiting))?,
             log: state.open_table(TableDefinition::new(&names.log))?,
@@ -109,6 +124,18 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
+    pub(super) fn put_extension(
+        &mut self,
+        account: AccountId,
+        id: EndpointId,
+        extension: &EndpointExtension,
+    ) -> Result<(), FatalError> {
+        if let Some(table) = &mut self.extensions {
+            table.insert(endpoint_key(account, id), encode(extension).as_slice())?;
+        }
+        Ok(())
+    }
+
     /// Deletes an endpoint and all its deliveries.
     pub(super) fn remove_endpoint(&mut self, endpoint: &Endpoint) -> Result<(), FatalError> {
         let id = endpoint.id.0;
@@ -120,6 +147,9 @@ impl<'t> Tables<'t> {
         self.waiting.retain_in((id, 0, 0)..=(id, u64::MAX, u128::MAX), |_key, _account| false)?;
         self.deliveries.retain_in((id, 0)..=(id, u128::MAX), |_key, _record| false)?;
         self.endpoints.remove(endpoint_key(endpoint.account, endpoint.id))?;
+        if let Some(table) = &mut self.extensions {
+            table.remove(endpoint_key(endpoint.account, endpoint.id))?;
+        }
         Ok(())
     }
 
@@ -277,6 +307,21 @@ impl<'t> Snapshot<'t> {
             return Ok(None);
         };
         table.get(endpoint_key(account, id))?.map(|record| decode(record.value())).transpose()
+    }
+
+    /// Returns an endpoint's extension, which is empty if none is stored.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn extension(&self, account: AccountId, id: EndpointId) -> Result<EndpointExtension, FatalError> {
+        let Some(table) = read_table::<EndpointKey, RecordBytes>(self.state, &self.names.extensions)? else {
+            return Ok(EndpointExtension::default());
+        };
+        Ok(table
+            .get(endpoint_key(account, id))?
+            .map(|row| decode(row.value()))
+            .transpose()?
+            .unwrap_or_default())
     }
 
     /// Returns the enabled endpoints that have pending deliveries, each with its earliest due time.

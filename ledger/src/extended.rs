@@ -1,0 +1,107 @@
+//! The ledger's commands and results from feature level 13 on; see `docs/compatibility.md`.
+
+use marquee_schema::{Extends, Stored};
+use serde::Deserialize;
+
+use crate::command::{Answer, Command, Outcome};
+use crate::ids::{AccountId, OfficeId};
+use crate::office::OfficeCommand;
+use crate::office::member::MemberCommand;
+use crate::refusal::Refusal;
+
+/// A command that the exhaustive [`Command`] lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedCommand {
+    /// Enrolls an office member and records its creator.
+    #[stored(since = 13, fields = 3)]
+    WithCreator {
+        /// The member's office.
+        office: OfficeId,
+        /// A [`MemberCommand::Enrol`].
+        command: MemberCommand,
+        /// The acting account or API key.
+        creator: AccountId,
+    },
+}
+
+impl ExtendedCommand {
+    /// Returns the partition whose group handles the command, like [`Command::partition`].
+    #[must_use]
+    pub fn partition(&self) -> Option<u32> {
+        match self {
+            Self::WithCreator { office, .. } => Some(office.partition()),
+        }
+    }
+
+    /// Returns the command to submit instead if the group's feature level is too low for this one.
+    #[must_use]
+    pub fn fallback(&self) -> Option<Command> {
+        match self {
+            Self::WithCreator { office, command, .. } => {
+                Some(Command::Office(*office, Box::new(OfficeCommand::Member(command.clone()))))
+            }
+        }
+    }
+
+    /// If the command erases personal data, returns the command that repeats the erasure after a restore. Archives
+    /// keep that command forever, so it must contain no personal data.
+    #[must_use]
+    pub fn erasure_to_repeat(&self) -> Option<Self> {
+        match self {
+            Self::WithCreator { .. } => None,
+        }
+    }
+}
+
+/// The result of a successful [`ExtendedCommand`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedOutcome {
+    /// An outcome that a [`Command`] can have, too.
+    #[stored(since = 13)]
+    Base(Outcome),
+}
+
+/// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum ExtendedRefusal {
+    /// A refusal that a [`Command`] can get, too.
+    #[error(transparent)]
+    #[stored(since = 13)]
+    Base(Refusal),
+    /// A creator was given for a command that creates nothing.
+    #[error("only a new office member can have a creator")]
+    #[stored(since = 13)]
+    UnexpectedCreator,
+}
+
+marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);
+
+/// The result of an [`ExtendedCommand`].
+pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
+
+/// The response to an [`ExtendedCommand`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 13, fields = 2)]
+#[non_exhaustive]
+pub struct ExtendedAnswer {
+    /// See [`Answer::index`].
+    pub index: u64,
+    /// The outcome or refusal.
+    pub result: ExtendedResult,
+}
+
+impl Extends for ExtendedAnswer {
+    type Base = Answer;
+
+    fn from_base(Answer { index, result }: Answer) -> Self {
+        Self { index, result: Extends::from_base(result) }
+    }
+
+    fn into_base(self) -> Result<Answer, Self> {
+        let Self { index, result } = self;
+        result.into_base().map(|result| Answer { index, result }).map_err(|result| Self { index, result })
+    }
+}

@@ -1,0 +1,80 @@
+//! The queries that the exhaustive [`Query`](super::Query) lacks.
+//!
+//! They travel in [`RpcRequest::Command`](crate::rpc::RpcRequest::Command), with a prefix that no command has. A leader
+//! that does not know a query rejects it with [`Failure::TooNew`], like an unknown command. No query enters the log.
+
+use bytes::Bytes;
+use marquee_ledger::record::EXTENSION_MARKER;
+use serde::{Deserialize, Serialize};
+
+use super::ReadQuery;
+use crate::replica::{Failure, Replica};
+use crate::rpc::{decode_message, encode_message};
+
+const PREFIX: &[u8] = &[EXTENSION_MARKER; 2];
+
+macro_rules! extended_queries {
+    ($($name:ident($query:ty),)*) => {
+        /// The wire form of a query for [`NodeContext::query_extended`](crate::context::NodeContext::query_extended).
+        #[derive(Debug, Clone, Serialize, Deserialize)]
+        #[non_exhaustive]
+        pub enum ExtendedQuery {
+            $(
+                #[doc = concat!("See [`", stringify!($query), "`].")]
+                $name($query),
+            )*
+        }
+
+        impl ExtendedQuery {
+            /// See [`ReadQuery::READS_MANY`].
+            pub(crate) const fn reads_many(&self) -> bool {
+                match self {
+                    $(Self::$name(_) => <$query>::READS_MANY,)*
+                }
+            }
+
+            /// See [`ReadQuery::sold`].
+            pub(crate) fn sold(&self) -> Vec<u32> {
+                match self {
+                    $(Self::$name(query) => query.sold(),)*
+                }
+            }
+
+            /// Runs the query on a replica's state, and encodes its result.
+            pub(crate) fn run(self, replica: &Replica) -> Result<Bytes, Failure> {
+                match self {
+                    $(Self::$name(query) => {
+                        let state = replica.snapshot_owning(query.sold(), query.shards())?;
+                        Ok(encode_message(&query.read(replica, &state)?))
+                    })*
+                }
+            }
+        }
+
+        $(impl From<$query> for ExtendedQuery {
+            fn from(query: $query) -> Self {
+                Self::$name(query)
+            }
+        })*
+    };
+}
+
+// The names are sent between nodes of different versions and must not change.
+extended_queries! {
+    EndpointCreators(super::webhooks::EndpointCreatorsQuery),
+}
+
+impl ExtendedQuery {
+    pub(crate) fn encode(&self) -> Bytes {
+        [PREFIX, &encode_message(self)[..]].concat().into()
+    }
+
+    pub(crate) fn is_query(request: &[u8]) -> bool {
+        request.starts_with(PREFIX)
+    }
+
+    /// Returns `None` for a command, and for a query that this version lacks.
+    pub(crate) fn decode(request: &Bytes) -> Option<Self> {
+        if Self::is_query(request) { decode_message(&request.slice(PREFIX.len()..)) } else { None }
+    }
+}

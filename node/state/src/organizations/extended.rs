@@ -1,0 +1,110 @@
+//! The organizations part's commands and results from feature level 13 on; see `docs/compatibility.md`.
+
+use marquee_ledger::{AccountId, OrganizationId};
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::command::{Command, Edit, Outcome, Refusal};
+use super::part::Organizations;
+use super::permissions::Permission;
+use crate::partition::Partition;
+
+/// A command that the exhaustive [`Command`] lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedCommand {
+    /// Changes an organization, like [`Command::Change`].
+    #[stored(since = 13, fields = 4)]
+    Change {
+        /// The organization to change.
+        organization: OrganizationId,
+        /// If set and the organization has no record, it is an organizer's own, and is stored under this name.
+        implicit_name: Option<String>,
+        /// The acting member or API key, or `None` for an operator or the node.
+        by: Option<AccountId>,
+        /// The change.
+        edit: Box<ExtendedEdit>,
+    },
+}
+
+impl ExtendedCommand {
+    pub(crate) const fn partition(&self) -> Partition {
+        Organizations::PARTITION
+    }
+
+    pub(crate) const fn is_idempotent(&self) -> bool {
+        match self {
+            Self::Change { .. } => false,
+        }
+    }
+
+    /// Returns the command to submit instead if the group's feature level is too low for this one.
+    pub(crate) fn fallback(&self) -> Option<Command> {
+        match self {
+            Self::Change { organization, implicit_name, by, edit } => Some(Command::Change {
+                organization: *organization,
+                implicit_name: implicit_name.clone(),
+                by: *by,
+                edit: Box::new(edit.fallback()?),
+            }),
+        }
+    }
+}
+
+/// A change to one organization that the exhaustive [`Edit`] lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedEdit {
+    /// Creates a credential and records its creator. A plain [`Edit`] records the acting member, but no operator.
+    #[stored(since = 13, fields = 2)]
+    WithCreator {
+        /// An [`Edit::CreateApiKey`].
+        edit: Box<Edit>,
+        /// The acting account.
+        creator: AccountId,
+    },
+}
+
+impl ExtendedEdit {
+    /// Returns the permission that a member needs, or `None` if no member may make this change.
+    #[must_use]
+    pub fn permission(&self) -> Option<Permission> {
+        match self {
+            Self::WithCreator { edit, .. } => edit.permission(),
+        }
+    }
+
+    fn fallback(&self) -> Option<Edit> {
+        match self {
+            Self::WithCreator { edit, .. } => Some(Edit::clone(edit)),
+        }
+    }
+}
+
+/// The result of a successful [`ExtendedCommand`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedOutcome {
+    /// An outcome that a [`Command`] can have, too.
+    #[stored(since = 13)]
+    Base(Outcome),
+}
+
+/// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum ExtendedRefusal {
+    /// A refusal that a [`Command`] can get, too.
+    #[error(transparent)]
+    #[stored(since = 13)]
+    Base(Refusal),
+    /// A creator was given for a command that creates nothing.
+    #[error("only a new credential can have a creator")]
+    #[stored(since = 13)]
+    UnexpectedCreator,
+}
+
+marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);
+
+/// The result of an [`ExtendedCommand`].
+pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
