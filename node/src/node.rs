@@ -20,7 +20,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_compile_once::compile_once;
 use marquee_http::App;
-use marquee_http::web::group_servers::GroupServer;
+use marquee_http::web::group_servers::{GroupServer, GroupServers};
 use marquee_replication::StoreError;
 use tokio::task::JoinHandle;
 
@@ -62,6 +62,12 @@ impl Node {
     #[must_use]
     pub const fn app(&self) -> &App {
         &self.front.app
+    }
+
+    /// Returns the servers of the groups that this node replicates.
+    #[must_use]
+    pub fn servers(&self) -> &GroupServers {
+        self.groups.servers()
     }
 
     /// Returns the node's clock.

@@ -282,7 +282,10 @@ impl LeaderClient {
 
     /// Picks the next node to try: the hinted leader unless it just failed, otherwise the replicas in turn.
     fn next_target(&self, trip: &mut RetryState) -> Option<NodeId> {
-        let hint = self.leader_of(trip.group).map(|(home, _term)| home);
+        let (view, group) = (self.views.current(), trip.group);
+        // A confined box office must neither see nor answer another group's requests.
+        let is_eligible = |node: &NodeId| view.may_hold_replica(*node, group);
+        let hint = self.leader_of(group).map(|(home, _term)| home).filter(is_eligible);
         if let Some(home) = hint.filter(|home| *home != self.node && trip.avoid != Some(*home)) {
             return Some(home);
         }
@@ -293,12 +296,15 @@ impl LeaderClient {
         }
         trip.looked = 0;
         trip.avoid = None;
-        let view = self.views.current();
         let known = view.replicas(trip.group);
         let mut others: Vec<_> = known.iter().copied().filter(|replica| *replica != self.node).collect();
         if others.is_empty() {
             // The group's replicas are not known yet, but any member may know the leader.
-            others = view.members().map(|node| node.id).filter(|node| *node != self.node).collect();
+            others = view
+                .members()
+                .map(|node| node.id)
+                .filter(|node| *node != self.node && is_eligible(node))
+                .collect();
         }
         if others.is_empty() {
             return hint.filter(|home| *home != self.node);

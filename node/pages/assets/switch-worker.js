@@ -116,8 +116,8 @@ async function nobody(request, error) {
   const { offline } = (await remembered()) ?? {};
   if (!offline || request.method !== "GET") throw error;
   const { language, title, words, again } = escapedAll(offline);
-  // The sheet of all pages, which has nothing that could end its element.
-  const { style } = offline;
+  // The sheet may come from a confined box office's page, and must not end its element.
+  const style = offline.style.replaceAll("</", "<\\/");
   const page = `<!doctype html><html lang="${language}"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark"><title>${title} · Marquee</title><style>${style}</style>
 <main class="narrow"><div class="stack" data-testid="offline"><h1>${title}</h1><p class="lead">${words}</p><p><a class="button" href="">${again}</a></p></div></main></html>`;

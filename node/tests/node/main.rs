@@ -21,6 +21,7 @@ mod checkout_page;
 mod clocks;
 mod cluster;
 mod confined_box_office;
+mod confined_responses;
 mod confirmation;
 mod crate_layers;
 mod customer_support;

@@ -15,6 +15,7 @@ use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
 use marquee_node::cluster::identity::ClusterMembership;
 use marquee_node::cluster::join_protocol::{self, JoinError};
 use marquee_node::http::App;
+use marquee_node::http::web::group_servers::GroupServers;
 use marquee_node::node::{Node, ServeError, describe_node};
 use marquee_node::{directory, levels};
 use marquee_replication::trust::JoinToken;
@@ -273,6 +274,10 @@ impl TestCluster {
 
     pub(crate) fn settings(&self, node: u64) -> Settings {
         self.folders[&node].1.clone()
+    }
+
+    pub(crate) fn servers(&self, node: u64) -> &GroupServers {
+        self.members[&node].node.servers()
     }
 
     pub(crate) fn app(&self, node: u64) -> &App {

@@ -29,8 +29,9 @@ impl StorefrontUrl {
         let view = app.replica.context().views.current();
         let mut known = view.members().map(|node| node.facts.http.as_str());
         let known = known.find(|url| {
-            let authority = url.split_once("://").map_or(*url, |(_scheme, authority)| authority);
-            named.is_some_and(|named| named.eq_ignore_ascii_case(authority))
+            // A confined box office can report any text as its URL, and links with tokens start with the result.
+            let authority = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+            named.zip(authority).is_some_and(|(named, authority)| named.eq_ignore_ascii_case(authority))
         });
         Self(known.unwrap_or(&app.public_url).to_owned())
     }

@@ -134,7 +134,7 @@ impl RoutingInput<'_> {
 }
 
 /// Returns the partition in an id, or `None` if the text is not an id.
-fn partition_of_id(id: &str) -> Option<Partition> {
+pub(crate) fn partition_of_id(id: &str) -> Option<Partition> {
     let (kind, _digits) = id.split_at_checked(VenueId::PREFIX.len())?;
     let venue = match kind {
         VenueId::PREFIX => id.parse().map(VenueId::partition),

@@ -25,7 +25,7 @@ pub const LOCATION: &str = "marquee_place";
 const LOCATION_BYTES_MAX: usize = 512;
 
 /// Cookie that lists hashes of the accounts that most recently signed in with this browser.
-const KNOWN_BROWSER_COOKIE: &str = "marquee_known";
+pub(super) const KNOWN_BROWSER_COOKIE: &str = "marquee_known";
 /// Maximum number of accounts that one browser is remembered for.
 const KNOWN_ACCOUNTS_MAX: usize = 4;
 /// Length of one account hash in the known-browser cookie, in characters.
@@ -173,6 +173,28 @@ pub fn set_path_cookie_header(
     // failure.
     let domain = app.settings.cluster.accounts.cookie_domain.as_ref();
     let domain = domain.map(|domain| format!("; Domain={domain}")).unwrap_or_default();
+    build_header(app, name, value, path, max_age_s, &domain)
+}
+
+/// Like [`set_path_cookie_header`], for a cookie that is not shared with other nodes.
+pub fn set_host_cookie_header(
+    app: &App,
+    name: &str,
+    value: &str,
+    path: &str,
+    max_age_s: u64,
+) -> Option<HeaderValue> {
+    build_header(app, name, value, path, max_age_s, "")
+}
+
+fn build_header(
+    app: &App,
+    name: &str,
+    value: &str,
+    path: &str,
+    max_age_s: u64,
+    domain: &str,
+) -> Option<HeaderValue> {
     let secure = if app.settings.http.is_https() { "; Secure" } else { "" };
     HeaderValue::try_from(format!(
         "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={max_age_s}{domain}{secure}"

@@ -95,7 +95,16 @@ fn check_token_or_origin(
     is_public_form: bool,
 ) -> Result<(), Problem> {
     if !token.is_empty() {
-        return check(app, caller, token);
+        // A confined box office can compute tokens, and browsers send cookies with the forms of a neighboring host.
+        let is_foreign =
+            headers.get("sec-fetch-site").is_some_and(|site| site == "same-site" || site == "cross-site")
+                && has_confined_offices(app)
+                && is_from_own_page(app, headers) == Some(false);
+        return if is_foreign {
+            Err(Problem::new(kinds::CSRF_TOKEN_WRONG))
+        } else {
+            check(app, caller, token)
+        };
     }
     let is_trusted = match is_from_own_page(app, headers) {
         Some(is_own) => is_own,
@@ -135,10 +144,12 @@ fn is_from_own_page(app: &App, headers: &HeaderMap) -> Option<bool> {
 pub fn unmasked_token(app: &App, caller: &PageCaller) -> [u8; SECRET_BYTES] {
     // Prefer `request_secret`, the only key that older nodes accept. A confined box office has a different
     // `request_secret`, so a cluster with one uses `form_secret`; such a cluster has no older nodes.
-    let has_offices =
-        app.is_confined_box_office() || !app.replica.context().views.current().offices().is_empty();
-    let secret = if has_offices { &app.form_secret } else { &app.request_secret };
+    let secret = if has_confined_offices(app) { &app.form_secret } else { &app.request_secret };
     derive_token(secret, caller)
+}
+
+fn has_confined_offices(app: &App) -> bool {
+    app.is_confined_box_office() || !app.replica.context().views.current().offices().is_empty()
 }
 
 fn derive_token(secret: &[u8; 32], caller: &PageCaller) -> [u8; SECRET_BYTES] {

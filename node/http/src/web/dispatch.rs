@@ -34,13 +34,13 @@ use tower::ServiceExt;
 use crate::kinds;
 use crate::problem::{CommandDisposition, Problem};
 use crate::routing::{self, Route, RouteMatch};
-use crate::web::bookings_cookie::{self, WithheldBookings};
+use crate::web::confined_relay::ConfinedRelay;
 use crate::web::group_servers::{GroupServer, GroupServers, decode_response, handle_as_leader};
 use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
 use crate::web::shedding;
 use crate::web::trace_headers;
-use crate::{extract, routes, web::cookies, web::page_session};
+use crate::{extract, routes, web::page_session};
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// Tells the leader which account shard a request was routed by, so that it can detect an outdated directory.
@@ -319,26 +319,22 @@ impl ForwardedRequest<'_> {
                 Err(_on_the_way) => {}
             }
         }
-        let mut withheld = WithheldBookings::default();
-        let request = RpcRequest::Http(if self.front.app.is_remote_box_office(group) {
-            // Do not forward the refresh token: a thief who stole the box office machine could use it for
-            // weeks.
-            let mut parts = self.parts.clone();
-            cookies::remove(&mut parts.headers, cookies::REFRESH_TOKEN_COOKIE);
-            withheld = WithheldBookings::take(&mut parts.headers, self.owner.venue());
-            to_rpc_request(&parts, &self.body)
+        let (relay, request) = if self.front.app.is_remote_box_office(group) {
+            let (relay, parts) = ConfinedRelay::new(&self.front.app, &self.parts, self.owner.venue());
+            (Some(relay), to_rpc_request(&parts, &self.body))
         } else {
-            to_rpc_request(&self.parts, &self.body)
-        });
+            (None, to_rpc_request(&self.parts, &self.body))
+        };
+        let request = RpcRequest::Http(request);
         let until = self.deadline.min(Instant::now() + GROUP_LOOKUP_INTERVAL);
         match here.context().home_client.send(group, &request, until, self.again).await {
             Ok(RpcResponse { reply: Reply::Moved, .. }) => self.wait_for_move(group),
             Ok(response) => {
-                let mut response = reply_to_response(group, response);
-                withheld.restore(response.headers_mut(), |list| {
-                    bookings_cookie::set_cookie_header(&self.front.app, list)
-                });
-                AttemptOutcome::Answered(response)
+                let response = reply_to_response(group, response);
+                AttemptOutcome::Answered(match relay {
+                    Some(relay) => relay.restrict(response),
+                    None => response,
+                })
             }
             Err(RpcError::Unknown | RpcError::Undecided(_)) if !self.again => {
                 AttemptOutcome::Answered(outcome_unknown_response())

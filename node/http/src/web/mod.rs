@@ -3,6 +3,7 @@
 pub mod api_keys;
 pub mod bookings_cookie;
 pub(crate) mod concurrency_limits;
+mod confined_relay;
 pub mod content_encoding;
 pub mod cookies;
 pub mod csrf;

@@ -67,6 +67,14 @@ impl PeerOrigins {
         HeaderValue::try_from(format!("{policy}; script-src 'self' {scripts}; frame-src {frames}")).ok()
     }
 
+    /// Returns the policy for a confined box office's page. It allows any inline style sheet, because the box office
+    /// may run another version.
+    pub(super) fn relayed_page_csp(&self, geo: &GeoRouter, form: Option<&PaymentForm>) -> Option<String> {
+        let policy = form.map_or_else(|| self.page_csp(geo), |form| self.payment_page_csp(geo, form))?;
+        let styles = format!("style-src 'self' {}", self.styles);
+        Some(policy.to_str().ok()?.replacen(&styles, "style-src 'self' 'unsafe-inline'", 1))
+    }
+
     /// Returns the request's `Origin` header if it is the origin of another cluster node.
     pub(crate) fn allowed_origin(&self, geo: &GeoRouter, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
@@ -110,6 +118,12 @@ impl OriginsSnapshot {
         );
         Self { all: Some(all), origins: Arc::new(origins), policy: HeaderValue::try_from(policy).ok() }
     }
+}
+
+/// Lets a payment gateway's form open a wallet popup and see the shop's origin.
+pub fn allow_payment_popups(headers: &mut HeaderMap) {
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin-when-cross-origin"));
+    headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin-allow-popups"));
 }
 
 /// Normalizes a URL as browsers do for `Origin`: lowercase, and without the default port.

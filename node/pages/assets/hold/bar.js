@@ -42,7 +42,10 @@ function show() {
 /** @param {Hold} hold */
 function running({ id, title }) {
   const release = async () => {
-    const answer = await sendForm(`/checkout/${id}/release`).catch(() => undefined);
+    // The policy of a confined box office's page blocks this request, so the checkout has to offer the release.
+    document.addEventListener("securitypolicyviolation", ({ blockedURI }) => blockedURI.endsWith("/release") && visit(`/checkout/${id}`), { once: true });
+    // Such a page may also have stored the id.
+    const answer = await sendForm(`/checkout/${encodeURIComponent(id)}/release`).catch(() => undefined);
     if (!answer) say(t("no-connection"));
     else if (answer.ok || answer.status === 410) amend(id, { state: "over" });
     // Refused, so the seats may still be held: the checkout knows, and has a fresh form.

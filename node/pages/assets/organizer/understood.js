@@ -51,7 +51,7 @@ async function answer(address, body) {
   try {
     const response = await fetch(address, { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    return response.ok && input(page, "grid") ? page : undefined;
+    return response.ok && !response.redirected && input(page, "grid") ? page : undefined;
   } catch {
     return undefined;
   }

@@ -76,7 +76,9 @@ export class Till {
 
   /** Prints through the browser; one that shows no PDF saves it. @param {number} number the receipt's */
   async print(number) {
-    const pdf = await this.connection.file(`${this.path}/receipts/${number}/print.pdf`);
+    const file = await this.connection.file(`${this.path}/receipts/${number}/print.pdf`);
+    // The frame has this page's origin, so a box office's response must not become markup in it.
+    const pdf = new Blob([file], { type: "application/pdf" });
     keep(`missed.${this.state.id}`, this.missed.filter((missed) => missed !== number));
     // A browser that a program drives has nobody at its print dialog, and headless Chromium ends a page that prints a PDF.
     if (!navigator.pdfViewerEnabled || navigator.webdriver) return save(pdf, `till-${this.state.number}-receipt-${number}.pdf`);

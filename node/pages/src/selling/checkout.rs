@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use askama::Template;
-use axum::http::{HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{
@@ -217,11 +217,7 @@ fn allow_payment_form(visit: &PageContext, page: &CheckoutPage, mut response: Re
     if let Some(policy) = policy {
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
-        headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin-when-cross-origin"));
-        headers.insert(
-            HeaderName::from_static("cross-origin-opener-policy"),
-            HeaderValue::from_static("same-origin-allow-popups"),
-        );
+        marquee_http::web::siblings::allow_payment_popups(headers);
     }
     response
 }

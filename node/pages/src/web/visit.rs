@@ -453,11 +453,7 @@ impl PageContext {
     }
 
     fn cookie_with_max_age(&self, seconds: u64, name: &str, value: &str, path: &str) -> Option<HeaderValue> {
-        let secure = if self.app.settings.http.is_https() { "; Secure" } else { "" };
-        HeaderValue::try_from(format!(
-            "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={seconds}{secure}"
-        ))
-        .ok()
+        cookies::set_host_cookie_header(&self.app, name, value, path, seconds)
     }
 }
 
@@ -490,7 +486,8 @@ pub(crate) fn render_template(page: &impl Template) -> Result<String, Problem> {
     page.render().map_err(|error| Problem::internal(&error))
 }
 
-/// Names and lifetimes of the path-scoped cookies for bookings, tickets and checkouts.
+/// Names and lifetimes of the path-scoped cookies for bookings, tickets and checkouts. A confined box office can set
+/// only the cookies that are listed in `confined_relay.rs`.
 const ORDER_COOKIE: &str = "marquee_order";
 const BUYER_COOKIE: &str = "marquee_buyer";
 const PAID_CHECKOUT_COOKIE: &str = "marquee_paid";
