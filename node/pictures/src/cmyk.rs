@@ -100,7 +100,9 @@ mod tests {
 
     #[test]
     fn cmyk_profile_determines_the_colors() {
-        let Ok(Pixels::Opaque(image)) = crate::decoding::decode(&jpeg(&profile()), (4, 4)) else {
+        let Ok(Pixels::Opaque(image)) =
+            crate::decoding::decode(&jpeg(&profile()), (4, 4), crate::DECODED_BYTES_MAX)
+        else {
             panic!("the JPEG must decode to opaque pixels");
         };
         assert_eq!(image.dimensions(), (4, 4));

@@ -7,7 +7,7 @@ use image::metadata::Orientation;
 use image::{ColorType, DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
 
 use crate::pixels::Pixels;
-use crate::{DECODED_BYTES_MAX, InvalidImage, MEGAPIXELS_MAX, cmyk, containers};
+use crate::{InvalidImage, MEGAPIXELS_MAX, cmyk, containers};
 
 const PIXELS_MAX: u64 = MEGAPIXELS_MAX * 1_000_000;
 /// Maximum size of metadata after decompression. A larger color profile is ignored.
@@ -18,7 +18,11 @@ const DIMENSION_MAX: u32 = 65_535;
 const SVG_SNIFF_BYTES: usize = 4_096;
 
 /// Decodes an image and scales it down to fit the given size.
-pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Result<Pixels, InvalidImage> {
+pub(crate) fn decode(
+    upload: &[u8],
+    (width_max, height_max): (u32, u32),
+    decoded_bytes_max: u64,
+) -> Result<Pixels, InvalidImage> {
     let format = detect_format(upload)?;
     let file =
         if format == ImageFormat::Png { containers::without_png_text(upload) } else { Cow::Borrowed(upload) };
@@ -33,14 +37,14 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
     let pixel_count = u64::from(width) * u64::from(height);
     let working_bits = containers::working_bits_per_pixel(format, upload);
     let bits = peak_bits_per_pixel(decoder.color_type(), working_bits);
-    if pixel_count > PIXELS_MAX || pixel_count * bits / 8 > DECODED_BYTES_MAX {
+    if pixel_count > PIXELS_MAX || pixel_count * bits / 8 > decoded_bytes_max {
         return Err(InvalidImage::TooManyPixels);
     }
     if width == 0 || height == 0 {
         return Err(InvalidImage::Damaged);
     }
     // The GIF decoder needs a second buffer if the first frame does not span the image.
-    limits.max_alloc = Some(DECODED_BYTES_MAX.saturating_sub(decoder.total_bytes()));
+    limits.max_alloc = Some(decoded_bytes_max.saturating_sub(decoder.total_bytes()));
     decoder.set_limits(limits)?;
 
     // Unreadable metadata is no reason to reject the image.
@@ -62,7 +66,7 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
     // Scale before rotating, so that only the small image is copied.
     let bounds = if is_on_its_side { (height_max, width_max) } else { (width_max, height_max) };
     if format == ImageFormat::Jpeg
-        && pixel_count * (cmyk::BITS_PER_PIXEL + working_bits) / 8 <= DECODED_BYTES_MAX
+        && pixel_count * (cmyk::BITS_PER_PIXEL + working_bits) / 8 <= decoded_bytes_max
         && let Some(profile) = &profile
         && let Some(pixels) = cmyk::decode(upload, profile, (width, height), bounds)
     {
@@ -130,7 +134,7 @@ impl From<ImageError> for InvalidImage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::MEGAPIXELS_ANY_FORMAT;
+    use crate::{DECODED_BYTES_MAX, MEGAPIXELS_ANY_FORMAT};
 
     #[test]
     fn stated_resolutions_fit_the_memory_limit() {

@@ -37,6 +37,11 @@ pub const MASTER_SIZE_MAX: (u32, u32) = (1_920, 3_840);
 /// with transparency.
 pub const MASTER_BYTES_MAX: usize = 16 << 20;
 
+/// Like [`DECODED_BYTES_MAX`], for a logo. It fits a PNG of 4,096 by 4,096 pixels with transparency.
+const LOGO_DECODED_BYTES_MAX: u64 = 64 << 20;
+const LOGO_MEGAPIXELS_ANY_FORMAT: u64 = LOGO_DECODED_BYTES_MAX / 12 / 1_000_000;
+/// Maximum size of a logo's master: four times the width at which it is displayed.
+const LOGO_SIZE_MAX: (u32, u32) = (640, 640);
 const PREVIEW_SIZE_MAX: (u32, u32) = (16, 16);
 /// Encoder quality, out of 100. The stored master image uses a high quality, because every served image is
 /// re-encoded from it.
@@ -80,7 +85,9 @@ pub enum InvalidImage {
     #[error("this is not a JPEG, PNG, WebP or GIF image: export it in one of these formats")]
     Unknown,
     /// The header declares too many pixels for the image's format. Nothing was decoded.
-    #[error("the image is too large to decode: scale it down to {MEGAPIXELS_ANY_FORMAT} megapixels or less")]
+    #[error(
+        "the image is too large to decode: scale it down to {MEGAPIXELS_ANY_FORMAT} megapixels or less, or a logo to {LOGO_MEGAPIXELS_ANY_FORMAT}"
+    )]
     TooManyPixels,
     /// The format is recognized, but the data is corrupt or truncated.
     #[error("the image is damaged or truncated: export it again")]
@@ -90,7 +97,15 @@ pub enum InvalidImage {
 /// Creates the master of a JPEG, PNG, WebP or GIF, detecting the format from the content. For an animation,
 /// uses the first frame.
 pub fn create_master(upload: &[u8]) -> Result<MasterImage, InvalidImage> {
-    let pixels = decoding::decode(upload, MASTER_SIZE_MAX)?;
+    encode_master(decoding::decode(upload, MASTER_SIZE_MAX, DECODED_BYTES_MAX)?)
+}
+
+/// Like [`create_master`], with the lower pixel limits of a logo.
+pub fn create_logo_master(upload: &[u8]) -> Result<MasterImage, InvalidImage> {
+    encode_master(decoding::decode(upload, LOGO_SIZE_MAX, LOGO_DECODED_BYTES_MAX)?)
+}
+
+fn encode_master(pixels: Pixels) -> Result<MasterImage, InvalidImage> {
     let (width, height) = pixels.size();
     let file = pixels.encode_webp(MASTER_QUALITY)?;
     Ok(MasterImage {

@@ -91,7 +91,7 @@ pub async fn set_logo(
     upload: impl Future<Output = Result<Bytes, Problem>>,
 ) -> Result<Arc<Organization>, Problem> {
     let record = load(context, id, Permission::EditProfile).await?;
-    let master = context.pictures().receive_upload(upload).await?;
+    let master = context.pictures().receive_logo(upload).await?;
     let logo = context.pictures().store_logo(context.replica(), &record, master).await?;
     change(context, None, id, Edit::Profile(vec![ProfileField::Logo(Some(logo))])).await
 }

@@ -78,9 +78,25 @@ impl ImageService {
         &self,
         upload: impl Future<Output = Result<Bytes, E>>,
     ) -> Result<MasterImage, E> {
+        self.receive_with(upload, marquee_pictures::create_master).await
+    }
+
+    /// Like [`Self::receive_upload`], with the lower pixel limits of a logo.
+    pub async fn receive_logo<E: From<InvalidImage>>(
+        &self,
+        upload: impl Future<Output = Result<Bytes, E>>,
+    ) -> Result<MasterImage, E> {
+        self.receive_with(upload, marquee_pictures::create_logo_master).await
+    }
+
+    async fn receive_with<E: From<InvalidImage>>(
+        &self,
+        upload: impl Future<Output = Result<Bytes, E>>,
+        convert: fn(&[u8]) -> Result<MasterImage, InvalidImage>,
+    ) -> Result<MasterImage, E> {
         let _held = acquire_permit(&self.uploads).await;
         let upload = upload.await?;
-        let prepared = run_blocking(&self.decoding, move || marquee_pictures::create_master(&upload)).await;
+        let prepared = run_blocking(&self.decoding, move || convert(&upload)).await;
         Ok(prepared.unwrap_or(Err(InvalidImage::Damaged))?)
     }
 
