@@ -14,7 +14,7 @@ pub(crate) mod recurrence;
 mod series;
 mod vtimezone;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use icalendar::{Calendar, Component, EventLike, EventStatus};
@@ -25,20 +25,22 @@ use marquee_search::fold::fold;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
 use marquee_state::catalog::validation;
-use marquee_state::quoted::QuotedText;
+use marquee_state::quoted::{QuotedText, abbreviate};
 
 use self::entry::CalendarEntry;
 #[doc(hidden)]
 pub use crate::compat::calendar::*;
 use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
-use crate::import::{CheckedImport, Diagnostic};
+use crate::import::{CheckedImport, Diagnostic, VALUE_BYTES_MAX};
 use crate::time_zones;
 
 /// Maximum length of a performance key, in characters.
 const KEY_CHARS_MAX: usize = 200;
 /// Default duration of an event, in minutes.
 const DEFAULT_DURATION_MINUTES: u32 = 120;
+/// Maximum number of properties and parameters in an upload.
+const UPLOAD_VALUES_MAX: usize = 300_000;
 
 /// Import parameters that an iCalendar file does not contain.
 #[derive(Debug, Clone, Default)]
@@ -93,7 +95,16 @@ pub(crate) fn read_into(
         intake.add_error(&position(1, ""), "calendar files contain no prices: specify a currency and prices");
         return intake.finish();
     };
-    let lines = parse_lines(text);
+    let values_max = if intake.is_upload() { UPLOAD_VALUES_MAX } else { usize::MAX };
+    let lines = match parse_lines(text, values_max) {
+        Ok(lines) => lines,
+        Err(line) => {
+            let detail =
+                format!("the calendar has more than {values_max} properties and parameters: split it");
+            intake.add_error(&position(line, ""), detail);
+            return intake.finish();
+        }
+    };
     if !lines.first().is_some_and(|line| line.name == "BEGIN" && line.value.eq_ignore_ascii_case("VCALENDAR"))
     {
         intake
@@ -110,10 +121,9 @@ pub(crate) fn read_into(
         true => is_same_title,
         false => is_similar_title,
     };
-    let others: BTreeSet<String> = titles.iter().map(|other| fold(other)).collect();
     let title_filter = match titles.iter().any(|other| is_it(&title, other)) {
         true => Some(is_it),
-        false if others.len() > 1 => {
+        false if titles.windows(2).any(|pair| !is_same_title(pair[0], pair[1])) => {
             let words = format!(
                 "no entry has the title {}: specify the event that these entries belong to",
                 QuotedText(&title)
@@ -166,19 +176,25 @@ fn parse_entries(lines: &[ContentLine]) -> Vec<CalendarEntry<'_>> {
     entries
 }
 
-fn parse_lines(text: &str) -> Vec<ContentLine> {
-    let mut whole: Vec<(usize, String)> = Vec::new();
-    for (nth, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
-        match (line.strip_prefix([' ', '\t']), whole.last_mut()) {
-            (Some(rest), Some((_number, before))) => before.push_str(rest),
-            _begins => whole.push((nth + 1, line.to_owned())),
+/// Unfolds and parses all lines. Fails with the number of the line that exceeds `values_max` properties and parameters.
+fn parse_lines(text: &str, values_max: usize) -> Result<Vec<ContentLine>, usize> {
+    let mut folded = text.trim_start_matches('\u{feff}').lines().zip(1_usize..).peekable();
+    let (mut lines, mut values_left) = (Vec::new(), values_max);
+    while let Some((first, number)) = folded.next() {
+        let mut unfolded = first.to_owned();
+        while let Some((rest, _number)) = folded.next_if(|(line, _number)| line.starts_with([' ', '\t'])) {
+            unfolded.push_str(&rest[1..]);
+        }
+        if let Some(line) = parse_line(number, &unfolded, values_left) {
+            values_left = values_left.checked_sub(1 + line.parameters.len()).ok_or(number)?;
+            lines.push(line);
         }
     }
-    whole.into_iter().filter_map(|(number, line)| parse_line(number, &line)).collect()
+    Ok(lines)
 }
 
 /// Parses `NAME;PARAMETER="value":value`. Returns `None` for a line without a colon, such as an empty one.
-fn parse_line(number: usize, line: &str) -> Option<ContentLine> {
+fn parse_line(number: usize, line: &str, parameters_max: usize) -> Option<ContentLine> {
     let mut is_quoted = false;
     let colon = line.char_indices().find(|(_at, letter)| {
         is_quoted ^= *letter == '"';
@@ -189,9 +205,12 @@ fn parse_line(number: usize, line: &str) -> Option<ContentLine> {
     let name = parts.next().unwrap_or_default().trim().to_ascii_uppercase();
     let parameters = parts.filter_map(|part| {
         let (name, value) = part.split_once('=')?;
-        Some((name.to_ascii_uppercase(), value.trim_matches('"').to_owned()))
+        Some((name.to_ascii_uppercase(), abbreviate(value.trim_matches('"'), VALUE_BYTES_MAX).into_owned()))
     });
-    Some(ContentLine { number, name, parameters: parameters.collect(), value: value[1..].trim().to_owned() })
+    // Lists of dates are read one date at a time, and must stay complete.
+    let bytes_max = if matches!(name.as_str(), "EXDATE" | "RDATE") { usize::MAX } else { VALUE_BYTES_MAX };
+    let value = abbreviate(value[1..].trim(), bytes_max).into_owned();
+    Some(ContentLine { number, name, parameters: parameters.take(parameters_max).collect(), value })
 }
 
 /// Context shared by all entries: event, hall, sale terms and time zones.
@@ -335,7 +354,7 @@ mod tests {
         let berlin = TimeZone::get("Europe/Berlin").unwrap();
         let clocks = CalendarTimeZones { venue: berlin.clone(), own: BTreeMap::new() };
         let start = |line: &str| {
-            let line = parse_line(1, line).unwrap();
+            let line = parse_line(1, line, usize::MAX).unwrap();
             local_start(&line, &line.value, &clocks)
         };
         for line in [
@@ -357,7 +376,9 @@ mod tests {
     fn parses_folded_lines_and_quoted_parameters() {
         let lines = parse_lines(
             "BEGIN:VCALENDAR\r\nDTSTART;TZID=\"America/New:York\";X=1:2026\r\n 1205\r\n\r\nend:vcalendar",
-        );
+            usize::MAX,
+        )
+        .unwrap();
         let told: Vec<_> =
             lines.iter().map(|line| (line.number, line.name.as_str(), line.value.as_str())).collect();
         assert_eq!(told, [(1, "BEGIN", "VCALENDAR"), (2, "DTSTART", "20261205"), (5, "END", "vcalendar")]);
@@ -369,7 +390,7 @@ mod tests {
         let angeles = TimeZone::get("America/Los_Angeles").unwrap();
         let clocks = CalendarTimeZones { venue: angeles, own: BTreeMap::new() };
         let start = |text: &str| {
-            let line = parse_line(1, text).unwrap();
+            let line = parse_line(1, text, usize::MAX).unwrap();
             local_start(&line, &line.value, &clocks)
         };
         assert_eq!(start("DTSTART:20261205T193000"), Ok("2026-12-05T19:30".to_owned()));

@@ -33,6 +33,7 @@
 //! performance in the hall apply.
 
 mod header;
+mod size;
 mod start_time;
 
 use std::collections::BTreeSet;
@@ -43,7 +44,7 @@ use marquee_search::fold::fold;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFault;
-use marquee_state::quoted::QuotedText;
+use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 
 pub use self::header::COLUMN_ALIASES;
 pub(crate) use self::header::has_header_row;
@@ -111,6 +112,10 @@ pub(crate) fn read_into(
     let (skipped, separator) = find_header_row(text);
     let text = &text[text.split_inclusive('\n').take(skipped).map(str::len).sum::<usize>()..];
     let above = skipped as u64;
+    if let Err((line, detail)) = size::check(text, separator, intake.is_upload()) {
+        intake.add_error(&file_position(above + line, ""), detail);
+        return intake.finish();
+    }
     let lines = || {
         let mut lines = ReaderBuilder::new();
         lines.delimiter(separator).trim(Trim::All).flexible(true).from_reader(text.as_bytes())
@@ -244,7 +249,10 @@ impl CsvParser<'_> {
                 intake,
             );
         } else {
-            if !status.is_empty() && intake.has_room_for_notes() && self.statuses.insert(fold(status)) {
+            if !status.is_empty()
+                && intake.has_room_for_notes()
+                && self.statuses.insert(fold(&abbreviate(status, MESSAGE_BYTES_MAX)))
+            {
                 let words = "is imported, like every status except cancelled, postponed and sold out";
                 intake.add_note(&file_position(at, STATUS_COLUMN), format!("{} {words}", QuotedText(status)));
             }

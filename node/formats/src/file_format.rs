@@ -4,12 +4,12 @@ use std::path::Path;
 use std::str::FromStr;
 
 use marquee_config::SalesDefaults;
-use serde_json::Value;
 
 use super::{calendar, csv_table, jsonld, pretix};
 use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
 use crate::import::{CheckedImport, Diagnostic, SourceFile, check, pointer_line_column};
+use crate::json_document::{JsonDocument, JsonLimits};
 
 /// An import format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,8 +69,9 @@ impl ImportFormat {
             return Self::Csv;
         }
         // Invalid or unrecognized JSON is treated as a catalog document, whose parser reports the error.
-        let value: Value = serde_json::from_str(&source.text).unwrap_or_default();
-        let first = value.get(0).unwrap_or(&value);
+        let Ok(document) = JsonDocument::parse(&source.text, JsonLimits::NONE) else { return Self::Catalog };
+        let root = document.root();
+        let first = root.items().next().unwrap_or(root);
         let has = |name: &str| first.get(name).is_some();
         match () {
             () if has("marquee_catalog") => Self::Catalog,
@@ -149,8 +150,8 @@ fn import_seating_plan(
     reader: ImportContext<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
     let mut intake = ImportBuilder::new(reader, &source.name);
-    let value: Value = match serde_json::from_str(&source.text) {
-        Ok(value) => value,
+    let document: pretix::PlanDocument = match serde_json::from_str(&source.text) {
+        Ok(document) => document,
         Err(error) => {
             let spot = FilePosition { line: error.line(), column: error.column(), field: String::new() };
             intake.add_error(&spot, format!("invalid JSON: {error}"));
@@ -164,7 +165,7 @@ fn import_seating_plan(
             None
         }
     };
-    match (pretix::read(&value), index) {
+    match (document.read(), index) {
         (Ok(plan), Some(index)) => {
             let name = hall.map_or_else(|| plan.name.clone(), str::to_owned);
             let name = if name.trim().is_empty() { "Hall".to_owned() } else { name };

@@ -1,19 +1,20 @@
 //! Lenient access to JSON values that tracks their position. Errors are recorded and parsing continues.
 
 use marquee_state::catalog::validation::FieldFaults;
-use serde_json::Value;
+
+use crate::json_document::{JsonDocument, JsonValue};
 
 /// A JSON value with its pointer.
 #[derive(Clone)]
 pub(super) struct JsonNode<'v> {
-    pub(super) value: &'v Value,
+    pub(super) value: JsonValue<'v>,
     pub(super) pointer: String,
 }
 
 impl<'v> JsonNode<'v> {
     /// Returns the root of a document.
-    pub(super) const fn root(value: &'v Value) -> Self {
-        Self { value, pointer: String::new() }
+    pub(super) fn root(document: &'v JsonDocument) -> Self {
+        Self { value: document.root(), pointer: String::new() }
     }
 
     /// Returns a member, unless it is missing or null.
@@ -36,43 +37,31 @@ impl<'v> JsonNode<'v> {
 
     /// Returns the items of an array. For any other value, records an error and returns nothing.
     pub(super) fn items(&self, faults: &mut FieldFaults) -> Vec<Self> {
-        match self.value {
-            Value::Array(items) => {
-                let item = |(nth, value)| Self { value, pointer: format!("{}/{nth}", self.pointer) };
-                items.iter().enumerate().map(item).collect()
-            }
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Object(_) => {
-                faults.add(&*self.pointer, "must be a list");
-                Vec::new()
-            }
+        if !self.value.is_list() {
+            faults.add(&*self.pointer, "must be a list");
         }
+        let item = |(nth, value)| Self { value, pointer: format!("{}/{nth}", self.pointer) };
+        self.value.items().enumerate().map(item).collect()
     }
 
     /// Returns the items of an array, or else the value itself.
     pub(super) fn one_or_many(&self) -> Vec<Self> {
-        match self.value {
-            Value::Array(_) => self.items(&mut FieldFaults::default()),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Object(_) => {
-                vec![self.clone()]
-            }
-        }
+        if self.value.is_list() { self.items(&mut FieldFaults::default()) } else { vec![self.clone()] }
     }
 
     /// Returns a string. Numbers are accepted too, because people write row 1 without quotes.
     pub(super) fn text(&self, faults: &mut FieldFaults) -> Option<String> {
-        match self.value {
-            Value::String(text) => Some(text.clone()),
-            Value::Number(number) => Some(number.to_string()),
-            Value::Null | Value::Bool(_) | Value::Array(_) | Value::Object(_) => {
-                faults.add(&*self.pointer, "must be a string");
-                None
-            }
+        let text =
+            self.value.as_str().map(str::to_owned).or_else(|| Some(self.value.as_number()?.to_string()));
+        if text.is_none() {
+            faults.add(&*self.pointer, "must be a string");
         }
+        text
     }
 
     /// Returns a finite number, or records an error.
     pub(super) fn number(&self, faults: &mut FieldFaults) -> Option<f64> {
-        let number = self.value.as_f64().filter(|number| number.is_finite());
+        let number = self.value.as_number().and_then(|number| number.as_f64());
         if number.is_none() {
             faults.add(&*self.pointer, "must be a number");
         }

@@ -25,6 +25,7 @@ pub mod drawing;
 pub mod file_format;
 pub mod forms;
 pub mod import;
+mod json_document;
 mod json_node;
 pub mod jsonld;
 pub mod numbers;

@@ -2,11 +2,26 @@
 
 #[doc(hidden)]
 pub use crate::compat::quoted::*;
+use std::borrow::Cow;
 use std::fmt;
 
-/// Displays text in double quotes, escaping only invisible characters.
+/// Text above this size is abbreviated in a message.
+pub const MESSAGE_BYTES_MAX: usize = 2_000;
+
+/// Displays text in double quotes, escaping only invisible characters. Very long text is abbreviated.
 #[derive(Debug, Clone, Copy)]
 pub struct QuotedText<'t>(pub &'t str);
+
+/// Keeps at most `bytes_max` bytes of a text, by replacing its middle with an ellipsis.
+#[must_use]
+pub fn abbreviate(text: &str, bytes_max: usize) -> Cow<'_, str> {
+    if text.len() <= bytes_max {
+        return Cow::Borrowed(text);
+    }
+    let head = &text[..text.floor_char_boundary(bytes_max / 2)];
+    let tail = &text[text.ceil_char_boundary(text.len() - bytes_max / 2)..];
+    Cow::Owned([head, "…", tail].concat())
+}
 
 /// Returns whether a character is a control or zero-width character, or changes the text direction.
 #[must_use]
@@ -19,7 +34,7 @@ pub fn is_invisible(letter: char) -> bool {
 impl fmt::Display for QuotedText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("\"")?;
-        for letter in self.0.chars() {
+        for letter in abbreviate(self.0, MESSAGE_BYTES_MAX).chars() {
             if is_invisible(letter) {
                 write!(f, "{}", letter.escape_default())?;
             } else {

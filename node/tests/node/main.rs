@@ -46,6 +46,7 @@ mod holds;
 mod http_server;
 mod images;
 mod import_files;
+mod import_limits;
 mod import_notations;
 mod invoices;
 mod key_rotation;

@@ -61,7 +61,7 @@ pub(super) fn import(
         if let Err((line, words)) = reader.read(entry, intake) {
             intake.add_error(&position(line.number, &line.name), words);
         }
-        if intake.should_stop() || reader.occurrences.len() > PERFORMANCES_MAX {
+        if intake.should_stop() || reader.occurrences.len() > intake.performances_max() {
             break;
         }
     }
@@ -203,6 +203,7 @@ impl<'e> EntryReader<'e> {
                     );
                     intake.add_note(&position(entry.start, "EXDATE"), words);
                 }
+                intake.charge(&date);
                 self.excluded.push(date);
             }
         }

@@ -110,7 +110,8 @@ mod tests {
         let file = |changes: &str| format!("BEGIN:VTIMEZONE\nTZID:Office\n{changes}END:VTIMEZONE\n");
         let yearly = |month: u8, day: &str| format!("RRULE:FREQ=YEARLY;BYMONTH={month};BYDAY={day}\n");
         let local = |changes: &str, at: &str| {
-            let zone = parse_time_zones(&parse_lines(&file(changes))).remove("Office")?;
+            let zone =
+                parse_time_zones(&parse_lines(&file(changes), usize::MAX).unwrap()).remove("Office")?;
             Some(zone.to_datetime(at.parse::<jiff::Timestamp>().unwrap()).to_string())
         };
         let berlin = change("STANDARD", "19961027T030000", "+0100", &yearly(10, "-1SU"))

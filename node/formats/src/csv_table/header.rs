@@ -65,6 +65,8 @@ const HEADER_SEARCH_LINES: usize = 30;
 const SEPARATORS: [u8; 4] = *b"|\t;,";
 /// Columns beyond this limit are ignored.
 const COLUMNS_MAX: usize = 1_000;
+/// A longer column name is unknown, and is not normalized.
+const NAME_BYTES_MAX: usize = 1_000;
 
 /// Returns whether the text has a recognizable header row.
 pub(crate) fn has_header_row(text: &str) -> bool {
@@ -174,6 +176,9 @@ enum ColumnMatchKind {
 
 /// Maps a column name to its canonical name.
 fn canonical_column(name: &str) -> Option<(&'static str, ColumnMatchKind)> {
+    if name.len() > NAME_BYTES_MAX {
+        return None;
+    }
     let mut own = COLUMNS.into_iter().chain([DATE_COLUMN, TIME_COLUMN, STATUS_COLUMN, "image"]);
     if let Some(ours) = own.clone().find(|ours| ours.eq_ignore_ascii_case(name)) {
         return Some((ours, ColumnMatchKind::Ours));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::layout::{ROW_SEATS_MAX, SeatKind};
+use marquee_ledger::layout::{ROW_SEATS_MAX, SEATS_MAX, SeatKind};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::bounds::{
@@ -37,6 +37,10 @@ pub(super) fn lay_out_block(
     let category =
         palette.find_index(&at("price_category"), form.price_category.as_deref(), inherited.category, faults);
     let (Some(counts), Some(category)) = (counts, category) else { return Vec::new() };
+    if lists_too_many_seats(form) {
+        faults.add(pointer, format!("its lists must name at most {SEATS_MAX} seats in total"));
+        return Vec::new();
+    }
     let prices = BlockCategories::from_form(form, pointer, &names, category, palette, faults);
     let mut marks = SeatMarks::from_seat_kinds(form, pointer, faults);
     let mut views = SeatMarks::from_restricted_views(form, pointer, faults);
@@ -53,6 +57,21 @@ pub(super) fn lay_out_block(
     marks.report_unknown_seats(pointer, faults);
     views.report_unknown_seats(pointer, faults);
     rows
+}
+
+/// Counts the seats in a block's lists before they are stored. A list that is too long has its own error.
+fn lists_too_many_seats(form: &BlockForm) -> bool {
+    let count = |labels: &str| expand_labels(labels).map_or(0, |labels| labels.len());
+    let marked =
+        [&form.accessible, &form.companion, &form.restricted_view, &form.without].into_iter().flatten();
+    let marked = marked.map(|list| count(&list.rows) * count(&list.seats));
+    let priced = form.price_seats.iter().map(|list| count(&list.rows) * count(&list.seats));
+    let priced_rows = form.price_rows.iter().map(|list| count(&list.rows));
+    marked
+        .chain(priced)
+        .chain(priced_rows)
+        .try_fold(SEATS_MAX, |left, seats| left.checked_sub(seats.min(ROW_SEATS_MAX)))
+        .is_none()
 }
 
 /// Returns the number of seats in each row.

@@ -8,6 +8,8 @@ use marquee_ledger::layout::ROW_SEATS_MAX;
 
 /// Maximum number of sections per hall.
 pub const SECTIONS_MAX: usize = 1_000;
+/// Maximum number of rows and tables per hall.
+pub(crate) const ROWS_MAX: usize = 20_000;
 /// Allowed number of price categories per hall.
 pub const CATEGORY_COUNT_RANGE: RangeInclusive<usize> = 1..=50;
 /// Maximum number of general-admission areas per hall.

@@ -6,6 +6,8 @@ use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
+use super::part_limit::{deserialize_parts, deserialize_sections};
+
 /// The definition of a seat map.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -24,10 +26,10 @@ pub struct Drawing {
     /// Price categories, most expensive first.
     pub price_categories: Vec<CategoryForm>,
     /// Sections of the hall.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_sections")]
     pub sections: Vec<SectionForm>,
     /// Stadium tiers around a field. Each generates many sections.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub bowls: Vec<BowlForm>,
 }
 
@@ -82,16 +84,16 @@ pub struct SectionForm {
     #[schema(example = "#3b6fd4")]
     pub color: Option<String>,
     /// Blocks of rows.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub blocks: Vec<BlockForm>,
     /// Tables with chairs around them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub tables: Vec<TablesForm>,
     /// Rows defined seat by seat.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub rows: Vec<RowForm>,
     /// General-admission areas.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub areas: Vec<AreaForm>,
 }
 

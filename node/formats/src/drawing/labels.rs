@@ -56,7 +56,7 @@ fn expand_range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(),
     let (from, count) = parse_repeated_letter(first).ok_or_else(unclear)?;
     let (to, count_of_last) = parse_repeated_letter(last).ok_or_else(unclear)?;
     let same_case = from.is_ascii_uppercase() == to.is_ascii_uppercase();
-    if count != count_of_last || !same_case {
+    if count != count_of_last || count > LABEL_CHARS_MAX || !same_case {
         return Err(unclear());
     }
     let letters: Vec<u8> = if from <= to { (from..=to).collect() } else { (to..=from).rev().collect() };

@@ -10,18 +10,17 @@ use marquee_state::catalog::seat_map::{
     MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage, StandingArea,
 };
 use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::quoted::QuotedText;
+use marquee_state::quoted::{QuotedText, abbreviate};
 
 use super::block::{self, SectionDefaults};
 use super::bounds::{
     AREA_CAPACITY_RANGE, AREAS_MAX, CATEGORY_COUNT_RANGE, COORDINATE_RANGE, KEY_CHARS_MAX, LABEL_CHARS_MAX,
-    OUTLINE_POINTS_RANGE, ROW_LABEL_CHARS_MAX, ROW_SEATS_RANGE, SECTION_RANK_MAX, SECTIONS_MAX, SIZE_RANGE,
+    OUTLINE_POINTS_RANGE, ROW_LABEL_CHARS_MAX, ROW_SEATS_RANGE, ROWS_MAX, SECTION_RANK_MAX, SECTIONS_MAX,
+    SIZE_RANGE,
 };
 use super::form::{AreaForm, Drawing, RowForm, SectionForm};
 use super::{overlap, stadium_bowl, tables};
 
-/// Maximum number of rows and tables per hall.
-const ROWS_MAX: usize = 20_000;
 /// Margin around a drawing that has no explicit size.
 const MARGIN: f64 = 2.0;
 /// Factor that converts a section's best-available rank to the rank of its first row, leaving room to rank
@@ -80,6 +79,9 @@ fn lay_out_drawing(form: &Drawing, pointer: &str, faults: &mut FieldFaults) -> O
         sheet.add_section(section, &format!("{pointer}/sections/{nth}"), &palette, &mut budget, faults);
     }
     for (nth, bowl) in form.bowls.iter().take(SECTIONS_MAX).enumerate() {
+        if sheet.sections.len() > SECTIONS_MAX {
+            break;
+        }
         sheet.add_bowl(bowl, &format!("{pointer}/bowls/{nth}"), &palette, &mut budget, faults);
     }
     if sheet.sections.len().max(form.sections.len()) > SECTIONS_MAX {
@@ -147,7 +149,8 @@ impl PriceCategoryKeys {
             if keys.contains(&category.key) {
                 faults.add(format!("{at}/key"), format!("the key {} is taken", QuotedText(&category.key)));
             }
-            keys.push(category.key.clone());
+            // Errors and generated sections copy the keys, including invalid ones.
+            keys.push(abbreviate(&category.key, 4 * KEY_CHARS_MAX).into_owned());
         }
         Self(keys)
     }
@@ -436,7 +439,11 @@ fn serialize_for_storage(form: &Drawing) -> Option<String> {
     if !has_groups || !form.bowls.is_empty() {
         return None;
     }
-    serde_json::to_string(form).ok().filter(|text| text.len() <= STORED_DRAWING_BYTES_MAX)
+    let mut buffer = vec![0_u8; STORED_DRAWING_BYTES_MAX];
+    let mut unused = buffer.as_mut_slice();
+    serde_json::to_writer(&mut unused, form).ok()?;
+    let length = STORED_DRAWING_BYTES_MAX - unused.len();
+    str::from_utf8(&buffer[..length]).ok().map(str::to_owned)
 }
 
 impl SectionForm {

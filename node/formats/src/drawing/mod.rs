@@ -22,6 +22,7 @@ mod from_seat_map;
 mod labels;
 mod map_builder;
 mod overlap;
+mod part_limit;
 mod stadium_bowl;
 mod tables;
 

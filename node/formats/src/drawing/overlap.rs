@@ -30,7 +30,8 @@ pub(super) fn check(
         for (seat, own) in placed.seats.iter().enumerate() {
             let (column, line) =
                 ((own.x / SEAT_DISTANCE_MIN).floor() as i64, (own.y / SEAT_DISTANCE_MIN).floor() as i64);
-            let near = (-1..=1).flat_map(|dx| (-1..=1).map(move |dy| (column + dx, line + dy)));
+            let near = (-1..=1)
+                .flat_map(|dx| (-1..=1).map(move |dy| (column.saturating_add(dx), line.saturating_add(dy))));
             let other = near.filter_map(|cell| grid.get(&cell)).flatten().find(|(row, seat)| {
                 let other = &rows[*row].1.seats[*seat];
                 (other.x - own.x).hypot(other.y - own.y) < SEAT_DISTANCE_MIN

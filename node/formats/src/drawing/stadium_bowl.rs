@@ -3,7 +3,7 @@
 //! The front row follows a rounded rectangle. The sides are straight blocks. The corners are wedges, whose
 //! rows get longer toward the back.
 
-use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::catalog::validation::{FieldFaults, TEXT_CHARS_MAX};
 
 use super::bounds::{
     AISLE_WIDTH_RANGE, BLOCK_COORDINATE_RANGE, BOWL_RANK_MAX, CORNER_RADIUS_RANGE, CORNER_SECTIONS_RANGE,
@@ -17,6 +17,8 @@ use super::map_builder::{PlacedRow, check_range, to_float_range};
 /// sections get a fixed increase of `CORNER_RANK`.
 const RANK_STEP: u32 = 1;
 const CORNER_RANK: u32 = 20;
+/// Maximum size of the list of rows, which each section copies.
+const ROW_LIST_BYTES_MAX: usize = 10_000;
 
 /// Generates the sections of a bowl, clockwise from the upper left. Errors are added to `faults` under
 /// `pointer`.
@@ -110,8 +112,16 @@ fn validate_bowl(form: &BowlForm, pointer: &str, faults: &mut FieldFaults) -> Op
             faults,
         ),
         check_range(&at("rank"), &[f64::from(form.rank)], 0.0..=f64::from(BOWL_RANK_MAX), faults),
+        form.name.chars().count() <= TEXT_CHARS_MAX,
     ];
     faults.check_optional_line(&at("name"), &form.name);
+    if form.rows.len() > ROW_LIST_BYTES_MAX {
+        faults.add(
+            at("rows"),
+            format!("must have at most {ROW_LIST_BYTES_MAX} bytes: use ranges such as 1-40"),
+        );
+        return None;
+    }
     faults.ok_or_record(&at("rows"), expand_labels(&form.rows))?;
     let without = if form.without.is_empty() { Ok(Vec::new()) } else { expand_labels(&form.without) };
     let without = faults.ok_or_record(&at("without"), without)?;

@@ -30,6 +30,7 @@ pub(super) fn lay_out_tables(
         check_range(&at("chairs"), &[f64::from(form.chairs)], to_float_range(TABLE_CHAIRS_RANGE), faults),
         check_range(&at("columns"), &[f64::from(form.columns)], to_float_range(TABLE_COLUMNS_RANGE), faults),
         check_range(&at("rank"), &[f64::from(form.rank.unwrap_or(0))], 0.0..=f64::from(RANK_MAX), faults),
+        form.prefix.chars().count() <= LABEL_CHARS_MAX,
     ];
     faults.check_text(&at("prefix"), &form.prefix, LABEL_CHARS_MAX);
     let names = faults.ok_or_record(&at("labels"), expand_labels(&form.labels));

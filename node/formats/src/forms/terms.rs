@@ -13,6 +13,7 @@ use marquee_state::catalog::entity::{
 };
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::{self, FieldFaults};
+use marquee_state::quoted::abbreviate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -258,9 +259,11 @@ impl TermsForm {
             [] => vec![DEFAULT_CONCESSION.to_owned()],
             named => named.to_vec(),
         };
+        // Each price copies this name, so keep only enough of an invalid name or price list to reject it.
+        let default_concession = abbreviate(&concessions[0], 4 * validation::TEXT_CHARS_MAX).into_owned();
         let price = |price: &PriceForm| OfferedPrice {
             category: price.category.clone(),
-            concession: price.concession.clone().unwrap_or_else(|| concessions[0].clone()),
+            concession: price.concession.clone().unwrap_or_else(|| default_concession.clone()),
             amount: price.amount,
         };
         let accessibility = self.parse_accessibility(faults);
@@ -277,7 +280,7 @@ impl TermsForm {
             seat_map_version,
             schedule: Schedule { occupancy: Some(occupancy), ..schedule },
             currency: currency?,
-            prices: self.prices.iter().map(price).collect(),
+            prices: self.prices.iter().take(validation::PRICES_MAX + 1).map(price).collect(),
             concessions,
             refund: RefundPolicy {
                 until_ms_before: u64::from(refund.until_hours_before) * HOUR_MS,

@@ -3,8 +3,9 @@
 //! A CSV or iCalendar file refers to existing events and halls by their owner's key or by id. The result is a
 //! [`CheckedImport`], as for native catalog documents, so the same [`Plan`](super::Plan) compares and applies it.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
@@ -16,9 +17,10 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::entity::{EventDetails, PriceCategory, Schedule};
+use marquee_state::catalog::seat_map::SeatColumns;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::catalog::{EntityKind, SeatMap};
-use marquee_state::quoted::QuotedText;
+use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 use marquee_state::sanitize::normalize_to_ascii;
 
 use super::check::{CheckedEvent, CheckedHall, CheckedImport, CheckedPerformance, CheckedVenue};
@@ -137,13 +139,13 @@ impl<'k> ImportBuilder<'k> {
         }
     }
 
-    fn diagnostic_at(&self, spot: &FilePosition, detail: String) -> Diagnostic {
+    fn diagnostic_at(&self, spot: &FilePosition, detail: &str) -> Diagnostic {
         Diagnostic {
             file: self.file.clone(),
             line: spot.line,
             column: spot.column,
-            pointer: spot.field.clone(),
-            detail,
+            pointer: abbreviate(&spot.field, MESSAGE_BYTES_MAX).into_owned(),
+            detail: abbreviate(detail, MESSAGE_BYTES_MAX).into_owned(),
         }
     }
 
@@ -156,7 +158,7 @@ impl<'k> ImportBuilder<'k> {
     /// Records an error.
     pub fn add_error(&mut self, spot: &FilePosition, detail: impl Into<String>) {
         if !self.is_at_error_limit() {
-            let mistake = self.diagnostic_at(spot, detail.into());
+            let mistake = self.diagnostic_at(spot, &detail.into());
             self.mistakes.push(mistake);
         }
     }
@@ -164,7 +166,7 @@ impl<'k> ImportBuilder<'k> {
     /// Records a note for the user about input that was skipped or may have been misinterpreted.
     pub fn add_note(&mut self, spot: &FilePosition, detail: impl Into<String>) {
         if self.has_room_for_notes() {
-            let note = self.diagnostic_at(spot, detail.into());
+            let note = self.diagnostic_at(spot, &detail.into());
             self.checked.notes.push(note);
         } else {
             self.untold += 1;
@@ -184,7 +186,24 @@ impl<'k> ImportBuilder<'k> {
 
     /// Returns whether the import has failed so that reading more of the file is pointless.
     pub(crate) fn should_stop(&self) -> bool {
-        self.is_at_error_limit() || self.is_cut || self.scope.is_out_of_time()
+        self.is_at_error_limit() || self.is_cut || self.is_over_upload_limit()
+    }
+
+    fn is_over_upload_limit(&self) -> bool {
+        self.scope.exceeded_limit(self.checked.events.len()).is_some()
+    }
+
+    pub(crate) const fn is_upload(&self) -> bool {
+        self.scope.is_upload()
+    }
+
+    pub(crate) const fn performances_max(&self) -> usize {
+        if self.is_upload() { UPLOAD_ITEMS_MAX } else { PERFORMANCES_MAX }
+    }
+
+    /// Counts data that a parser keeps toward the size to which an upload may expand.
+    pub(crate) fn charge(&mut self, data: &dyn fmt::Debug) {
+        self.scope.charge(data);
     }
 
     /// Resolves an existing venue by key or id and returns its index.
@@ -233,12 +252,25 @@ impl<'k> ImportBuilder<'k> {
             .replica
             .seat_map(hall.id, hall.latest_map_version())
             .map_err(|failure| failure.to_string())?;
-        let map = map.ok_or_else(|| {
+        let mut map = map.ok_or_else(|| {
             format!(
                 "the seat map of {} is not on this node: run the import on a node that sells its venue",
                 QuotedText(word)
             )
         })?;
+        if self.is_upload() {
+            // An upload never writes a hall, and can refer to hundreds of stadiums.
+            map = SeatMap {
+                stage: None,
+                sections: Vec::new(),
+                rows: Vec::new(),
+                seats: SeatColumns::default(),
+                areas: Vec::new(),
+                drawing: None,
+                ..map
+            };
+            self.charge(&(&hall.name, &map));
+        }
         let venue = self.resolve_venue(&hall.venue.to_string())?;
         let key = hall.stamp.key.clone().unwrap_or_else(|| hall.id.to_string());
         let known = Some(hall.id);
@@ -341,6 +373,7 @@ impl<'k> ImportBuilder<'k> {
         let names = [word.to_owned(), key.clone(), event.id.to_string()];
         let index = self.events.get(&key).copied().unwrap_or(self.checked.events.len());
         if index == self.checked.events.len() {
+            self.charge(&event.facts);
             let known = Some(event.id);
             self.checked.events.push(CheckedEvent { key, facts: event.facts.clone(), known, is_told: false });
         }
@@ -354,6 +387,7 @@ impl<'k> ImportBuilder<'k> {
         match self.events.entry(key.to_owned()) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(unknown) => {
+                self.scope.charge(&facts);
                 let event = CheckedEvent { key: key.to_owned(), facts, known: None, is_told: true };
                 self.checked.events.push(event);
                 *unknown.insert(self.checked.events.len() - 1)
@@ -477,10 +511,10 @@ impl<'k> ImportBuilder<'k> {
     /// # Errors
     /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
     pub fn add_performance(&mut self, mut wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
-        if self.scope.is_out_of_time() {
+        if self.is_over_upload_limit() {
             return Ok(());
         }
-        let max = if self.scope.is_upload() { UPLOAD_ITEMS_MAX } else { PERFORMANCES_MAX };
+        let max = self.performances_max();
         if self.checked.performances.len() >= max {
             // Report the limit only once.
             let words = format!("at most {max} performances can be imported at once: split the file");
@@ -511,7 +545,7 @@ impl<'k> ImportBuilder<'k> {
         let on_sale_from_ms = faults.ok_or_record("/on_sale_from", on_sale_from).flatten();
         // Validate the terms with a placeholder schedule, as for catalog documents.
         let time = Schedule::PLACEHOLDER;
-        _ = wanted.terms.to_offer(time, None, self.reader.selling, &mut faults);
+        let offer = wanted.terms.to_offer(time, None, self.reader.selling, &mut faults);
         for (nth, price) in wanted.terms.prices.iter().enumerate() {
             let known = &hall.map.categories;
             if !known.iter().any(|category| category.key == price.category) {
@@ -564,6 +598,12 @@ impl<'k> ImportBuilder<'k> {
             }
         }
         faults.finish()?;
+        // Both lists are sets, in which a file can repeat a word any number of times.
+        for words in wanted.terms.formats.iter_mut().chain([&mut wanted.terms.accessibility]) {
+            let mut seen = BTreeSet::new();
+            *words = words.iter().filter(|word| seen.insert(word.to_lowercase())).cloned().collect();
+        }
+        self.charge(&(&wanted.terms, offer));
         let key = key.unwrap_or_default();
         self.keys.insert(key.clone(), self.checked.performances.len());
         self.checked.performances.push(CheckedPerformance {
@@ -643,13 +683,13 @@ impl<'k> ImportBuilder<'k> {
                     over => format!("skipped {over} performances in the past"),
                 };
                 let note =
-                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, &words);
                 self.checked.notes.push(note);
             }
             if self.untold > 0 {
                 let words = format!("additional notes not shown: {}", self.untold);
                 let note =
-                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, words);
+                    self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, &words);
                 self.checked.notes.push(note);
             }
             return Ok(self.checked);

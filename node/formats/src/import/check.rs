@@ -13,6 +13,7 @@ use marquee_state::catalog::entity::{EventDetails, Schedule, VenueDetails};
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
 use marquee_state::quoted::QuotedText;
 use marquee_state::sanitize::strip_invisible_in_place;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
@@ -25,6 +26,7 @@ use super::start_time::StartTime;
 pub use crate::compat::import::check::*;
 use crate::drawing::build_seat_map;
 use crate::forms::{EventForm, TermsForm, VenueForm, deserialize};
+use crate::json_document::JsonDocument;
 
 /// Maximum number of performances per import.
 const PERFORMANCES_MAX: usize = 100_000;
@@ -277,7 +279,8 @@ impl DocumentValidator<'_> {
 
     fn read_image(&mut self, at: &ItemPath, of: ImportedItem, item: &mut Value) {
         let image = item.as_object_mut().and_then(|item| item.remove("image")).unwrap_or_default();
-        match extract_image_url(&image) {
+        let document = JsonDocument::deserialize(&image).ok();
+        match document.as_ref().and_then(|document| extract_image_url(document.root())) {
             Some(url) => self.checked.images.add(of, url),
             None if image.is_null() => {}
             None => {

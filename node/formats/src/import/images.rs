@@ -11,9 +11,9 @@ use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::images::{ImageMetadataEdit, ImageOwner};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::quoted::QuotedText;
-use serde_json::Value;
 
 use super::check::CheckedImport;
+use crate::json_document::JsonValue;
 
 /// The first image URL found for each event or venue.
 #[derive(Debug, Default)]
@@ -45,11 +45,13 @@ impl ImageUrls {
 
 /// Extracts the URL from a schema.org `image`: a string, an `ImageObject` or a list. Only the first URL of a
 /// list is used, because the others are usually crops of it.
-pub(crate) fn extract_image_url(image: &Value) -> Option<&str> {
-    match image.as_array() {
-        Some(list) => list.iter().find_map(extract_image_url),
-        None => [image, &image["contentUrl"], &image["url"]].into_iter().find_map(Value::as_str),
-    }
+pub(crate) fn extract_image_url(image: JsonValue<'_>) -> Option<&str> {
+    let member = |name: &str| image.get(name)?.as_str();
+    image
+        .as_str()
+        .or_else(|| member("contentUrl"))
+        .or_else(|| member("url"))
+        .or_else(|| image.items().find_map(extract_image_url))
 }
 
 impl CheckedImport {

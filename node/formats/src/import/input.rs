@@ -6,7 +6,7 @@ use marquee_config::SalesDefaults;
 
 use super::builder::ImportContext;
 use super::source::{self, FILE_BYTES_MAX, ZIP_SIGNATURE};
-use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, check};
+use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, UPLOAD_BYTES_MAX, check};
 use crate::file_format::{ImportFormat, ImportParams, parse_files};
 use crate::workbook;
 
@@ -24,7 +24,7 @@ pub struct ImportInput {
 }
 
 impl ImportInput {
-    /// Decodes an uploaded file. `name` is used for messages and format detection, and is never opened.
+    /// Decodes a file. `name` is used for messages and format detection, and is never opened.
     ///
     /// # Errors
     /// Fails if the file is too large, or is neither text nor a readable `.xlsx` workbook.
@@ -34,6 +34,29 @@ impl ImportInput {
         format: Option<ImportFormat>,
         encoding: Option<Encoding>,
     ) -> Result<Self, SourceError> {
+        Self::decode(name, bytes, format, encoding, FILE_BYTES_MAX as usize)
+    }
+
+    /// Like [`Self::from_bytes`], but stops reading a workbook at the limits for uploads.
+    ///
+    /// # Errors
+    /// Same as [`Self::from_bytes`].
+    pub fn from_upload(
+        name: &str,
+        bytes: &[u8],
+        format: Option<ImportFormat>,
+        encoding: Option<Encoding>,
+    ) -> Result<Self, SourceError> {
+        Self::decode(name, bytes, format, encoding, UPLOAD_BYTES_MAX)
+    }
+
+    fn decode(
+        name: &str,
+        bytes: &[u8],
+        format: Option<ImportFormat>,
+        encoding: Option<Encoding>,
+        sheet_bytes_max: usize,
+    ) -> Result<Self, SourceError> {
         let path = Path::new(name);
         if bytes.len() as u64 > FILE_BYTES_MAX {
             return Err(SourceError::TooLarge { path: path.to_owned(), bytes: bytes.len() as u64 });
@@ -41,7 +64,7 @@ impl ImportInput {
         if !bytes.starts_with(ZIP_SIGNATURE) {
             return Ok(Self::from_sources(vec![SourceFile::decode(path, bytes, encoding)?], format));
         }
-        let table = workbook::read(bytes)
+        let table = workbook::read(bytes, sheet_bytes_max)
             .map_err(|reason| SourceError::Workbook { path: path.to_owned(), reason })?;
         Ok(Self {
             sources: vec![SourceFile { name: name.to_owned(), text: table.csv }],

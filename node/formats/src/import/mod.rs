@@ -66,5 +66,6 @@ pub use plan::{
     ImportError, MissingPerformance, ObjectCounts, PerformanceChange, PerformancePreview, Plan,
     PlannedAction, PlannedChange, Progress, Report,
 };
+pub(crate) use source::VALUE_BYTES_MAX;
 pub use source::{SourceError, SourceFile};
 pub use upload::{UPLOAD_BYTES_MAX, UPLOAD_ITEMS_MAX};

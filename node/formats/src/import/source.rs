@@ -16,6 +16,9 @@ pub(super) const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
 const BINARY_FILE_SIGNATURES: [&[u8]; 3] = [ZIP_SIGNATURE, b"\xd0\xcf\x11\xe0", b"%PDF-"];
 /// Maximum file size, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
+/// Maximum size of one cell or other value, which bounds the memory to normalize or split it. It exceeds a full cell in
+/// Excel and every text in the catalog.
+pub(crate) const VALUE_BYTES_MAX: usize = 128 << 10;
 
 /// A document's name and text.
 #[derive(Debug, Clone, PartialEq, Eq)]

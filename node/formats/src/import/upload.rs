@@ -1,5 +1,6 @@
 //! Restricts the import of an uploaded file to what its sender may edit, and to what fits in one request.
 
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId};
@@ -21,6 +22,9 @@ pub const UPLOAD_BYTES_MAX: usize = 4 << 20;
 pub const UPLOAD_ITEMS_MAX: usize = 1_000;
 /// Maximum time to parse an uploaded file. Its size does not bound this, because rules expand to many dates.
 const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum size of the data that an upload expands to, as counted by [`UploadScope::charge`]. Planning and the
+/// response take about four times as much.
+const EXPANDED_BYTES_MAX: usize = 16 << 20;
 
 impl ImportInput {
     /// Like [`Self::check`], within the upload limits. Objects that `grant` does not cover are reported as if
@@ -39,7 +43,11 @@ impl ImportInput {
         if source.text.len() > UPLOAD_BYTES_MAX {
             return Err(error(&format!("the file has more than {UPLOAD_BYTES_MAX} bytes of text: split it")));
         }
-        let scope = UploadScope { grant: Some(grant), deadline: Some(Instant::now() + PARSE_TIMEOUT) };
+        let scope = UploadScope {
+            grant: Some(grant),
+            deadline: Some(Instant::now() + PARSE_TIMEOUT),
+            expanded_bytes: 0,
+        };
         let intake = ImportBuilder::with_scope(context, &source.name, scope);
         let ImportParams { event, hall, currency, terms, .. } = params.clone();
         let checked = match self.format {
@@ -66,6 +74,7 @@ impl ImportInput {
 pub(super) struct UploadScope<'g> {
     grant: Option<&'g Grant>,
     deadline: Option<Instant>,
+    expanded_bytes: usize,
 }
 
 impl UploadScope<'_> {
@@ -73,13 +82,23 @@ impl UploadScope<'_> {
         self.grant.is_some()
     }
 
-    pub(super) fn is_out_of_time(&self) -> bool {
-        self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+    /// Counts data whose size the file does not bound: copies from the catalog, and copies for each date of a series.
+    /// The length of the debug output serves as the size, because it covers every field.
+    pub(super) fn charge(&mut self, data: &dyn fmt::Debug) {
+        if self.is_upload() {
+            self.expanded_bytes += format!("{data:?}").len();
+        }
     }
 
-    /// Returns an error message if parsing took too long or found too many events.
+    /// Returns an error message if parsing took too long, or found too much data or too many events.
     pub(super) fn exceeded_limit(&self, events: usize) -> Option<String> {
-        if self.is_out_of_time() {
+        if self.expanded_bytes > EXPANDED_BYTES_MAX {
+            let mebibytes = EXPANDED_BYTES_MAX >> 20;
+            return Some(format!(
+                "the file expands to more than {mebibytes} MiB of events, dates and prices: split it"
+            ));
+        }
+        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
             return Some("the file takes too long to read: split it, or remove past series".to_owned());
         }
         (self.is_upload() && events > UPLOAD_ITEMS_MAX)

@@ -115,8 +115,8 @@ pub(super) fn write(facts: &EventDetails, event: &mut Value, work: &mut Value) {
 fn read_names(node: &JsonNode<'_>, faults: &mut FieldFaults) -> Vec<String> {
     let nodes = node.one_or_many();
     let names: Vec<String> = nodes.iter().filter_map(|node| read_name(node, faults)).collect();
-    let parted = match (node.value, names.as_slice()) {
-        (Value::String(_), [all]) => all.split(',').map(str::to_owned).collect(),
+    let parted = match (node.value.as_str(), names.as_slice()) {
+        (Some(_), [all]) => all.split(',').map(str::to_owned).collect(),
         _others => names,
     };
     parted.iter().map(|name| decode_html_entities(name)).filter(|name| !name.is_empty()).collect()

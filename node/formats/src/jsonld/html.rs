@@ -25,7 +25,7 @@ pub(super) fn extract_json_ld(page: &str) -> Option<String> {
         let end = find("</script", inner).unwrap_or(page.len());
         if lower[begin..inner].contains(JSON_LD_MIME_TYPE) && !page[inner..end].trim().is_empty() {
             blank(&page[written..begin], &mut data);
-            data.push(if data.trim_start().is_empty() { '[' } else { ',' });
+            data.push(if written == 0 { '[' } else { ',' });
             blank(&page[begin + 1..inner], &mut data);
             data.push_str(&page[inner..end]);
             written = end;

@@ -11,7 +11,6 @@ use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::{Aid, EventDetails, PriceCategory};
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::quoted::QuotedText;
-use serde_json::Value;
 
 use super::super::csv_table::{move_default_first, parse_prices};
 use super::super::json_node::JsonNode;
@@ -28,6 +27,7 @@ use crate::import::builder::{
 };
 use crate::import::images::extract_image_url;
 use crate::import::{CheckedImport, Diagnostic, pointer_line_column};
+use crate::json_document::{JsonDocument, JsonLimits};
 use crate::sale_status::SkipReason;
 
 /// Maximum length of an event key, in characters.
@@ -68,16 +68,19 @@ pub(crate) fn read_into(
         intake.add_error(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         return intake.finish();
     };
-    let value: Value = match serde_json::from_str(text) {
-        Ok(value) => value,
+    let limits = if intake.is_upload() { JsonLimits::UPLOAD } else { JsonLimits::NONE };
+    let document = match JsonDocument::parse(text, limits) {
+        Ok(document) => document,
         Err(error) => {
             let spot = FilePosition { line: error.line(), column: error.column(), field: String::new() };
-            intake.add_error(&spot, format!("invalid JSON: {error}"));
+            let detail =
+                if error.is_data() { format!("{error}: split it") } else { format!("invalid JSON: {error}") };
+            intake.add_error(&spot, detail);
             return intake.finish();
         }
     };
-    let root = JsonNode::root(&value);
-    let nodes: Vec<_> = root.one_or_many().iter().flat_map(top_level_objects).collect();
+    let root = JsonNode::root(&document);
+    let nodes: Vec<_> = root.one_or_many().into_iter().flat_map(top_level_objects).collect();
     let events: Vec<_> = nodes.iter().filter_map(|node| Some((node, event_kind(node)?))).collect();
     for node in nodes.iter().filter(|node| event_kind(node).is_none()) {
         note_unknown_type(text, node, &mut intake);
@@ -102,14 +105,10 @@ pub(crate) fn read_into(
     intake.finish()
 }
 
-/// Returns the top-level objects of a document, flattening `@graph` and item lists.
-fn top_level_objects<'v>(node: &JsonNode<'v>) -> Vec<JsonNode<'v>> {
-    node.get("@graph")
-        .unwrap_or_else(|| node.clone())
-        .one_or_many()
-        .iter()
-        .flat_map(flatten_item_list)
-        .collect()
+/// Returns the top-level objects that have a type, flattening `@graph` and item lists.
+fn top_level_objects(node: JsonNode<'_>) -> impl Iterator<Item = JsonNode<'_>> {
+    let nodes = node.get("@graph").unwrap_or(node).one_or_many().into_iter();
+    nodes.flat_map(|node| flatten_item_list(&node)).filter(|node| node.value.get("@type").is_some())
 }
 
 /// Returns the items of an `ItemList`, or else the node itself.
@@ -230,8 +229,11 @@ fn read_event(
         }
         None => intake.add_event(&key, facts),
     };
-    let image = extract_image_url(&node.value["image"])
-        .or_else(|| extract_image_url(&node.value["workPresented"]["image"]));
+    let image = node
+        .value
+        .get("image")
+        .and_then(extract_image_url)
+        .or_else(|| extract_image_url(node.value.get("workPresented")?.get("image")?));
     intake.add_image_url(event, &event_details::decode_html_entities(image.unwrap_or_default()));
     for part in node.get("subEvent").map_or_else(Vec::new, |parts| parts.one_or_many()) {
         let part_name = part.get("name").and_then(|name| name.value.as_str().map(str::to_owned));
@@ -285,6 +287,9 @@ fn read_event(
         (id, BTreeSet::from([starts_at]))
     };
     for starts_at in dates {
+        if intake.should_stop() {
+            break;
+        }
         let wanted = ParsedPerformance {
             id,
             event,
@@ -365,8 +370,9 @@ fn find_rescheduled_performance(
 fn read_accessibility(node: &JsonNode<'_>) -> Option<Vec<String>> {
     let work = node.get("workPerformed").or_else(|| node.get("workPresented"))?;
     let named = work.get("accessibilityFeature")?.one_or_many();
-    let known =
-        |named: &JsonNode<'_>| Aid::ALL.iter().find(|aid| named.value == accessibility_feature(**aid));
+    let known = |named: &JsonNode<'_>| {
+        Aid::ALL.iter().find(|aid| named.value.as_str() == Some(accessibility_feature(**aid)))
+    };
     Some(named.iter().filter_map(known).map(|aid| aid.word().to_owned()).collect())
 }
 
@@ -493,7 +499,12 @@ fn offers_to_terms(
         .one_or_many()
         .into_iter()
         .flat_map(|offer| offer.get("offers").map_or_else(|| vec![offer.clone()], |of| of.one_or_many()))
+        .take(validation::PRICES_MAX + 1)
         .collect();
+    if each.len() > validation::PRICES_MAX {
+        faults.add(&*offers.pointer, format!("must be at most {}", validation::PRICES_MAX));
+        return None;
+    }
     let mut terms = TermsForm { concessions: Vec::new(), ..given.terms.clone().unwrap_or_default() };
     terms.prices.clear();
     let mut seen = BTreeSet::new();

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use marquee_state::quoted::QuotedText;
-use serde_json::Value;
 
 use crate::calendar::local_time;
 use crate::calendar::recurrence::{self, OCCURRENCES_MAX};
@@ -15,6 +14,8 @@ use crate::{datetime, time_zones};
 
 /// Maximum number of schedules per event, and of values in a schedule's `byDay` and `byMonthWeek`.
 const ITEMS_MAX: usize = 50;
+/// Maximum size of a value in `byDay` and `byMonthWeek`. The rule has a copy for each pair of them.
+const DAY_BYTES_MAX: usize = 100;
 
 /// A parsed `Schedule`.
 pub(super) struct Schedule {
@@ -94,7 +95,10 @@ fn parse_schedule(node: &JsonNode<'_>, event: &JsonNode<'_>) -> Result<Schedule,
     });
 
     let (weekdays, weeks) = (texts(node, "byDay"), texts(node, "byMonthWeek"));
-    if weekdays.len().max(weeks.len()) > ITEMS_MAX || (weekdays.is_empty() && !weeks.is_empty()) {
+    if weekdays.len().max(weeks.len()) > ITEMS_MAX
+        || weekdays.iter().chain(&weeks).any(|text| text.len() > DAY_BYTES_MAX)
+        || (weekdays.is_empty() && !weeks.is_empty())
+    {
         return Err("its byDay and byMonthWeek do not name days of a month".to_owned());
     }
     let is_monthly = !weeks.is_empty() || node.get("byMonthDay").is_some();
@@ -142,9 +146,10 @@ fn parse_schedule(node: &JsonNode<'_>, event: &JsonNode<'_>) -> Result<Schedule,
 /// Returns the strings, numbers and `@id` references of a property.
 fn texts(node: &JsonNode<'_>, name: &str) -> Vec<String> {
     let values = node.get(name).map_or_else(Vec::new, |values| values.one_or_many());
-    let text =
-        |value: &Value| value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_owned());
-    values.iter().map(|item| text(item.value.get("@id").unwrap_or(item.value))).collect()
+    values
+        .iter()
+        .map(|item| item.value.get("@id").unwrap_or(item.value).to_string().trim().to_owned())
+        .collect()
 }
 
 /// Converts a duration such as `P2W`, or a word such as `Weekly`.
@@ -179,14 +184,16 @@ fn parse_time(text: &str) -> Result<Time, String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
+    use crate::json_document::JsonDocument;
 
     /// Expands a schedule that begins on Wednesday, 1 May 2030, for a venue in UTC.
     fn starts(mut schedule: Value) -> Result<String, String> {
         schedule["startDate"] = json!("2030-05-01");
-        let node = JsonNode::root(&schedule);
+        let document: JsonDocument = serde_json::from_value(schedule).unwrap();
+        let node = JsonNode::root(&document);
         let (starts, _notes) = expand(&parse(&node, &node)?, &TimeZone::UTC, 0)?;
         Ok(starts.iter().map(|start| &start[5..]).collect::<Vec<_>>().join(" "))
     }

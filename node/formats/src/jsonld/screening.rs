@@ -1,5 +1,7 @@
 //! Movie-only schema.org properties: the `trailer` of a `Movie` and the `videoFormat` of a `ScreeningEvent`.
 
+use std::collections::BTreeSet;
+
 use marquee_state::catalog::entity::{EventDetails, Format, Performance};
 use marquee_state::catalog::validation::{self, FieldFaults};
 use serde_json::{Value, json};
@@ -9,8 +11,8 @@ use crate::json_node::JsonNode;
 /// Returns the first valid trailer URL. Invalid ones are ignored so that they never fail an import.
 pub(super) fn read_trailer_url(screening: &JsonNode<'_>) -> Option<String> {
     let trailer = screening.get("workPresented")?.get("trailer")?.one_or_many().first()?.value;
-    let named = [trailer, &trailer["url"], &trailer["embedUrl"], &trailer["contentUrl"]];
-    named.into_iter().filter_map(Value::as_str).find_map(|address| {
+    let named = [Some(trailer), trailer.get("url"), trailer.get("embedUrl"), trailer.get("contentUrl")];
+    named.into_iter().filter_map(|value| value?.as_str()).find_map(|address| {
         let (mut address, mut faults) = (address.to_owned(), FieldFaults::default());
         validation::validate_trailer(&mut address, &mut faults);
         (faults.finish().is_ok() && !address.is_empty()).then_some(address)
@@ -22,7 +24,13 @@ pub(super) fn read_formats(screening: &JsonNode<'_>) -> Option<Vec<String>> {
     let named = screening.get("videoFormat")?.one_or_many();
     let texts = named.iter().filter_map(|node| node.value.as_str());
     let words = texts.flat_map(|text| text.split(|letter: char| !letter.is_alphanumeric()));
-    Some(words.map(str::to_lowercase).filter(|word| word.parse::<Format>().is_ok()).collect())
+    let mut seen = BTreeSet::new();
+    Some(
+        words
+            .map(str::to_lowercase)
+            .filter(|word| word.parse::<Format>().is_ok() && seen.insert(word.clone()))
+            .collect(),
+    )
 }
 
 pub(super) fn write(

@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use super::read::{all_day_date, find_status_marker};
 use super::{DetailLevel, build_graph};
+use crate::json_document::JsonDocument;
 use crate::json_node::JsonNode;
 use crate::sale_status::SkipReason;
 
@@ -232,7 +233,8 @@ fn all_day_entry_has_no_start_time() {
         ("2027-05-08T00:00", "2027-05-08T02:00", None),
         ("2027-05-08T20:00", "2027-05-08T23:59", None),
     ] {
-        let entry = serde_json::json!({"startDate": start, "endDate": end});
+        let entry: JsonDocument =
+            serde_json::from_value(serde_json::json!({"startDate": start, "endDate": end})).unwrap();
         assert_eq!(all_day_date(&JsonNode::root(&entry)).as_deref(), day, "{start}");
     }
 }

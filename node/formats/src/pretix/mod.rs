@@ -36,7 +36,7 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::pretix::*;
-pub use read::{ImportedSeatingPlan, read};
+pub use read::{ImportedSeatingPlan, PlanDocument, read};
 pub use write::{LostFeatures, write};
 
 /// Distance between adjacent seats in an exported plan, in pixels.

@@ -1,23 +1,28 @@
 //! Converts a pretix plan to a drawing.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::hash::BuildHasher;
 
 use marquee_ledger::layout::{ROW_SEATS_MAX, SEATS_MAX};
 use marquee_search::fold::fold;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
-use marquee_state::quoted::QuotedText;
+use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 use marquee_state::sanitize::strip_invisible;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::super::json_node::JsonNode;
 use super::{SEAT_SPACING_PIXELS, stage_zone_id};
-use crate::drawing::bounds::{CATEGORY_COUNT_RANGE, SECTIONS_MAX};
+use crate::drawing::bounds::{CATEGORY_COUNT_RANGE, ROWS_MAX, SECTIONS_MAX};
 use crate::drawing::form::{CategoryForm, RowForm, SeatForm, SectionForm, StageForm};
 use crate::drawing::{Drawing, build_seat_map};
+use crate::json_document::JsonDocument;
 
 /// Maximum number of errors reported.
 const FAULTS_MAX: usize = 100;
+/// Maximum number of skipped elements that are listed one by one.
+const LEFT_OUT_MAX: usize = 1_000;
 /// Maximum lengths of seat, row and zone labels, in characters.
 const SEAT_CHARS_MAX: usize = 20;
 const ROW_CHARS_MAX: usize = 40;
@@ -82,24 +87,41 @@ pub struct ImportedSeatingPlan {
 /// # Errors
 /// Returns up to 100 errors, each with its JSON pointer.
 pub fn read(plan: &Value) -> Result<ImportedSeatingPlan, Vec<FieldFault>> {
-    let mut faults = FieldFaults::default();
-    let read = read_plan(&JsonNode::root(plan), &mut faults);
-    faults.finish().map_err(|mut list| {
-        list.truncate(FAULTS_MAX);
-        list
-    })?;
-    read.ok_or_else(|| {
-        vec![FieldFault { pointer: String::new(), detail: "is not a seating plan".to_owned() }]
-    })
+    let document = PlanDocument::deserialize(plan);
+    document.map_err(|error| vec![FieldFault { pointer: String::new(), detail: error.to_string() }])?.read()
 }
 
-fn read_plan(root: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<ImportedSeatingPlan> {
+/// The unvalidated JSON of a plan. It takes a fraction of the memory of a [`Value`].
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub struct PlanDocument(JsonDocument);
+
+impl PlanDocument {
+    /// Validates and converts the plan.
+    ///
+    /// # Errors
+    /// Returns up to 100 errors, each with its JSON pointer.
+    pub fn read(self) -> Result<ImportedSeatingPlan, Vec<FieldFault>> {
+        let mut faults = FieldFaults::default();
+        let read = read_plan(self.0, &mut faults);
+        faults.finish().map_err(|mut list| {
+            list.truncate(FAULTS_MAX);
+            list
+        })?;
+        read.ok_or_else(|| {
+            vec![FieldFault { pointer: String::new(), detail: "is not a seating plan".to_owned() }]
+        })
+    }
+}
+
+fn read_plan(document: JsonDocument, faults: &mut FieldFaults) -> Option<ImportedSeatingPlan> {
+    let root = JsonNode::root(&document);
     if !root.value.is_object() {
         faults.add("", "a seating plan is an object with \"name\", \"categories\" and \"zones\"");
         return None;
     }
     let name = root.require("name", faults).and_then(|node| read_single_line(&node, NAME_CHARS_MAX, faults));
-    let categories = Categories::read(root, faults);
+    let categories = Categories::read(&root, faults);
     let mut reader = PlanParser { categories, ..PlanParser::default() };
     if let Some(zones) = root.require("zones", faults) {
         for (nth, zone) in zones.items(faults).iter().enumerate() {
@@ -107,6 +129,7 @@ fn read_plan(root: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<ImportedSe
         }
     }
     let size = root.get("size").and_then(|size| read_size(&size, faults));
+    drop(document);
     if reader.seats.is_empty() && faults.is_empty() {
         let words = "must have at least one seat: areas in a pretix plan are decorative and have no capacity. Create \
          a general-admission hall in the editor, or import it as a drawing";
@@ -169,7 +192,7 @@ fn read_single_line(node: &JsonNode<'_>, chars_max: usize, faults: &mut FieldFau
     if text.contains('\n') {
         faults.add(&*node.pointer, "must be one line");
     }
-    Some(text.trim().to_owned())
+    Some(text.trim().chars().take(chars_max).collect())
 }
 
 /// Reads a row or seat label template, in which `%s` is the number. Returns `None` for generic templates such
@@ -303,6 +326,13 @@ struct SeatCircle {
     pointer: String,
 }
 
+/// The seats of a zone so far. Each row label is stored once.
+#[derive(Default)]
+struct SeatNames {
+    row_ids: BTreeMap<String, usize>,
+    seats: BTreeSet<(usize, Box<str>)>,
+}
+
 /// Maps the drawing's sections and rows to the plan's zones and rows.
 #[derive(Default)]
 struct SourcePointerMap(Vec<(usize, Vec<usize>)>);
@@ -337,13 +367,16 @@ struct PlanParser {
     keys: BTreeSet<String>,
     names: BTreeSet<String>,
     seats: Vec<SeatCircle>,
-    guids: HashSet<String>,
+    /// Hashes of the `seat_guid`s, which only serve to count duplicates for a note.
+    guids: HashSet<u64>,
     /// Pointer of the first duplicate `seat_guid`, and the number of duplicates.
     guids_again: Option<(String, usize)>,
     /// Notes about zones that were renamed because of a duplicate name.
     renamed: Vec<FieldFault>,
     stage: Option<(&'static str, String, Vec<[f64; 2]>)>,
     left_out: Vec<FieldFault>,
+    /// Number of rows that have seats.
+    rows: usize,
     is_full: bool,
 }
 
@@ -358,7 +391,7 @@ impl PlanParser {
         let origin = read_offset(zone, faults);
         let mut section = SectionForm { rank: nth.try_into().unwrap_or(u32::MAX), ..SectionForm::default() };
         let mut rows = Vec::new();
-        let mut named = HashSet::new();
+        let mut named = SeatNames::default();
         let list = zone.require("rows", faults).map_or_else(Vec::new, |list| list.items(faults));
         for (nth, row) in list.iter().enumerate() {
             if let Some(form) = self.read_row(nth, row, origin, &mut named, faults) {
@@ -397,7 +430,7 @@ impl PlanParser {
         nth: usize,
         row: &JsonNode<'_>,
         origin: [f64; 2],
-        named: &mut HashSet<(String, String)>,
+        named: &mut SeatNames,
         faults: &mut FieldFaults,
     ) -> Option<RowForm> {
         let label =
@@ -419,6 +452,22 @@ impl PlanParser {
             faults.add(list.pointer, format!("must be at most {ROW_SEATS_MAX} seats"));
             return None;
         }
+        if items.is_empty() {
+            return None;
+        }
+        if label.chars().count() > ROW_CHARS_MAX {
+            faults.add(&*row.pointer, format!("its label must have at most {ROW_CHARS_MAX} characters"));
+            return None;
+        }
+        self.rows += 1;
+        if self.rows > ROWS_MAX {
+            if !std::mem::replace(&mut self.is_full, true) {
+                faults.add(&*row.pointer, format!("a hall has at most {ROWS_MAX} rows"));
+            }
+            return None;
+        }
+        let next_id = named.row_ids.len();
+        let row_id = *named.row_ids.entry(label.clone()).or_insert(next_id);
         let mut seats = Vec::with_capacity(items.len());
         let mut again: Vec<(String, String)> = Vec::new();
         for item in &items {
@@ -430,7 +479,7 @@ impl PlanParser {
                 return None;
             }
             let Some(seat) = self.read_seat(item, origin, faults) else { continue };
-            if !named.insert((label.clone(), seat.number.clone())) {
+            if !named.seats.insert((row_id, seat.number.as_str().into())) {
                 again.push((format!("{}/seat_number", item.pointer), seat.number.clone()));
             }
             seats.push(seat);
@@ -447,6 +496,8 @@ impl PlanParser {
             );
             faults.add(&**pointer, words);
         }
+        // Invalid seats count toward no limit, so they must not keep their space.
+        seats.shrink_to_fit();
         (!seats.is_empty()).then_some(RowForm { label, rank: None, seats })
     }
 
@@ -465,7 +516,7 @@ impl PlanParser {
         });
         if let Some(node) = seat.require("seat_guid", faults)
             && let Some(guid) = read_single_line(&node, GUID_CHARS_MAX, faults)
-            && !self.guids.insert(guid)
+            && !self.guids.insert(self.guids.hasher().hash_one(guid))
         {
             self.guids_again.get_or_insert((node.pointer, 0)).1 += 1;
         }
@@ -473,7 +524,7 @@ impl PlanParser {
         let category = if is_of_none { None } else { seat.require("category", faults) };
         let category = category.and_then(|node| {
             let name = node.text(faults)?;
-            let key = self.categories.key_for_name(name.trim());
+            let key = self.categories.key_for_name(&abbreviate(name.trim(), MESSAGE_BYTES_MAX));
             if key.is_none() {
                 let known: Vec<_> = self.categories.keys.keys().map(String::as_str).collect();
                 faults.add(
@@ -521,23 +572,24 @@ impl PlanParser {
         shape: Option<&'static str>,
         faults: &mut FieldFaults,
     ) {
-        let text = area.get("text").map(|text| match text.value {
-            Value::Object(_) => {
-                text.get("text").and_then(|text| read_single_line(&text, NAME_CHARS_MAX, faults))
-            }
-            // Older plans store the text directly as a string.
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
-                read_single_line(&text, NAME_CHARS_MAX, faults)
-            }
-        });
-        let text = text.flatten().unwrap_or_default();
+        // Older plans store the text directly as a string.
+        let text = area
+            .get("text")
+            .and_then(|text| if text.value.is_object() { text.get("text") } else { Some(text) });
+        let text = text.and_then(|text| read_single_line(&text, NAME_CHARS_MAX, faults)).unwrap_or_default();
         let outline = read_outline(area, add_points(origin, read_offset(area, faults)), faults);
         let folded = fold(&text);
-        let named = STAGE_KEYWORDS.iter().find(|(word, _shape)| folded.contains(&fold(word)));
+        let named =
+            STAGE_KEYWORDS.iter().find(|(word, _shape)| !folded.is_empty() && folded.contains(&fold(word)));
         let named = named.map(|(_word, shape)| *shape);
         let shape = shape.or(named);
         match (shape, outline) {
             (Some(shape), Some(outline)) if self.stage.is_none() => self.stage = Some((shape, text, outline)),
+            _ if self.left_out.len() > LEFT_OUT_MAX => {}
+            _ if self.left_out.len() == LEFT_OUT_MAX => {
+                let detail = "this and all further decorative areas were skipped".to_owned();
+                self.left_out.push(FieldFault { pointer: area.pointer.clone(), detail });
+            }
             _ => {
                 let what = if text.is_empty() {
                     "an area".to_owned()

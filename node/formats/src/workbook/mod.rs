@@ -10,19 +10,26 @@ mod sheet;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use marquee_state::quoted::QuotedText;
 
 use self::number_format::NumberFormat;
-use self::package::{Package, UNPACKED_BYTES_MAX, Xml, attribute, walk};
+use self::package::{
+    NAME_BYTES_MAX, PARTS_MAX, Package, Part, TOKEN_BYTES_MAX, UNPACKED_BYTES_MAX, Xml, attribute, walk,
+};
 use crate::csv_table::has_header_row;
 
 /// Maximum number of sheets.
 const SHEETS_MAX: usize = 256;
 /// Maximum number of cells in a sheet's used range, and of shared strings.
 const CELLS_MAX: usize = 1_000_000;
-/// Maximum number of cell styles, number formats or relationships. Excel allows 65,490 styles.
+/// Maximum number of cell styles or number formats. Excel allows 65,490 styles.
 const DEFINITIONS_MAX: usize = 100_000;
+/// The shared strings serve all sheets, so they may have this many times the text of one.
+const SHARED_TEXT_FACTOR: usize = 4;
+/// Maximum size of the id of a number format, which is a 32-bit number.
+const FORMAT_ID_BYTES_MAX: usize = 10;
 
 /// One sheet as CSV.
 #[derive(Debug)]
@@ -35,11 +42,30 @@ pub(crate) struct Table {
 /// The parts of a workbook that cells refer to.
 #[derive(Default)]
 struct CellContext {
-    strings: Vec<String>,
+    shared_text: TextBuffer,
+    strings: Vec<Range<u32>>,
     /// The number format of each cell style.
     styles: Vec<NumberFormat>,
     /// Whether serial dates count from 1904 instead of 1900.
     is_1904: bool,
+}
+
+/// Many short texts in one allocation.
+#[derive(Default)]
+struct TextBuffer(String);
+
+impl TextBuffer {
+    /// Appends a text and returns its position. `bytes_max` limits the whole buffer, and must be below 4 GiB.
+    fn push(&mut self, text: &str, bytes_max: usize) -> Result<Range<u32>, String> {
+        let start = self.0.len();
+        check_limit(start + text.len(), bytes_max, "bytes of text")?;
+        self.0.push_str(text);
+        Ok(start as u32..self.0.len() as u32)
+    }
+
+    fn get(&self, position: &Range<u32>) -> &str {
+        &self.0[position.start as usize..position.end as usize]
+    }
 }
 
 struct SheetEntry {
@@ -60,30 +86,28 @@ struct Relationship {
 ///
 /// # Errors
 /// Returns a message if the file is no workbook, is damaged or exceeds a limit.
-pub(crate) fn read(bytes: &[u8]) -> Result<Table, String> {
+pub(crate) fn read(bytes: &[u8], sheet_bytes_max: usize) -> Result<Table, String> {
     let mut package = Package::open(bytes)?;
     let root = read_relationships(&mut package, "")?;
     let main = find_path(&root, "officeDocument").unwrap_or("xl/workbook.xml");
     let mut context = CellContext::default();
-    let workbook = package.read(main)?.unwrap_or_default();
-    let sheets = read_sheet_list(&workbook, &mut context)?;
-    drop(workbook);
+    let sheets = read_sheet_list(package.read(main)?, &mut context)?;
     if sheets.is_empty() {
         return Err("it is not an .xlsx workbook: save its table as .xlsx or as \"CSV UTF-8\"".to_owned());
     }
     let links = read_relationships(&mut package, main)?;
     if let Some(path) = find_path(&links, "sharedStrings") {
-        context.strings = read_shared_strings(&package.read(path)?.unwrap_or_default())?;
+        read_shared_strings(package.read(path)?, SHARED_TEXT_FACTOR * sheet_bytes_max, &mut context)?;
     }
     if let Some(path) = find_path(&links, "styles") {
-        context.styles = read_styles(&package.read(path)?.unwrap_or_default())?;
+        context.styles = read_styles(package.read(path)?)?;
     }
     let (mut chosen, mut text_bytes) = (None, 0);
     for (nth, entry) in sheets.iter().enumerate().filter(|(_nth, entry)| !entry.is_hidden) {
         let link = links.iter().find(|link| link.id == entry.relationship && link.kind == "worksheet");
         let Some(link) = link else { continue };
         let xml = package.read(&link.path)?.ok_or_else(|| damaged("a sheet is missing"))?;
-        let table = sheet::read(&xml, &context)?;
+        let table = sheet::read(xml, &context, sheet_bytes_max)?;
         if has_header_row(&table.csv) {
             chosen = Some((nth, table));
             break;
@@ -113,15 +137,19 @@ fn find_path<'r>(links: &'r [Relationship], kind: &str) -> Option<&'r str> {
 /// Reads the relationships of a part, or of the package itself if `part` is empty.
 fn read_relationships(package: &mut Package<'_>, part: &str) -> Result<Vec<Relationship>, String> {
     let (folder, name) = part.split_at(part.rfind('/').map_or(0, |slash| slash + 1));
-    let xml = package.read(&format!("{folder}_rels/{name}.rels"))?.unwrap_or_default();
+    let xml = package.read(&format!("{folder}_rels/{name}.rels"))?;
     let mut links = Vec::new();
-    walk(&xml, &mut |event| {
+    walk(xml, &mut |event| {
         if let Xml::Open(b"Relationship", tag) = event {
-            check_limit(links.len() + 1, DEFINITIONS_MAX, "parts")?;
+            check_limit(links.len() + 1, PARTS_MAX, "parts")?;
             let [id, kind, target] =
                 ["Id", "Type", "Target"].map(|name| attribute(tag, name).unwrap_or_default());
             let path = target.strip_prefix('/').map_or_else(|| format!("{folder}{target}"), str::to_owned);
-            check_limit(path.len(), 255, "bytes in the name of a part")?;
+            check_limit(
+                path.len().max(id.len()).max(kind.len()),
+                NAME_BYTES_MAX,
+                "bytes in the name of a part",
+            )?;
             links.push(Relationship {
                 id,
                 kind: kind.rsplit('/').next().unwrap_or_default().to_owned(),
@@ -133,7 +161,7 @@ fn read_relationships(package: &mut Package<'_>, part: &str) -> Result<Vec<Relat
     Ok(links)
 }
 
-fn read_sheet_list(xml: &str, context: &mut CellContext) -> Result<Vec<SheetEntry>, String> {
+fn read_sheet_list(xml: Option<Part<'_>>, context: &mut CellContext) -> Result<Vec<SheetEntry>, String> {
     let mut sheets = Vec::new();
     walk(xml, &mut |event| {
         if let Xml::Open(b"workbookPr", tag) = event {
@@ -144,7 +172,9 @@ fn read_sheet_list(xml: &str, context: &mut CellContext) -> Result<Vec<SheetEntr
             sheets.push(SheetEntry {
                 name: attribute(tag, "name").unwrap_or_default().chars().take(100).collect(),
                 is_hidden: attribute(tag, "state").is_some_and(|state| state != "visible"),
-                relationship: attribute(tag, "id").unwrap_or_default(),
+                relationship: attribute(tag, "id")
+                    .filter(|id| id.len() <= NAME_BYTES_MAX)
+                    .unwrap_or_default(),
             });
         }
         Ok(())
@@ -152,21 +182,24 @@ fn read_sheet_list(xml: &str, context: &mut CellContext) -> Result<Vec<SheetEntr
     Ok(sheets)
 }
 
-fn read_shared_strings(xml: &str) -> Result<Vec<String>, String> {
-    let (mut strings, mut text) = (Vec::new(), CellText::default());
+fn read_shared_strings(
+    xml: Option<Part<'_>>,
+    bytes_max: usize,
+    context: &mut CellContext,
+) -> Result<(), String> {
+    let mut text = CellText::default();
     walk(xml, &mut |event| {
-        text.feed(event);
+        text.feed(event)?;
         if let Xml::Close(b"si") = event {
-            check_limit(strings.len() + 1, CELLS_MAX, "different texts")?;
+            check_limit(context.strings.len() + 1, CELLS_MAX, "different texts")?;
             // Blank text does not count toward the size of a sheet, so cells must not copy it.
-            strings.push(text.take_decoded().trim().to_owned());
+            context.strings.push(context.shared_text.push(text.take_decoded().trim(), bytes_max)?);
         }
         Ok(())
-    })?;
-    Ok(strings)
+    })
 }
 
-fn read_styles(xml: &str) -> Result<Vec<NumberFormat>, String> {
+fn read_styles(xml: Option<Part<'_>>) -> Result<Vec<NumberFormat>, String> {
     let (mut custom, mut styles) = (BTreeMap::new(), Vec::new());
     let (mut in_formats, mut in_styles) = (false, false);
     walk(xml, &mut |event| {
@@ -177,7 +210,9 @@ fn read_styles(xml: &str) -> Result<Vec<NumberFormat>, String> {
             Xml::Close(b"cellXfs") => in_styles = false,
             Xml::Open(b"numFmt", tag) if in_formats => {
                 let format = NumberFormat::parse(&attribute(tag, "formatCode").unwrap_or_default());
-                custom.insert(attribute(tag, "numFmtId").unwrap_or_default(), format);
+                let id = attribute(tag, "numFmtId").unwrap_or_default();
+                check_limit(id.len(), FORMAT_ID_BYTES_MAX, "bytes in the id of a number format")?;
+                custom.insert(id, format);
             }
             Xml::Open(b"xf", tag) if in_styles => {
                 let id = attribute(tag, "numFmtId").unwrap_or_default();
@@ -200,7 +235,7 @@ struct CellText {
 }
 
 impl CellText {
-    fn feed(&mut self, event: Xml<'_>) {
+    fn feed(&mut self, event: Xml<'_>) -> Result<(), String> {
         match event {
             Xml::Open(b"c" | b"si", _) => self.text.clear(),
             Xml::Open(b"t" | b"v", _) => self.in_text = true,
@@ -210,6 +245,7 @@ impl CellText {
             Xml::Text(text) if self.in_text && !self.in_phonetic => self.text.push_str(text),
             Xml::Open(..) | Xml::Close(_) | Xml::Text(_) => {}
         }
+        check_limit(self.text.len(), TOKEN_BYTES_MAX, "bytes in one cell")
     }
 
     /// Takes the collected text, with escapes such as `_x000D_` decoded.

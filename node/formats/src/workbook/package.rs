@@ -1,7 +1,7 @@
 //! Reads the XML parts of a ZIP package within a memory budget.
 
 use std::collections::BTreeMap;
-use std::io::Read;
+use std::io::{BufReader, Read};
 
 use flate2::bufread::DeflateDecoder;
 use quick_xml::Reader;
@@ -18,9 +18,16 @@ const RATIO_MAX: usize = 200;
 /// Parts up to this size may have any compression ratio.
 const ANY_RATIO_BYTES: usize = 1 << 20;
 /// Maximum number of files in the archive.
-const PARTS_MAX: usize = 10_000;
+pub(super) const PARTS_MAX: usize = 10_000;
 /// Maximum nesting of XML elements.
 const DEPTH_MAX: usize = 64;
+/// Maximum size of one tag or text.
+pub(super) const TOKEN_BYTES_MAX: usize = 1 << 20;
+/// Maximum size of the name or id of an element or part.
+pub(super) const NAME_BYTES_MAX: usize = 255;
+
+/// The content of a part, which is decompressed as it is read.
+pub(super) type Part<'p> = Box<dyn Read + 'p>;
 
 pub(super) struct Package<'b> {
     archive: ZipSliceArchive<&'b [u8]>,
@@ -42,8 +49,8 @@ impl<'b> Package<'b> {
         Ok(Self { archive, parts, unpacked_bytes: 0 })
     }
 
-    /// Returns the text of a part, or `None` if there is no such part.
-    pub(super) fn read(&mut self, path: &str) -> Result<Option<String>, String> {
+    /// Opens a part, or returns `None` if there is no such part.
+    pub(super) fn read(&mut self, path: &str) -> Result<Option<Part<'_>>, String> {
         let Some(&(location, method)) = self.parts.get(path.to_ascii_lowercase().as_bytes()) else {
             return Ok(None);
         };
@@ -61,9 +68,7 @@ impl<'b> Package<'b> {
             false => Box::new(DeflateDecoder::new(entry.data())),
         };
         // The declared size may be false. One more byte is enough for the verification to notice.
-        let mut bytes = Vec::with_capacity(size + 1);
-        entry.verifying_reader(source.take(size as u64 + 1)).read_to_end(&mut bytes).map_err(damaged)?;
-        String::from_utf8(bytes).map(Some).map_err(damaged)
+        Ok(Some(Box::new(entry.verifying_reader(source.take(size as u64 + 1)))))
     }
 }
 
@@ -75,16 +80,26 @@ pub(super) enum Xml<'e> {
     Text(&'e str),
 }
 
-/// Calls `visit` for each event of a document. Entities that the document defines are never expanded.
-pub(super) fn walk(xml: &str, visit: &mut dyn FnMut(Xml<'_>) -> Result<(), String>) -> Result<(), String> {
-    let mut reader = Reader::from_str(xml);
+/// Calls `visit` for each event of a part, if it exists. Entities that it defines are never expanded.
+pub(super) fn walk(
+    xml: Option<Part<'_>>,
+    visit: &mut dyn FnMut(Xml<'_>) -> Result<(), String>,
+) -> Result<(), String> {
+    let Some(xml) = xml else { return Ok(()) };
+    let (mut reader, mut token) = (Reader::from_reader(BufReader::new(xml).take(0)), Vec::new());
     reader.config_mut().expand_empty_elements = true;
     let mut depth = 0_usize;
     loop {
-        match reader.read_event().map_err(damaged)? {
+        token.clear();
+        reader.get_mut().set_limit(TOKEN_BYTES_MAX as u64 + 1);
+        let event = reader.read_event_into(&mut token);
+        let token_bytes = TOKEN_BYTES_MAX + 1 - reader.get_ref().limit() as usize;
+        check_limit(token_bytes, TOKEN_BYTES_MAX, "bytes in one tag or text")?;
+        match event.map_err(damaged)? {
             Event::Start(tag) => {
                 depth += 1;
                 check_limit(depth, DEPTH_MAX, "levels of nested XML")?;
+                check_limit(tag.name().into_inner().len(), NAME_BYTES_MAX, "bytes in the name of a tag")?;
                 visit(Xml::Open(tag.local_name().into_inner(), &tag))?;
             }
             Event::End(tag) => {

@@ -1,12 +1,13 @@
 //! Reads the cells of a worksheet. Its declared dimension is ignored: programs often include empty cells in it.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use jiff::civil::DateTime;
 
 use super::number_format::NumberFormat;
-use super::package::{UNPACKED_BYTES_MAX, Xml, attribute, walk};
-use super::{CELLS_MAX, CellContext, CellText, Table, check_limit, damaged, is_true};
+use super::package::{Part, Xml, attribute, walk};
+use super::{CELLS_MAX, CellContext, CellText, Table, TextBuffer, check_limit, damaged, is_true};
 
 /// Last row that may have a value.
 const ROWS_MAX: usize = 200_000;
@@ -16,11 +17,12 @@ const COLUMNS_MAX: usize = 1_000;
 const NO_RESULT: &str = "(formula without a saved result)";
 
 /// Converts a worksheet to CSV.
-pub(super) fn read(xml: &str, context: &CellContext) -> Result<Table, String> {
-    let (mut grid, mut cell, mut text) = (Grid::default(), Cell::default(), CellText::default());
+pub(super) fn read(xml: Part<'_>, context: &CellContext, bytes_max: usize) -> Result<Table, String> {
+    let mut grid = Grid { bytes_max, ..Grid::default() };
+    let (mut cell, mut text) = (Cell::default(), CellText::default());
     let (mut row, mut column, mut is_hidden) = (0_usize, 0_usize, false);
-    walk(xml, &mut |event| {
-        text.feed(event);
+    walk(Some(xml), &mut |event| {
+        text.feed(event)?;
         match event {
             Xml::Open(b"row", tag) => {
                 row = attribute(tag, "r").and_then(|row| row.parse().ok()).unwrap_or(row.saturating_add(1));
@@ -51,7 +53,7 @@ pub(super) fn read(xml: &str, context: &CellContext) -> Result<Table, String> {
                     if is_hidden {
                         grid.note(row, "hidden rows are imported too");
                     }
-                    grid.put(row, column, value)?;
+                    grid.put(row, column, &value)?;
                 }
             }
             Xml::Open(b"mergeCell", tag) => grid.fill_merged(&attribute(tag, "ref").unwrap_or_default())?,
@@ -82,7 +84,7 @@ impl Cell {
         let text = match self.kind.as_str() {
             "s" => {
                 let shared = raw.trim().parse::<usize>().ok().and_then(|nth| context.strings.get(nth));
-                shared.ok_or_else(|| damaged("a cell's text is missing"))?.clone()
+                context.shared_text.get(shared.ok_or_else(|| damaged("a cell's text is missing"))?).to_owned()
             }
             "b" => (if is_true(Some(raw.trim())) { "yes" } else { "no" }).to_owned(),
             "d" => match raw.trim_end_matches('Z').parse::<DateTime>() {
@@ -102,12 +104,13 @@ impl Cell {
 /// The rows that have values, by row number.
 #[derive(Default)]
 struct Grid {
-    rows: BTreeMap<usize, Vec<String>>,
+    rows: BTreeMap<usize, Vec<Range<u32>>>,
     width: usize,
-    /// Number and total size of the values stored so far. Shared strings and merged cells repeat a value, so
+    /// Number and text of the values stored so far. Shared strings and merged cells repeat a value, so
     /// the size of the XML does not bound these.
     values: usize,
-    bytes: usize,
+    text: TextBuffer,
+    bytes_max: usize,
     /// The first row and the number of cells to which each note applies.
     notes: BTreeMap<&'static str, (usize, usize)>,
 }
@@ -117,7 +120,7 @@ impl Grid {
         self.notes.entry(detail).or_insert((row, 0)).1 += 1;
     }
 
-    fn put(&mut self, row: usize, column: usize, value: String) -> Result<(), String> {
+    fn put(&mut self, row: usize, column: usize, value: &str) -> Result<(), String> {
         if row == 0 || column == 0 {
             return Err(damaged("a cell is outside the sheet"));
         }
@@ -125,11 +128,10 @@ impl Grid {
         check_limit(column, COLUMNS_MAX, "columns")?;
         self.width = self.width.max(column);
         self.values += 1;
-        self.bytes += value.len();
-        check_limit(self.bytes, UNPACKED_BYTES_MAX, "bytes of text")?;
+        let position = self.text.push(value, self.bytes_max)?;
         let cells = self.rows.entry(row).or_default();
-        cells.resize(cells.len().max(column), String::new());
-        cells[column - 1] = value;
+        cells.resize(cells.len().max(column), 0..0);
+        cells[column - 1] = position;
         check_limit(self.values.max(self.rows.len() * self.width), CELLS_MAX, "cells")
     }
 
@@ -146,10 +148,10 @@ impl Grid {
         if below.is_empty() {
             return Ok(());
         }
-        let value = value.clone();
+        let value = self.text.get(value).to_owned();
         for row in below {
             self.note(top, "a merged cell's value applies to each of its rows");
-            self.put(row, column, value.clone())?;
+            self.put(row, column, &value)?;
         }
         Ok(())
     }
@@ -159,8 +161,8 @@ impl Grid {
         for (row, mut cells) in self.rows {
             csv.push_str(&"\n".repeat(row - line));
             line = row + 1;
-            cells.resize(self.width, String::new());
-            csv.push_str(&cells.into_iter().map(quote).collect::<Vec<_>>().join(","));
+            cells.resize(self.width, 0..0);
+            csv.push_str(&cells.iter().map(|cell| quote(self.text.get(cell))).collect::<Vec<_>>().join(","));
             csv.push('\n');
         }
         let notes = self.notes.into_iter();
@@ -170,9 +172,9 @@ impl Grid {
 }
 
 /// Quotes a CSV field if necessary. A line break becomes `\r`, which does not count as a line.
-fn quote(value: String) -> String {
+fn quote(value: &str) -> String {
     if !value.contains([',', '"', '\r', '\n']) {
-        return value;
+        return value.to_owned();
     }
     format!("\"{}\"", value.replace('"', "\"\"").replace('\n', "\r"))
 }

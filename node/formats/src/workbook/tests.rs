@@ -7,6 +7,10 @@ use super::*;
 
 const HEADER: &str = r#"<row><c t="inlineStr"><is><t>Title</t></is></c><c t="str"><v>Date</v></c></row>"#;
 
+fn read(bytes: &[u8]) -> Result<Table, String> {
+    super::read(bytes, crate::import::UPLOAD_BYTES_MAX)
+}
+
 /// Builds a workbook whose sheets are named `S0`, `S1` and so on. Each is given as its state and its XML.
 fn build(properties: &str, strings: &str, sheets: &[(&str, &str)]) -> Vec<u8> {
     let link =
@@ -90,12 +94,15 @@ fn number_formats_determine_the_notation() {
 #[test]
 fn oversized_and_damaged_workbooks_are_rejected() {
     let long = format!("<si><t>{}</t></si>", "x".repeat(900_000));
+    let digits: String = (100_000..200_000).map(|number: u32| number.to_string()).collect();
     let wide: String = (1..=1_001).map(|row| format!(r#"<c r="ALL{row}"><v>1</v></c>"#)).collect();
     for (sheet, words) in [
         (r#"<c r="A1048576"><v>1</v></c>"#.to_owned(), "200000 rows"),
         (r#"<c r="XFD1"><v>1</v></c>"#.to_owned(), "1000 columns"),
         (wide, "1000000 cells"),
-        (r#"<c r="A1" t="s"><v>0</v></c>"#.repeat(80), "bytes of text"),
+        (r#"<c r="A1" t="s"><v>0</v></c>"#.repeat(5), "4194304 bytes of text"),
+        (format!("<!--{digits}{digits}-->"), "in one tag or text"),
+        (format!("<c><v>{digits}</v><v>{digits}</v></c>"), "in one cell"),
         (" ".repeat(1_100_000), "compressed by more than"),
         ("<a>".repeat(100), "nested XML"),
         (r#"<c r="A1" t="s"><v>7</v></c>"#.to_owned(), "damaged"),

@@ -215,7 +215,7 @@ fn check_file(app: &App, grant: &Grant, query: &ImportQuery, file: &[u8]) -> Res
     let encoding = query.encoding.as_deref().map(str::parse::<Encoding>).transpose();
     let encoding = encoding.map_err(|error| invalid_parameter("encoding", &error.to_string()))?;
     let params = query.params()?;
-    let input = ImportInput::from_bytes("the file", file, format, encoding)
+    let input = ImportInput::from_upload("the file", file, format, encoding)
         .map_err(|error| Problem::invalid("", &error.to_string()))?;
     let writer = CatalogWriter::for_grant(&app.replica, grant);
     input.check_upload(&params, importer(app, &writer).context(), grant).map_err(|errors| {

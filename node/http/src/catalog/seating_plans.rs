@@ -13,7 +13,6 @@ use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::validation::FieldFault;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::catalog::halls::{HallBody, SeatMapQuery, run_blocking};
@@ -208,8 +207,8 @@ async fn create_hall_from_plan(
 /// Parses a plan on the blocking pool, because a stadium plan is slow to parse.
 async fn parse_plan(body: Bytes) -> Result<ImportedSeatingPlan, Problem> {
     run_blocking(move || {
-        let value: Value = parse_json(&body)?;
-        pretix::read(&value).map_err(|faults| {
+        let document: pretix::PlanDocument = parse_json(&body)?;
+        document.read().map_err(|faults| {
             let text = String::from_utf8_lossy(&body);
             let tell = |problem: Problem, fault: FieldFault| {
                 let (line, _column) = pointer_line_column(&text, &fault.pointer);

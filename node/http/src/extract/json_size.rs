@@ -5,7 +5,11 @@ use std::fmt;
 
 use marquee_ledger::layout::SEATS_MAX;
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
+use marquee_state::quoted::{MESSAGE_BYTES_MAX, abbreviate};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
+
+/// Maximum size of a string or a member name. Error messages repeat them, escaped to several times their size.
+const STRING_BYTES_MAX: usize = 1 << 20;
 
 /// Limits on the structure of a JSON document.
 #[derive(Debug, Clone, Copy)]
@@ -73,6 +77,7 @@ impl Counter {
 
     fn prepend_segment(&mut self, segment: &str) {
         if let Some((pointer, _detail)) = &mut self.exceeded {
+            let segment = abbreviate(segment, MESSAGE_BYTES_MAX);
             pointer.insert_str(0, &format!("/{}", segment.replace('~', "~0").replace('/', "~1")));
         }
     }
@@ -111,6 +116,7 @@ impl<'de> Visitor<'de> for &mut Counter {
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
         self.count_container::<A::Error>()?;
         while let Some(key) = object.next_key::<String>()? {
+            self.require::<A::Error>(key.len(), STRING_BYTES_MAX, "bytes per name")?;
             let value = object.next_value_seed(&mut *self);
             value.inspect_err(|_error| self.prepend_segment(&key))?;
         }
@@ -137,8 +143,8 @@ impl<'de> Visitor<'de> for &mut Counter {
         Ok(())
     }
 
-    fn visit_str<E: de::Error>(self, _value: &str) -> Result<(), E> {
-        Ok(())
+    fn visit_str<E: de::Error>(self, value: &str) -> Result<(), E> {
+        self.require(value.len(), STRING_BYTES_MAX, "bytes per string")
     }
 }
 

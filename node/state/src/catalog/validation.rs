@@ -10,6 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::command::PerformanceOffer;
 use super::entity::{EventDetails, Schedule, VenueDetails};
+use crate::quoted::{MESSAGE_BYTES_MAX, abbreviate};
 use crate::sanitize::strip_invisible_in_place;
 
 /// The maximum length of a description, in characters.
@@ -37,6 +38,8 @@ pub const DURATION_MINUTES_RANGE: RangeInclusive<u32> = 1..=100_000;
 pub const REFUND_PERCENT_MAX: u16 = 100;
 /// The allowed range of years.
 pub const YEAR_RANGE: RangeInclusive<i16> = 1970..=2200;
+/// The maximum number of errors that are reported for one document.
+const FAULTS_MAX: usize = 1_000;
 
 /// A validation error for one field.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +50,7 @@ pub struct FieldFault {
     pub detail: String,
 }
 
-/// Collects all validation errors of a document, so that they can be reported together.
+/// Collects the first 1,000 validation errors of a document, so that they can be reported together.
 #[derive(Debug, Default)]
 pub struct FieldFaults {
     list: Vec<FieldFault>,
@@ -56,7 +59,11 @@ pub struct FieldFaults {
 impl FieldFaults {
     /// Records a validation error.
     pub fn add(&mut self, pointer: impl Into<String>, detail: impl Into<String>) {
-        self.list.push(FieldFault { pointer: pointer.into(), detail: detail.into() });
+        if self.list.len() < FAULTS_MAX {
+            let detail: String = detail.into();
+            let detail = abbreviate(&detail, MESSAGE_BYTES_MAX).into_owned();
+            self.list.push(FieldFault { pointer: pointer.into(), detail });
+        }
     }
 
     /// Returns the value, or records the error and returns `None`.
@@ -102,12 +109,9 @@ impl FieldFaults {
     pub fn with_prefix<T>(&mut self, pointer: &str, check: impl FnOnce(&mut Self) -> T) -> T {
         let mut inner = Self::default();
         let checked = check(&mut inner);
-        self.list.extend(
-            inner
-                .list
-                .into_iter()
-                .map(|fault| FieldFault { pointer: format!("{pointer}{}", fault.pointer), ..fault }),
-        );
+        for fault in inner.list {
+            self.add(format!("{pointer}{}", fault.pointer), fault.detail);
+        }
         checked
     }
 
