@@ -14,6 +14,7 @@ use std::thread::available_parallelism;
 use argon2::{Algorithm, Argon2, Params, Version};
 use marquee_config::PasswordCost;
 use marquee_schema::Stored;
+use passwords::analyzer::is_common_password;
 use serde::Deserialize;
 use subtle::ConstantTimeEq;
 use tokio::sync::Semaphore;
@@ -28,59 +29,9 @@ pub use crate::compat::accounts::passwords::*;
 pub const CHARS_MIN: usize = 8;
 /// The maximum password length, in characters.
 pub const CHARS_MAX: usize = 256;
-/// The most commonly guessed passwords, in lowercase.
-const COMMON_PASSWORDS: &[&str] = &[
-    "00000000",
-    "11111111",
-    "1111111111",
-    "1234567890",
-    "12345678",
-    "123456789",
-    "1234qwer",
-    "12341234",
-    "123123123",
-    "1q2w3e4r",
-    "1q2w3e4r5t",
-    "1qaz2wsx",
-    "87654321",
-    "88888888",
-    "987654321",
-    "aa123456",
-    "aaaaaaaa",
-    "abc12345",
-    "abcd1234",
-    "abcdefgh",
-    "admin123",
-    "asdfasdf",
-    "asdfghjk",
-    "asdfghjkl",
-    "baseball",
-    "changeme",
-    "computer",
-    "football",
-    "iloveyou",
-    "letmein1",
-    "passw0rd",
-    "passwort",
-    "password",
-    "password1",
-    "password12",
-    "password123",
-    "princess",
-    "q1w2e3r4",
-    "qwer1234",
-    "qwertyui",
-    "qwertyuiop",
-    "qwerty12",
-    "qwerty123",
-    "qwertz123",
-    "sunshine",
-    "superman",
-    "trustno1",
-    "welcome1",
-    "whatever",
-    "zaq12wsx",
-];
+/// Words that are guessed first on a ticketing site. Adding digits or punctuation does not make them acceptable.
+const CONTEXT_WORDS: [&str; 7] =
+    ["marquee", "ticket", "tickets", "boxoffice", "operator", "organizer", "admin"];
 const SALT_BYTES: usize = 16;
 const HASH_BYTES: usize = 32;
 
@@ -121,8 +72,13 @@ impl Password {
 
     /// Checks that the password is acceptable for a user with this lowercase sign-in name.
     pub fn validate_for_username(&self, name: &str) -> Result<(), InvalidPassword> {
-        let small = Zeroizing::new(self.0.to_lowercase());
-        let is_guessed = *small == name || COMMON_PASSWORDS.contains(&small.as_str());
+        let lowercase = Zeroizing::new(self.0.to_lowercase());
+        let letters = || lowercase.chars().filter(|letter| letter.is_alphabetic());
+        // The list is case-sensitive, and has some passwords only with capital letters.
+        let is_guessed = *lowercase == name
+            || is_common_password(self.0.as_str())
+            || is_common_password(lowercase.as_str())
+            || CONTEXT_WORDS.iter().any(|word| letters().eq(word.chars()));
         let is_fit = (CHARS_MIN..=CHARS_MAX).contains(&self.0.chars().count()) && !is_guessed;
         if is_fit { Ok(()) } else { Err(InvalidPassword) }
     }
@@ -366,12 +322,15 @@ mod tests {
         let email: EmailAddress = "Ann@Example.com".parse().unwrap();
         let fits = |text: &str| password(text).validate_for_email(&email).is_ok();
         assert!(
-            fits("12345679")
+            fits("73920458")
+                && fits("marquee in the rain")
                 && fits("äöüßäöüß")
                 && fits(&"x".repeat(256))
                 && fits(Password::random().expose())
         );
-        assert!(!fits("12345678") && !fits("PassWord1"));
+        for common in ["12345678", "PassWord1", "liverpool", "Chocolate", "marquee123", "Box-Office 2030!"] {
+            assert!(!fits(common), "{common}");
+        }
         assert!(!fits("1234567") && !fits("") && !fits(&"x".repeat(257)));
         assert!(!fits("ann@example.COM") && fits("ann@example.com!"));
     }
