@@ -11,6 +11,7 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
 use marquee_services::quotas::Quotas;
 use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::use_cases::Contact;
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
 use marquee_services::support::{self as service, AgentScope, NewSupportMessage};
@@ -272,7 +273,7 @@ pub async fn start_conversation(
         // The booking could not be looked up, so put its number in the message for the agent.
         text = validate_message(&format!("{number}\n\n{text}"))?;
     }
-    let buyer = bookings::resolve_buyer(app, caller, question.email.as_deref(), question.name).await?;
+    let buyer = Contact::new(question.email.clone(), question.name).into_caller(&app.context(caller)).await?;
     let email: EmailAddress = buyer.email.parse().map_err(|error| Problem::internal(&error))?;
     let language = language.tag().to_owned();
     let requester = Requester { account: buyer.account, email, name: buyer.name, language };

@@ -5,10 +5,11 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_config::Settings;
-use marquee_ledger::command::Secret;
+use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::{AccountId, Order, OrganizationId, RequestKey};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
@@ -24,6 +25,7 @@ use crate::outbox::Outbox;
 use crate::selling::SalesService;
 use crate::selling::permissions::{CallerCredentials, OrderRole};
 use crate::selling::unpaid_limit::ClientNetwork;
+use crate::selling::wallets::PassComposer;
 use crate::{Problem, access, kinds, organizations};
 
 /// The parts of a node that use cases need. Only the HTTP layer's `App` is meant to implement it.
@@ -40,6 +42,12 @@ pub trait NodeServices: Send + Sync {
     fn geo(&self) -> &GeoRouter;
     /// Returns the service for holds, orders and tickets.
     fn selling(&self) -> &SalesService;
+    /// Returns the clients for Apple Wallet and Google Wallet.
+    fn wallets(&self) -> &marquee_wallets::Providers;
+    /// Returns the builder of a wallet pass's content.
+    fn pass_composer(&self) -> &dyn PassComposer;
+    /// Returns the connections to other nodes, if this node has any.
+    fn cluster_network(&self) -> Option<&ClusterNetwork>;
     /// Returns the outbox, which calls the payment gateway.
     fn outbox(&self) -> &Outbox;
     /// Returns the service for images.
@@ -58,6 +66,8 @@ pub struct RequestContext {
     node: Arc<dyn NodeServices>,
     /// The verified account or API key, after the staff policy was applied. `None` for guests.
     pub claims: Option<Claims>,
+    /// The identity in a guest's cookie.
+    pub guest: Option<u128>,
     /// The client's IP address.
     pub ip: IpAddr,
     /// The network that limits and quotas count against; `None` if it is exempt.
@@ -89,6 +99,7 @@ impl RequestContext {
         Self {
             node: Arc::new(node),
             claims,
+            guest: None,
             ip: Ipv4Addr::UNSPECIFIED.into(),
             network: None,
             language: Language::English,
@@ -149,6 +160,12 @@ impl RequestContext {
     #[must_use]
     pub fn account_id(&self) -> Option<AccountId> {
         self.claims.map(|claims| claims.account)
+    }
+
+    /// Returns the owner of a new hold that has this secret.
+    #[must_use]
+    pub fn hold_owner(&self, secret: Secret) -> Holder {
+        crate::selling::use_cases::hold_owner(self.account_id(), self.guest, secret)
     }
 
     /// Returns the caller's credentials for an order, a ticket or a conversation.

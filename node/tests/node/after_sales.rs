@@ -19,6 +19,7 @@ use marquee_replication::Level;
 use marquee_services::office::{read_ledger, submit_action};
 use serde_json::{Value, json};
 
+use crate::organizer::{organizer_browser, signed_in_browser};
 use crate::pages::{Browser, body_text};
 use crate::payments::{change_at_gateway, run_reconciliation};
 use crate::sales_fixture::{BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture, default_offer, event_facts};
@@ -273,7 +274,7 @@ async fn a_failed_refund_is_owed_until_staff_settle_it() {
 }
 
 #[tokio::test]
-async fn an_organizer_settles_their_own_order_but_a_support_agent_does_not() {
+async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
     let show = SalesFixture::open().await;
     // The agent's account must exist. Otherwise it counts as deleted, and its order is anonymized.
     let session = show.sign_up("agent@example.com", "Agent").await;
@@ -293,7 +294,35 @@ async fn an_organizer_settles_their_own_order_but_a_support_agent_does_not() {
         // `no-debt` comes from the ledger, so that request was authorized.
         let path = format!("/v1/bookings/{}/invoice-write-off", order["id"].as_str().unwrap());
         assert_eq!(show.post(&path, &headers, &json!({"reason": "Mine"})).await.json()["code"], expected);
+
+        let (id, status) = (order["id"].as_str().unwrap(), if role == Role::Support { 403 } else { 200 });
+        let area = if role == Role::Support { "support" } else { "organizer" };
+        let mut browser = signed_in_browser(&show.house, account, &[role]);
+        for (page, method, rest, body) in [
+            ("refund", "POST", "/refunds", json!({"amount": 100, "reason": "Mine"})),
+            ("buyer", "PATCH", "", json!({"name": "Grace", "reason": "Mine"})),
+            ("refund", "POST", "/cancellation", json!({"free_used_seats": true})),
+        ] {
+            assert_eq!(browser.get(&format!("/{area}/orders/{id}/{page}")).await.status, status, "{page}");
+            let response = show.send(method, &format!("/v1/bookings/{id}{rest}"), &headers, &body).await;
+            assert_eq!(response.status, status, "{response:?}");
+        }
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_page_and_the_api_reject_a_long_reason_for_a_buyer_change() {
+    let show = SalesFixture::open().await;
+    let (id, reason) = (Booking::buy_online(&show, [0, 1], "card_ok").await.id, "x".repeat(501));
+    let response =
+        as_organizer(&show, "PATCH", &format!("/v1/bookings/{id}"), json!({"reason": reason})).await;
+    response.assert_problem(422, "invalid");
+    let (mut browser, path) = (organizer_browser(&show.house), format!("/organizer/orders/{id}/buyer"));
+    let form = browser.get(&path).await;
+    let page = browser.submit(&form, &path, &[("email", "ada@example.com"), ("reason", &reason)]).await;
+    assert_eq!(page.status, 422);
+    assert!(body_text(&page).contains("Enter a single line of at most 500 characters."));
     show.close().await;
 }
 

@@ -110,6 +110,9 @@ async fn an_organization_connects_an_account_and_sells_on_it() {
     assert_eq!(charge["connected"], json!({"account": account, "fee_minor": 100, "fee_refunded_minor": 50}));
     let page = browser.get(&format!("/organizer/orders/{}", order.id)).await;
     assert!(body_text(&page).contains("\"platform-fee-refunded\">$0.50<"), "{}", body_text(&page));
+    let declined = show.book(&show.hold(&[9]).await, "card_declined").await.json();
+    let page = browser.get(&format!("/organizer/orders/{}", read(&declined).id)).await;
+    assert!(page.status == 200 && !body_text(&page).contains("platform-fee"), "no fee was charged");
 
     // Another seller pays itself, and names an unpaid order in the payment.
     let unpaid = show.book(&show.hold(&[1]).await, "card_two_step").await.json();

@@ -22,6 +22,7 @@ use marquee_config::RateLimit;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
+use marquee_services::selling::use_cases::room_status;
 use marquee_state::keys::random_bytes;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -31,7 +32,7 @@ use super::upstream::Upstream;
 use super::{Edge, has_credentials};
 use crate::extract::{Caller, parse_json};
 use crate::problem::Problem;
-use crate::selling::queue::{QueueForm, place_response, room_status};
+use crate::selling::queue::{QueueForm, place_response};
 use crate::web::rate_limits::TokenBuckets;
 use crate::{App, kinds, routes, routing};
 

@@ -65,16 +65,11 @@ impl Caller {
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
     /// identified by the new hold's secret.
     pub fn hold_owner(&self, secret: Secret) -> Holder {
-        match self {
-            Self::Account(signed) => Holder::Account(signed.account),
-            Self::Guest(Some(visitor)) => Holder::Guest(visitor.0),
-            Self::Guest(None) => {
-                let hash = blake3::derive_key("marquee 2026 guest holder", &secret.0.to_be_bytes());
-                let mut half = [0; 16];
-                half.copy_from_slice(&hash[..16]);
-                Holder::Guest(u128::from_be_bytes(half))
-            }
-        }
+        marquee_services::selling::use_cases::hold_owner(self.account_id(), self.guest_id(), secret)
+    }
+
+    pub(crate) const fn guest_id(&self) -> Option<u128> {
+        if let Self::Guest(Some(visitor)) = self { Some(visitor.0) } else { None }
     }
 
     /// Returns the namespace of the caller's idempotency keys, so that keys of different callers never

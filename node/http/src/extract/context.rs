@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_config::Settings;
 use marquee_services::accounts::AccountService;
@@ -13,6 +14,7 @@ use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
 use marquee_services::selling::SalesService;
 use marquee_services::selling::unpaid_limit::ClientNetwork;
+use marquee_services::selling::wallets::PassComposer;
 use marquee_services::{NodeServices, RequestContext};
 use marquee_state::keys::SecretKey;
 use marquee_texts::Language;
@@ -42,7 +44,9 @@ impl App {
     /// Returns a context that has only the caller's identity. Handlers extract a complete one instead.
     #[must_use]
     pub fn context(&self, caller: &Caller) -> RequestContext {
-        RequestContext::new(self.clone(), caller.account().ok().copied())
+        let mut context = RequestContext::new(self.clone(), caller.account().ok().copied());
+        context.guest = caller.guest_id();
+        context
     }
 }
 
@@ -64,6 +68,15 @@ impl NodeServices for App {
     }
     fn selling(&self) -> &SalesService {
         &self.selling
+    }
+    fn wallets(&self) -> &marquee_wallets::Providers {
+        &self.wallets
+    }
+    fn pass_composer(&self) -> &dyn PassComposer {
+        self
+    }
+    fn cluster_network(&self) -> Option<&ClusterNetwork> {
+        self.net.as_deref()
     }
     fn outbox(&self) -> &Outbox {
         &self.outbox

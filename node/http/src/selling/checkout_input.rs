@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS};
+use marquee_ledger::checkout::{Checkout, HoldOptions};
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
-use marquee_state::sanitize::strip_invisible;
+use marquee_services::selling::use_cases::validate_text;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -74,12 +74,4 @@ fn check_keys<'k>(mut keys: impl ExactSizeIterator<Item = &'k String>, pointer: 
         return Err(Problem::invalid(pointer, &detail));
     }
     Ok(())
-}
-
-fn validate_text(text: &str, pointer: &str) -> Result<String, Problem> {
-    let text = strip_invisible(text);
-    if text.chars().count() > MAX_ANSWER_CHARS {
-        return Err(Problem::invalid(pointer, &format!("at most {MAX_ANSWER_CHARS} characters")));
-    }
-    Ok(text)
 }

@@ -1,25 +1,21 @@
 //! Routes for receipts, invoices and credit notes.
 
 use axum::extract::{Path, State};
-use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_compile_once::compile_once;
-use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentNumber};
-use marquee_ledger::{BookingNumber, Order, OrderId, OrganizationId, VenueId};
+use marquee_ledger::{BookingNumber, OrderId, VenueId};
+use marquee_services::RequestContext;
 use marquee_services::selling::permissions::CallerCredentials;
-use marquee_state::organizations::{Permission, Resource};
-use marquee_state::sanitize::strip_invisible;
-use marquee_texts::Language;
+use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::bookings::load_authorized_order;
+pub use super::compat::{authorize_document_list, retain_readable, validate_recipient};
 use super::document_pdf::document_response;
-use super::guest_tokens;
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Access, Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
+use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, kinds, routes};
@@ -104,14 +100,10 @@ struct BillingDocumentTaxBody {
     responses((status = 200, description = "The order's documents", body = PagedList<BillingDocumentBody>)),
 )]
 async fn list_booking_documents(
-    State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, _role) = load_authorized_order(&app, id, &asker)?;
-    Ok(render_list(&load_documents(&app, &found.order, &asker).await?, None))
+    Ok(render_list(&use_cases::order_documents(context.node(), id, &context.credentials()).await?, None))
 }
 
 /// Issue a receipt or invoice
@@ -129,20 +121,14 @@ async fn list_booking_documents(
     responses((status = 200, description = "The order's documents", body = PagedList<BillingDocumentBody>)),
 )]
 async fn issue_document(
-    State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<DocumentForm>,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, role) = load_authorized_order(&app, id, &asker)?;
-    app.authorize_seller(&caller, Permission::Refund, &found.order, role)?;
-    let address = validate_recipient(&form.billing_address.unwrap_or_default())?;
-    let language = Language::negotiate(&headers, None).tag();
-    app.selling.request_document(idempotency.key(), &found.order, address, language).await?;
-    Ok(render_list(&load_documents(&app, &found.order, &asker).await?, None))
+    use_cases::issue_document(&context, idempotency.key(), id, &form.billing_address.unwrap_or_default())
+        .await?;
+    Ok(render_list(&use_cases::order_documents(context.node(), id, &context.credentials()).await?, None))
 }
 
 /// Download a document
@@ -160,10 +146,9 @@ async fn issue_document(
 async fn download_document(
     State(app): State<App>,
     Path((id, number)): Path<(String, String)>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<Response, Problem> {
-    document_pdf_response(&app, &id, &number, &guest_tokens::caller_credentials(&caller, &headers)).await
+    document_pdf_response(&app, &id, &number, &context.credentials()).await
 }
 
 /// List a venue's documents
@@ -175,19 +160,15 @@ async fn download_document(
     responses((status = 200, description = "A page of documents", body = PagedList<BillingDocumentBody>)),
 )]
 async fn list_venue_documents(
-    State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    context: RequestContext,
     Access(grant): Access,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
-    authorize_document_list(&app, &caller, venue, grant.organization).await?;
-    let after: Option<DocumentNumber> = page.decode_cursor()?;
-    let mut documents =
-        app.selling.venue_documents(venue, grant.organization, None, after, page.limit + 1).await?;
-    let has_more = documents.len() > page.limit;
-    documents.truncate(page.limit);
-    Ok(render_list(&documents, documents.last().filter(|_last| has_more).map(|last| last.number)))
+    let after = page.decode_cursor()?;
+    let (documents, next) =
+        use_cases::venue_documents(&context, venue, grant.organization, None, after, page.limit).await?;
+    Ok(render_list(&documents, next))
 }
 
 /// Returns the PDF of the document that a path's order id and document number name.
@@ -202,59 +183,10 @@ pub async fn document_pdf_response(
     asker: &CallerCredentials,
 ) -> Result<Response, Problem> {
     let order: OrderId = order.parse().map_err(|_no_id| Problem::not_found("order"))?;
-    let (found, _role) = load_authorized_order(app, order, asker)?;
+    let documents = use_cases::order_documents(app, order, asker).await?;
     let number: DocumentNumber = number.parse().map_err(|_no_number| Problem::new(kinds::NOT_FOUND))?;
-    let documents = load_documents(app, &found.order, asker).await?;
     let document = documents.iter().find(|document| document.number == number);
     document_response(document.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?).await
-}
-
-/// Removes the documents that name a former buyer, unless the caller acts for the seller.
-pub fn retain_readable(app: &App, order: &Order, asker: &CallerCredentials, documents: &mut Vec<Document>) {
-    documents.retain(|document| !document.names_former_buyer || app.selling.may_manage_order(order, asker));
-}
-
-async fn load_documents(
-    app: &App,
-    order: &Order,
-    asker: &CallerCredentials,
-) -> Result<Vec<Document>, Problem> {
-    let mut documents = app.selling.order_documents(order.id).await?;
-    retain_readable(app, order, asker, &mut documents);
-    Ok(documents)
-}
-
-/// Checks that the caller may list an organization's documents at a venue: the organization has some there, as a guest
-/// may, or the caller may see the venue's orders.
-///
-/// # Errors
-/// See [`App::authorize`].
-#[compile_once]
-pub async fn authorize_document_list(
-    app: &App,
-    caller: &Caller,
-    venue: VenueId,
-    organization: OrganizationId,
-) -> Result<(), Problem> {
-    let Err(denied) = app.authorize(caller, Permission::ViewOrders, Resource::Venue(venue)) else {
-        return Ok(());
-    };
-    let is_known = app.replica.catalog_cache().read().venue(venue).is_some();
-    let has_documents =
-        is_known && !app.selling.venue_documents(venue, organization, None, None, 1).await?.is_empty();
-    if has_documents { Ok(()) } else { Err(denied) }
-}
-
-/// Validates a billing address, and removes invisible characters.
-///
-/// # Errors
-/// `invalid` if it is too long.
-pub fn validate_recipient(text: &str) -> Result<String, Problem> {
-    let text = strip_invisible(text);
-    if text.chars().count() > MAX_ANSWER_CHARS {
-        return Err(Problem::invalid("/billing_address", &format!("at most {MAX_ANSWER_CHARS} characters")));
-    }
-    Ok(text)
 }
 
 /// Returns the path of a document's PDF on the storefront. The API's path has the prefix `/v1`.

@@ -3,22 +3,22 @@
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_ledger::command::{HoldRequest, Selection};
-use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest, Replacement};
+use marquee_ledger::command::Selection;
+use marquee_ledger::exchange::Replacement;
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::{BookingNumber, Currency, OrderId, PerformanceId, TicketId};
-use marquee_services::selling::exchanges::exchange_holder;
-use marquee_state::organizations::Permission;
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::bookings::body::order_status_name;
-use super::bookings::load_authorized_order;
 use super::holds::HoldBody;
+use super::queue::pass_from;
 use super::selection::{SeatResolver, SeatSelectionBody};
 use crate::api::created::created_response;
 use crate::api::references::MoneyBody;
-use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -126,50 +126,23 @@ struct PurchasePaymentBody {
 async fn start_exchange(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
     headers: HeaderMap,
     idempotency: IdempotencyKey,
     Json(body): Json<ExchangeForm>,
 ) -> Result<Response, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, role) = load_authorized_order(&app, id, &asker)?;
-    // An exchange replaces the buyer's tickets, and a lower price causes a refund.
-    for permission in [Permission::EditOrders, Permission::Refund] {
-        app.authorize_seller(&caller, permission, &found.order, role)?;
-    }
-    let by = caller.account_id().filter(|_by| role.may_act_for_seller());
-    if body.waive_difference && by.is_none() {
-        return Err(Problem::forbidden("only the event's organizer and support can waive a difference"));
-    }
-    // The ledger treats an empty list as all tickets.
-    if body.tickets.as_ref().is_some_and(Vec::is_empty) {
-        return Err(
-            Problem::new(kinds::EMPTY_SELECTION).with_field_error("/tickets", "select at least one ticket")
-        );
-    }
-    let performance = body.performance_id.unwrap_or(found.order.performance);
-    // This node may not have the seat map of another venue.
-    if performance.partition() != id.partition() {
-        return Err(ExchangeRefusal::OtherPerformance.into());
-    }
-    let shop = SeatResolver::for_published(&app, performance)?;
-    let secret = guest_tokens::new_secret(&idempotency);
-    let selection = shop.resolve_selection(&body.selection)?;
-    let hold =
-        HoldRequest { performance, holder: exchange_holder(&found.order), selection, secret, options: None };
-    let (from, pass) = if by.is_some() {
-        (None, None)
-    } else {
-        let client = (&caller, address, &headers);
-        let pass = super::queue::admit_hold(&app, client, performance, idempotency.key()).await?;
-        (app.limits.buyer_network(&caller, address), pass)
+    let mut input = ExchangeInput::default();
+    (input.tickets, input.performance) = (body.tickets, body.performance_id);
+    input.waives_difference = body.waive_difference;
+    let select = |performance| {
+        let selection = SeatResolver::for_published(&app, performance)?.resolve_selection(&body.selection)?;
+        Ok((selection, pass_from(&app, &headers, performance)))
     };
-    let (tickets, waives_difference) = (body.tickets.unwrap_or_default(), body.waive_difference);
-    let request = ExchangeRequest { order: id, tickets, hold, pass, by, waives_difference };
-    let held = app.selling.start_exchange(from, idempotency.key(), request).await;
-    let held = held.map_err(|error| shop.error_to_problem(error))?;
-    created_response(format!("/v1/holds/{}", held.hold), &shop.render_new_hold(&held, secret))
+    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let (performance, held) =
+        use_cases::start_exchange(&context, key, secret, id, ActingAs::Either, input, &select).await?;
+    let resolver = SeatResolver::for_published(&app, performance)?;
+    created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }
 
 /// Converts the JSON form of a seat selection, which the seat page submits in a form field.

@@ -6,24 +6,27 @@ use axum::response::IntoResponse;
 use marquee_ledger::checkout::{HoldOptions, Repricing};
 use marquee_ledger::command::{HoldRequest, PlacedHold, PricedSeat, SeatOrArea, Secret};
 use marquee_ledger::pricing::PricingRefusal;
-use marquee_ledger::{Currency, Hold, HoldId, OrderId, PerformanceId};
+use marquee_ledger::{Currency, Hold, HoldId, Money, OrderId, PerformanceId};
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::created::created_response;
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options};
 use crate::selling::exchanges::ExchangeBody;
 use crate::selling::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
+use crate::selling::queue::pass_from;
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
-use crate::{App, kinds, routes, selling::guest_tokens};
+use crate::{App, routes, selling::guest_tokens};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -168,8 +171,7 @@ struct HoldExtensionBody {
 async fn create_hold(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
     headers: HeaderMap,
     idempotency: IdempotencyKey,
     Json(body): Json<HoldForm>,
@@ -179,15 +181,13 @@ async fn create_hold(
     let HoldForm { seats, best_available, areas, promo_code, add_ons, donation } = body;
     let request = HoldRequest {
         performance: id,
-        holder: caller.hold_owner(secret),
+        holder: context.hold_owner(secret),
         selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
         secret,
         options: merge_options(HoldOptions::default(), promo_code.as_deref(), add_ons, donation)?.boxed(),
     };
-    let from = app.limits.buyer_network(&caller, address);
-    let pass = super::queue::admit_hold(&app, (&caller, address, &headers), id, idempotency.key()).await?;
-    let held = app.selling.place_hold_with_pass(from, idempotency.key(), request, pass).await;
-    let held = held.map_err(|not_done| shop.error_to_problem(not_done))?;
+    let held =
+        use_cases::place_hold(&context, idempotency.key(), request, pass_from(&app, &headers, id)).await?;
     created_response(format!("/v1/holds/{}", held.hold), &shop.render_new_hold(&held, secret))
 }
 
@@ -206,17 +206,13 @@ async fn create_hold(
 async fn read_hold(
     State(app): State<App>,
     Id(id): Id<HoldId>,
-    caller: Caller,
+    context: RequestContext,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Problem> {
-    let hold = load_authorized_hold(
-        &app,
-        id,
-        &caller,
-        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
-    )?;
+    let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
+    let hold = use_cases::load_hold(&context, id, token)?;
     let shop = SeatResolver::for_published(&app, hold.performance)?;
-    Ok(axum::Json(shop.render_hold(id, &hold)).into_response())
+    Ok(axum::Json(shop.render_hold(id, hold)).into_response())
 }
 
 /// Change a hold
@@ -236,13 +232,13 @@ async fn read_hold(
 async fn change_hold(
     State(app): State<App>,
     Id(id): Id<HoldId>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     headers: HeaderMap,
     Json(body): Json<HoldPatch>,
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    let hold = load_authorized_hold(&app, id, &caller, token)?;
+    let hold = use_cases::load_hold(&context, id, token)?;
     let shop = SeatResolver::for_published(&app, hold.performance)?;
     let concessions = body.concessions.map(|keys| shop.resolve_seat_concessions(&keys, hold.places.len()));
     let repricing = Repricing {
@@ -268,19 +264,13 @@ async fn change_hold(
     responses((status = 204, description = "The hold was released")),
 )]
 async fn release_hold(
-    State(app): State<App>,
     Id(id): Id<HoldId>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
-    let secret = resolve_hold_secret(
-        &app,
-        id,
-        &caller,
-        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
-    )?;
-    app.selling.release_hold(idempotency.key(), id, secret).await?;
+    let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
+    use_cases::release_hold(&context, idempotency.key(), id, token).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -297,51 +287,14 @@ async fn release_hold(
     responses((status = 200, description = "The hold was extended", body = HoldExtensionBody)),
 )]
 async fn extend_hold(
-    State(app): State<App>,
     Id(id): Id<HoldId>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     headers: HeaderMap,
 ) -> Result<axum::Json<HoldExtensionBody>, Problem> {
-    let secret = resolve_hold_secret(
-        &app,
-        id,
-        &caller,
-        guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
-    )?;
-    let expires_at_ms = app.selling.extend_hold(idempotency.key(), id, secret).await?;
+    let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
+    let expires_at_ms = use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
     Ok(axum::Json(HoldExtensionBody { expires_at: format_timestamp(expires_at_ms) }))
-}
-
-/// Loads a hold if the caller has its token or placed it.
-fn load_authorized_hold(
-    app: &App,
-    id: HoldId,
-    caller: &Caller,
-    token: Option<Secret>,
-) -> Result<Hold, Problem> {
-    let account = caller.account_id();
-    if token.is_none() && account.is_none() {
-        return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED));
-    }
-    Ok(app.selling.authorized_hold(id, token, account, app.now_ms())?)
-}
-
-/// Returns the secret that authorizes a command on the hold: the token that the caller sent, which the ledger
-/// verifies, or else the stored secret if the caller's account placed the hold.
-pub(crate) fn resolve_hold_secret(
-    app: &App,
-    id: HoldId,
-    caller: &Caller,
-    token: Option<Secret>,
-) -> Result<Secret, Problem> {
-    if let Some(secret) = token {
-        return Ok(secret);
-    }
-    let Some(account) = caller.account_id() else { return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED)) };
-    // If this request is a retry, the hold may no longer exist. Send a random secret in that case: the ledger
-    // recognizes a retry by its idempotency key, and rejects any other request.
-    Ok(app.selling.hold_secret(id, account)?.unwrap_or_else(|| Secret(app.random())))
 }
 
 /// Deserializes null as the empty value, so that it differs from an omitted field.
@@ -386,27 +339,11 @@ impl SeatResolver {
         }
     }
 
-    fn render_hold(&self, id: HoldId, hold: &Hold) -> HoldBody<'_> {
-        let currency = self.performance.sale.currency;
-        let (seats, areas) = self.render_held_seats(&hold.places, currency);
-        let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
-            PriceBreakdown::new(hold.pricing.as_deref(), currency);
-        HoldBody {
-            id,
-            token: guest_tokens::encode(hold.secret),
-            performance_id: hold.performance,
-            seats,
-            areas,
-            expires_at: format_timestamp(hold.expires_at_ms),
-            total: MoneyBody::new(hold.total(), currency),
-            net,
-            tax,
-            tax_totals,
-            promo_code,
-            lines,
-            order_id: hold.order,
-            exchange: hold.exchange.as_deref().map(|old| ExchangeBody::new(old, hold.total(), currency)),
-        }
+    fn render_hold(&self, id: HoldId, hold: Hold) -> HoldBody<'_> {
+        let total = Money { amount: hold.total(), currency: self.performance.sale.currency };
+        let Hold { places, expires_at_ms, pricing, exchange, .. } = hold;
+        let held = PlacedHold { hold: id, places, total, expires_at_ms, pricing, exchange };
+        HoldBody { order_id: hold.order, ..self.render_new_hold(&held, hold.secret) }
     }
 
     fn render_held_seats(

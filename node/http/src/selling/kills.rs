@@ -3,17 +3,18 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
+use marquee_ledger::PerformanceId;
 use marquee_ledger::layout::SeatIndex;
-use marquee_ledger::{Command, PerformanceId, Request, RequestKey};
-use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::RequestContext;
 use marquee_services::selling::hall::SeatIdPrefix;
-use marquee_state::organizations::{Permission, Resource};
+use marquee_services::selling::use_cases::{self, authorize_performance};
+use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use super::compat::submit_kill;
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
+use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -71,9 +72,9 @@ pub(crate) struct KilledSeats {
 async fn list_killed_seats(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<axum::Json<PagedList<KilledSeats>>, Problem> {
-    let tag = authorize_performance(&app, &caller, Permission::View, id)?;
+    let tag = authorize_performance(&context, Permission::View, id)?;
     let snapshot = app.replica.snapshot()?;
     let killed = snapshot.ledger()?.killed_seats(id).map_err(Failure::from)?;
     let items = killed.into_iter().map(|killed| KilledSeats {
@@ -93,35 +94,14 @@ async fn list_killed_seats(
     responses((status = 204, description = "The seats are off sale")),
 )]
 async fn kill_seats(
-    State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<KillSeatsForm>,
 ) -> Result<StatusCode, Problem> {
-    let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
-    submit_kill(&app, key.key(), performance, parse_seat_ids(tag, &form.seats)?, form.reason).await?;
+    let seats = parse_seat_ids(authorize_performance(&context, Permission::View, performance)?, &form.seats)?;
+    use_cases::kill_seats(&context, key.key(), performance, seats, form.reason).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Takes seats off sale, on any node. The caller must have authorized the request.
-///
-/// # Errors
-/// If the reason is invalid, a seat is not free, or the venue's group does not respond.
-#[compile_once]
-pub async fn submit_kill(
-    app: &App,
-    key: Option<RequestKey>,
-    performance: PerformanceId,
-    seats: Vec<SeatIndex>,
-    reason: String,
-) -> Result<(), Problem> {
-    if reason.trim().is_empty() || reason.chars().count() > REASON_CHARS_MAX {
-        return Err(Problem::invalid("/reason", &format!("must have 1 to {REASON_CHARS_MAX} characters")));
-    }
-    let command = Command::Kill { performance, seats, reason };
-    app.replica.submit_ledger(Request { key, command }).await?.result?;
-    Ok(())
 }
 
 /// Put seats back on sale
@@ -131,29 +111,14 @@ pub async fn submit_kill(
     responses((status = 204, description = "The seats are on sale")),
 )]
 async fn revive_seats(
-    State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<ReviveSeatsForm>,
 ) -> Result<StatusCode, Problem> {
-    let tag = authorize_performance(&app, &caller, Permission::EditCatalog, performance)?;
-    let command = Command::Revive { performance, seats: parse_seat_ids(tag, &form.seats)? };
-    app.replica.submit_ledger(Request { key: key.key(), command }).await?.result?;
+    let seats = parse_seat_ids(authorize_performance(&context, Permission::View, performance)?, &form.seats)?;
+    use_cases::revive_seats(&context, key.key(), performance, seats).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Checks that the caller has a permission for the performance, and returns the prefix of its seat ids.
-pub(super) fn authorize_performance(
-    app: &App,
-    caller: &Caller,
-    permission: Permission,
-    id: PerformanceId,
-) -> Result<SeatIdPrefix, Problem> {
-    let performance = app.replica.catalog_cache().read().performance_or_draft(id).cloned();
-    let performance = performance.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
-    app.authorize(caller, permission, Resource::Performance(id))?;
-    Ok(SeatIdPrefix::new(performance.hall, performance.seat_map_version))
 }
 
 /// Parses seat ids into indexes. The ledger checks that the indexes exist in the hall.

@@ -4,6 +4,8 @@ pub mod accounting;
 pub mod analytics;
 pub mod bookings;
 pub mod checkout_input;
+#[doc(hidden)]
+mod compat;
 pub mod customers;
 pub mod debts;
 pub mod document_pdf;

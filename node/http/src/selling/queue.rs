@@ -1,33 +1,24 @@
-//! The visitor's side of a waiting room: its queue, its public status, and the gate in front of new holds.
-
-use std::net::IpAddr;
-use std::sync::Arc;
-use std::time::Duration;
+//! The visitor's side of a waiting room: its queue, its public status and its passes.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
-use marquee_cluster::load::WorkClass;
 use marquee_cluster::queue::{QueueAnswer, QueueKey, RoomMode, RoomStatus, SaleState};
-use marquee_cluster::waiting_room::{self, GateRequest, Verdict};
-use marquee_compile_once::compile_once;
-use marquee_ledger::command::Secret;
-use marquee_ledger::hold::CustomerKey;
-use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{PerformanceId, Refusal, RequestKey};
-use marquee_state::levels;
-use marquee_state::partition::Partition;
+use marquee_ledger::PerformanceId;
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use super::compat::{admit_hold, enter_queue, room_status};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, Id, RawBody, parse_json};
+use crate::extract::{Id, RawBody, parse_json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::web::{cookies, shedding};
-use crate::{App, kinds, routes};
+use crate::web::cookies;
+use crate::{App, routes};
 
 /// The request header that carries a pass.
 pub const PASS_HEADER: &str = "x-queue-pass";
@@ -160,7 +151,7 @@ pub fn room_state(status: &RoomStatus, now_ms: u64) -> &'static str {
     responses((status = 200, description = "The status of the waiting room", body = WaitingRoomBody)),
 )]
 async fn read_queue(State(app): State<App>, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
-    let status = room_status(&app, id, None).await?;
+    let status = use_cases::room_status(&app, id, None).await?;
     let body = WaitingRoomBody::new(&status, app.replica.context().spread.rooms.is_stale(id), app.now_ms());
     Ok(([(header::CACHE_CONTROL, "public, max-age=1")], axum::Json(body)).into_response())
 }
@@ -176,15 +167,14 @@ async fn read_queue(State(app): State<App>, Id(id): Id<PerformanceId>) -> Result
     responses((status = 200, description = "Your place", body = QueuePlaceBody)),
 )]
 async fn join_queue(
-    State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
     // The request changes no stored state, so the key is only validated.
     _key: crate::extract::IdempotencyKey,
     RawBody(body): RawBody,
 ) -> Result<Response, Problem> {
     let form: QueueForm = if body.is_empty() { QueueForm::default() } else { parse_json(&body)? };
-    let (answer, _status) = enter_queue(&app, &caller, id, form.token.as_deref()).await?;
+    let (answer, _status) = use_cases::enter_queue(&context, id, form.token.as_deref()).await?;
     Ok(place_response(answer))
 }
 
@@ -198,72 +188,6 @@ pub(crate) fn place_response(answer: QueueAnswer) -> Response {
         poll_after_seconds: answer.poll_seconds,
     };
     ([(header::CACHE_CONTROL, "no-store")], axum::Json(body)).into_response()
-}
-
-/// Joins the queue of a performance, or checks the place of `token`.
-///
-/// # Errors
-/// `queue-token-invalid` or `queue-token-expired` for an unusable token; `unauthenticated` or `email-unconfirmed` if
-/// the room requires an account; `sold-out`, `sale-over` or `performance-cancelled` if waiting is pointless.
-#[compile_once]
-pub async fn enter_queue(
-    app: &App,
-    caller: &Caller,
-    id: PerformanceId,
-    token: Option<&str>,
-) -> Result<(QueueAnswer, Arc<RoomStatus>), Problem> {
-    let key = QueueKey::derive(&app.request_secret);
-    let verify = |text: &str| key.verify_token(text).ok_or_else(|| Problem::new(kinds::QUEUE_TOKEN_INVALID));
-    let token = token.map(verify).transpose()?;
-    let status = room_status(app, id, token.map(|token| token.room)).await?;
-    let context = app.replica.context();
-    if token.is_none() && status.settings.require_account {
-        let account = context.account(app.replica.id(), caller.account()?.account).await?;
-        if !account.is_some_and(|account| account.address.is_proved) {
-            return Err(Problem::new(kinds::EMAIL_UNCONFIRMED));
-        }
-    }
-    let now_ms = app.now_ms();
-    let owner = token.map_or_else(|| queue_owner(app, caller), |token| token.owner);
-    let answer = context.spread.rooms.with_sample(&status, id, |local| {
-        let token = token.unwrap_or_else(|| key.join(&status, local, id, owner, now_ms));
-        key.answer(&status, local, id, token, now_ms)
-    });
-    Ok((answer?, status))
-}
-
-/// Returns the status of a published performance's room. It is about a second old at most, unless the leader is
-/// unreachable. A cached status is not used if its room differs from `expected_room`.
-///
-/// # Errors
-/// `unknown-performance`; `update-unfinished` if the leader runs an older release; or a transient error if the
-/// leader is unreachable and no status is cached.
-#[compile_once]
-pub async fn room_status(
-    app: &App,
-    id: PerformanceId,
-    expected_room: Option<u128>,
-) -> Result<Arc<RoomStatus>, Problem> {
-    // A performance that is missing from this node's catalog may be new, so the leader decides about it.
-    if app.selling.performance_or_draft(id).is_some() && app.selling.performance_details(id).is_none() {
-        return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
-    }
-    let context = app.replica.context();
-    if context.spread.rooms.cached(id).is_none() && has_outdated_leader(app, id) {
-        return Err(Problem::new(kinds::UPDATE_UNFINISHED));
-    }
-    let status = waiting_room::fetch_status(context, app.replica.id(), id, expected_room).await?;
-    status.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
-}
-
-/// Returns whether the venue's leader runs a release without waiting rooms, which would not answer a query about one.
-fn has_outdated_leader(app: &App, id: PerformanceId) -> bool {
-    let context = app.replica.context();
-    let group = context.owning_group(Partition::Venue(id.partition()), app.replica.id());
-    let (Some(net), Some((leader, _term))) = (&app.net, context.home_client.leader_of(group)) else {
-        return false;
-    };
-    levels::announced_by_node(&net.gossip, leader).is_some_and(|level| level < levels::WAITING_ROOMS)
 }
 
 /// Returns the name of a room's pass cookie. Each room has its own, so that a browser can be in several rooms.
@@ -284,63 +208,12 @@ pub fn has_scheduled_pass(app: &App, headers: &HeaderMap, id: PerformanceId) -> 
     })
 }
 
-/// The gate for every request that creates a hold. Returns the pass to submit with the command, which it takes from
-/// [`PASS_HEADER`] or the room's [cookie](pass_cookie_name).
-///
-/// # Errors
-/// `waiting-room` if the caller must wait, or `overloaded` at a feature level without waiting rooms.
-/// A retry whose idempotency key already has a response is never rejected.
-pub async fn admit_hold(
-    app: &App,
-    (caller, address, headers): (&Caller, IpAddr, &HeaderMap),
-    performance: PerformanceId,
-    key: Option<RequestKey>,
-) -> Result<Option<RoomPass>, Problem> {
+/// Returns the unverified pass from [`PASS_HEADER`] or from the room's [cookie](pass_cookie_name).
+#[must_use]
+pub fn pass_from<'h>(app: &App, headers: &'h HeaderMap, performance: PerformanceId) -> Option<&'h str> {
     let pass = headers.get(PASS_HEADER).and_then(|value| value.to_str().ok());
-    let pass = pass.or_else(|| {
+    pass.or_else(|| {
         let status = app.replica.context().spread.rooms.cached(performance)?;
         cookies::get(headers, &pass_cookie_name(status.room))
-    });
-    if pass.is_none() && !waiting_room::is_gate_active(&app.replica, performance) {
-        return Ok(None);
-    }
-    let owner = queue_owner(app, caller);
-    let client = match (caller, address) {
-        (Caller::Guest(None), IpAddr::V4(address)) => address.to_ipv6_mapped().to_bits(),
-        (Caller::Guest(None), IpAddr::V6(address)) => address.to_bits(),
-        (Caller::Guest(Some(_)) | Caller::Account(_), _) => owner.0,
-    };
-    let request = GateRequest { performance, pass, owner, client };
-    let load = &app.replica.context().load;
-    let is_over_limit = load.is_over_purchase_limit();
-    let problem =
-        match waiting_room::check_gate(&app.replica, &QueueKey::derive(&app.request_secret), request)? {
-            Verdict::Allow(_) if is_over_limit && app.replica.group().level() < levels::WAITING_ROOMS => {
-                shedding::overload_problem()
-            }
-            Verdict::Allow(pass) => return Ok(pass),
-            Verdict::PassRequired if pass.is_some() => Problem::from(Refusal::PassRequired)
-                .detail("the pass is invalid, has expired or belongs to another waiting room"),
-            Verdict::PassRequired => Problem::from(Refusal::PassRequired),
-            Verdict::Wait { token, position, retry_seconds } => Problem::new(kinds::WAITING_ROOM)
-                .detail("the sale is busy, and you have been given a place in the queue")
-                .with_extension("token", token)
-                .with_extension("position", position)
-                .retry_after(Duration::from_secs(retry_seconds)),
-        };
-    if let Some(key) = key
-        && !Box::pin(app.selling.is_key_unused(performance, key)).await
-    {
-        // The ledger returns the stored response, or enforces a scheduled room itself.
-        return Ok(None);
-    }
-    if is_over_limit {
-        load.record_rejection(WorkClass::NewHolds);
-    }
-    Err(problem)
-}
-
-/// Returns the identity that owns a new place. A guest without a cookie gets a random one.
-fn queue_owner(app: &App, caller: &Caller) -> CustomerKey {
-    CustomerKey::from_holder(caller.hold_owner(Secret(app.random())))
+    })
 }

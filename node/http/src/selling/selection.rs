@@ -4,9 +4,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use marquee_ledger::PerformanceId;
 use marquee_ledger::command::{AreaRequest, BestAvailable, Selection};
-use marquee_ledger::{PerformanceId, Refusal};
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::use_cases::seat_problem;
 use marquee_services::selling::{SalesError, SalesService};
 use marquee_state::catalog::entity::Performance;
 use serde::de::value::MapAccessDeserializer;
@@ -278,28 +279,7 @@ impl SeatResolver {
     }
 
     /// Converts a ledger error into a problem, with seat and area indexes replaced by their ids.
-    pub(crate) fn error_to_problem(&self, not_done: SalesError) -> Problem {
-        let tag = self.map.id_prefix();
-        let refusal = match not_done {
-            SalesError::Refused(refusal) => refusal,
-            not_asked @ (SalesError::TooMuchUnpaid(_) | SalesError::Suspended | SalesError::Failed(_)) => {
-                return not_asked.into();
-            }
-        };
-        let by_id = if let Refusal::SeatsTaken { seats } = &refusal {
-            let ids: Vec<_> = seats.iter().map(|seat| tag.seat_id(*seat).to_string()).collect();
-            Some(("seats", serde_json::Value::from(ids)))
-        } else if let Refusal::UnknownSeat(seat) = &refusal {
-            Some(("seat", tag.seat_id(*seat).to_string().into()))
-        } else if let Refusal::AreaFull { area, .. } | Refusal::UnknownArea(area) = &refusal {
-            Some(("area", tag.area_id(*area).to_string().into()))
-        } else {
-            None
-        };
-        let problem = Problem::from(refusal);
-        match by_id {
-            Some((member, value)) => problem.with_extension(member, value),
-            None => problem,
-        }
+    pub(crate) fn error_to_problem(&self, error: SalesError) -> Problem {
+        seat_problem(&self.selling, self.performance.id, error)
     }
 }

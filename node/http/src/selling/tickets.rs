@@ -1,36 +1,37 @@
 //! Ticket routes: details, QR code, PDF and transfers, and the public keys that doors use to verify codes.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
-use marquee_compile_once::compile_once;
-use marquee_ledger::command::Secret;
-use marquee_ledger::order::{Buyer, Order};
-use marquee_ledger::{EventId, OrderId, PerformanceId, RequestKey, TicketId};
-use marquee_services::quotas::Quotas;
+use marquee_ledger::order::Order;
+use marquee_ledger::{EventId, OrderId, PerformanceId, TicketId};
+use marquee_services::RequestContext;
 use marquee_services::selling::order_lists::OrderFilter;
-use marquee_services::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
+use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::tickets::tickets_transferred_to;
+use marquee_services::selling::use_cases::{self, Contact};
 use marquee_state::directory::ConfinedOffice;
-use marquee_texts::{Language, Texts};
+use marquee_texts::Texts;
 use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use super::compat::{
+    authorize_transfer, complete_transfer, complete_transfer_from, load_authorized_ticket,
+};
 use crate::api::references::format_local_time;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{
-    Caller, ClientIp, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query,
-    VerifiedClaims,
+    Caller, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query, VerifiedClaims,
 };
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::bookings::{OrderRenderer, TicketBody, buyer_language, resolve_buyer, validate_contact};
+use crate::selling::bookings::{OrderRenderer, TicketBody};
 use crate::selling::ticket_pdf::{self, PaperSizeQuery};
-use crate::web::rate_limits::ClientNetwork;
 use crate::{App, routes, selling::guest_tokens};
 
 /// QR error correction level; a quarter of the code may be damaged.
@@ -182,12 +183,9 @@ async fn list_verification_keys(State(app): State<App>, has: IfNoneMatch) -> imp
 async fn read_ticket(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
-    Ok(axum::Json(render_ticket(&app, &order, index, &asker)?))
+    ticket_response(&app, id, &context.credentials())
 }
 
 /// Get a ticket's QR code
@@ -205,11 +203,10 @@ async fn read_ticket(
 async fn read_qr_code(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<impl IntoResponse, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
+    let asker = context.credentials();
+    let (order, index, _hand) = use_cases::load_authorized_ticket(&app, id, &asker)?;
     let unknown = || Problem::not_found("ticket");
     let performance = app.selling.performance(order.performance).ok_or_else(unknown)?;
     let code = app.selling.ticket_code(&order, index, &performance, &asker).ok_or_else(unknown)?;
@@ -232,13 +229,12 @@ async fn read_qr_code(
 async fn download_ticket_pdf(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (order, index, _hand) = load_authorized_ticket(&app, id, &asker)?;
-    let texts = Texts::for_language(Language::negotiate(&headers, None));
+    let asker = context.credentials();
+    let (order, index, _hand) = use_cases::load_authorized_ticket(&app, id, &asker)?;
+    let texts = Texts::for_language(context.language);
     ticket_pdf::tickets_pdf_response(&app, &order, Some(index), &asker, &query, texts).await
 }
 
@@ -261,18 +257,13 @@ async fn download_ticket_pdf(
 async fn transfer_ticket(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(to): Json<TransferForm>,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    authorize_transfer(&app, id, &asker)?;
-    // Use the sender's language until the recipient accepts.
-    let to =
-        Buyer { language: buyer_language(&app, &headers), ..validate_contact(&to.email, Some(to.name))? };
-    app.selling.transfer_ticket(idempotency.key(), id, to).await?;
-    ticket_response(&app, id, &asker)
+    use_cases::transfer_ticket(&context, idempotency.key(), id, Contact::new(Some(to.email), Some(to.name)))
+        .await?;
+    ticket_response(&app, id, &context.credentials())
 }
 
 /// Cancel a ticket transfer
@@ -291,14 +282,11 @@ async fn transfer_ticket(
 async fn cancel_transfer(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    authorize_transfer(&app, id, &asker)?;
-    app.selling.cancel_transfer(idempotency.key(), id).await?;
-    ticket_response(&app, id, &asker)
+    use_cases::cancel_transfer(&context, idempotency.key(), id).await?;
+    ticket_response(&app, id, &context.credentials())
 }
 
 /// Accept a ticket transfer
@@ -315,23 +303,17 @@ async fn cancel_transfer(
 async fn accept_transfer(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
-    ClientIp(address): ClientIp,
+    mut context: RequestContext,
     idempotency: IdempotencyKey,
-    Json(wish): Json<AcceptTransferForm>,
+    Json(form): Json<AcceptTransferForm>,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let holder = resolve_buyer(&app, &caller, wish.email.as_deref(), wish.name).await?;
-    let holder = Buyer { language: buyer_language(&app, &headers), ..holder };
-    let secret = guest_tokens::new_secret(&idempotency);
-    let is_guest = holder.account.is_none();
-    let (network, token) = (app.limits.buyer_network(&caller, address), guest_tokens::decode(&wish.token));
-    complete_transfer_from(&app, network, id, token, idempotency.key(), holder, secret).await?;
-    let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
-    let asker = CallerCredentials { account, token: None, ticket_token: Some(secret) };
-    let axum::Json(mut body) = ticket_response(&app, id, &asker)?;
-    body.token = is_guest.then(|| guest_tokens::encode(secret));
-    Ok(axum::Json(body))
+    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    context.ticket_token = guest_tokens::decode(&form.token);
+    use_cases::accept_transfer(&context, key, secret, id, Contact::new(form.email, form.name)).await?;
+    context.ticket_token = Some(secret);
+    let mut body = ticket_response(&app, id, &context.credentials())?;
+    body.token = context.claims.is_none().then(|| guest_tokens::encode(secret));
+    Ok(body)
 }
 
 /// List tickets transferred to you
@@ -371,54 +353,6 @@ pub(crate) fn render_received_tickets(
     tickets_transferred_to(order, by.account).map(|index| render_ticket(app, order, index, &asker)).collect()
 }
 
-/// Like [`complete_transfer_from`], for a client that is exempt from the quotas per network and recipient.
-///
-/// # Errors
-/// See [`complete_transfer_from`].
-pub async fn complete_transfer(
-    app: &App,
-    id: TicketId,
-    token: Option<Secret>,
-    key: Option<RequestKey>,
-    holder: Buyer,
-    secret: Secret,
-) -> Result<(), Problem> {
-    complete_transfer_from(app, None, id, token, key, holder, secret).await
-}
-
-/// Accepts a transfer, making `holder` the ticket's holder. A retry with the same idempotency key succeeds
-/// without a change. `network` is `None` for exempt clients.
-///
-/// # Errors
-/// `unknown-ticket` if the token does not match a pending transfer, or `message-quota`.
-#[compile_once]
-pub async fn complete_transfer_from(
-    app: &App,
-    network: Option<ClientNetwork>,
-    id: TicketId,
-    token: Option<Secret>,
-    key: Option<RequestKey>,
-    holder: Buyer,
-    secret: Secret,
-) -> Result<(), Problem> {
-    let unknown = || Problem::not_found("ticket");
-    let order = app.selling.order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
-    let index = id.index().ok_or_else(unknown)?;
-    let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
-    if ticket.gift.as_ref().is_some_and(|gift| gift.secret == secret) {
-        return Ok(());
-    }
-    if token.is_none() || token != transfer_token(&order, index) {
-        tracing::info!(ticket = %id, account = ?holder.account, "ticket acceptance rejected: the token matches no pending transfer");
-        return Err(unknown().detail("the transfer was already accepted, cancelled or replaced"));
-    }
-    let quotas = Quotas::for_transfer(app, network, id, &holder).await;
-    let accept = async {
-        app.selling.accept_transfer(key, (id, ticket.serial), holder, secret).await.map_err(Problem::from)
-    };
-    quotas.enforce(key, accept).await
-}
-
 /// Renders a ticket code as an SVG QR code.
 pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
     // Ticket codes are far below the capacity of a QR code.
@@ -427,44 +361,12 @@ pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
     Ok(code.render::<svg::Color<'_>>().min_dimensions(QR_PIXELS_MIN, QR_PIXELS_MIN).build())
 }
 
-/// Loads a ticket's order, the ticket's index in it, and the caller's relation to the ticket.
-pub fn load_authorized_ticket(
-    app: &App,
-    id: TicketId,
-    asker: &CallerCredentials,
-) -> Result<(Order, u8, TicketRole), Problem> {
-    let unknown = || Problem::not_found("ticket");
-    let index = id.index().ok_or_else(unknown)?;
-    let order = app.selling.order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
-    if usize::from(index) >= order.tickets.len() {
-        return Err(unknown());
-    }
-    let Some(hand) = app.selling.ticket_role(&order, index, asker) else {
-        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
-        return Err(unknown());
-    };
-    Ok((order, index, hand))
-}
-
-/// Checks that the caller may transfer the ticket.
-///
-/// # Errors
-/// `unknown-ticket` or `forbidden`.
-pub fn authorize_transfer(app: &App, id: TicketId, asker: &CallerCredentials) -> Result<(), Problem> {
-    let (_order, _index, hand) = load_authorized_ticket(app, id, asker)?;
-    if hand.may_transfer() {
-        return Ok(());
-    }
-    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
-    Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
-}
-
 fn ticket_response(
     app: &App,
     id: TicketId,
     asker: &CallerCredentials,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let (order, index, _hand) = load_authorized_ticket(app, id, asker)?;
+    let (order, index, _hand) = use_cases::load_authorized_ticket(app, id, asker)?;
     Ok(axum::Json(render_ticket(app, &order, index, asker)?))
 }
 
@@ -474,10 +376,16 @@ fn render_ticket(
     index: u8,
     asker: &CallerCredentials,
 ) -> Result<TicketDetailsBody, Problem> {
-    let frame = OrderRenderer::for_performance(app, order.performance)?;
+    let renderer = OrderRenderer::for_performance(app, order.performance)?;
     let ticket = order.tickets.get(usize::from(index)).ok_or_else(|| Problem::not_found("ticket"))?;
-    let ticket = frame.render_ticket(order, index, ticket, &app.selling.door_status(order)?, asker);
-    let showing = frame.showing();
+    let ticket = renderer.render_ticket(
+        &OrderView::new(order),
+        index,
+        ticket,
+        &app.selling.door_status(order)?,
+        asker,
+    );
+    let showing = renderer.showing();
     let starts_at_ms = showing.performance.schedule.starts_at_ms;
     Ok(TicketDetailsBody {
         token: None,

@@ -11,11 +11,11 @@ use marquee_ledger::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, RoomCommand, RoomSettings, SHARING_PERFORMANCES_MAX,
 };
 use marquee_ledger::{Command, PerformanceId, Refusal, Request, RequestKey};
+use marquee_services::selling::use_cases::authorize_performance;
 use marquee_state::organizations::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::kills::authorize_performance;
 use super::queue::WaitingRoomBody;
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
@@ -67,7 +67,7 @@ async fn read_room(
     Id(id): Id<PerformanceId>,
     caller: Caller,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
-    authorize_performance(&app, &caller, Permission::View, id)?;
+    authorize_performance(&app.context(&caller), Permission::View, id)?;
     render_room(&app, publish_status(&app.replica, id)?)
 }
 
@@ -146,7 +146,7 @@ pub async fn schedule_room(
         return Err(Problem::invalid("/performance_ids", &detail));
     }
     for (index, other) in others.iter().enumerate() {
-        authorize_performance(app, caller, Permission::EditCatalog, *other)?;
+        authorize_performance(&app.context(caller), Permission::EditCatalog, *other)?;
         if other.partition() != id.partition() {
             return Err(Problem::invalid(&format!("/performance_ids/{index}"), "must be at the same venue"));
         }
@@ -198,12 +198,12 @@ async fn submit_room_command(
     key: Option<RequestKey>,
     command: RoomCommand,
 ) -> Result<Option<RoomStatus>, Problem> {
-    authorize_performance(app, caller, Permission::EditCatalog, id)?;
+    authorize_performance(&app.context(caller), Permission::EditCatalog, id)?;
     let room = app.replica.snapshot()?.ledger()?.waiting_room(id).map_err(Failure::from)?;
     let mut others = room.map(|room| room.performances).unwrap_or_default();
     others.retain(|other| *other != id);
     for other in &others {
-        authorize_performance(app, caller, Permission::EditCatalog, *other)?;
+        authorize_performance(&app.context(caller), Permission::EditCatalog, *other)?;
     }
     let request = Request { key, command: Command::Room(id, Box::new(command)) };
     let result = app.replica.submit_ledger(request).await?.result;

@@ -4,8 +4,6 @@
 //! rejection therefore never hides an attempt that took effect, and leaves the idempotency key unused. New holds
 //! are not rejected here: only the venue's leader can give their buyers a place in the waiting room.
 
-use std::time::Duration;
-
 use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};
@@ -18,7 +16,6 @@ use crate::routing::{Route, Shedding};
 use crate::web::cookies;
 use crate::{App, kinds};
 
-const RETRY_AFTER_SECONDS: u64 = 3;
 /// The body of a rejected request is read up to this size, so that its connection stays usable. A new connection
 /// would cost more than the request.
 const DRAINED_BYTES_MAX: usize = 16 << 10;
@@ -37,11 +34,6 @@ pub(crate) fn count_purchase(load: &LoadShedder, route: &Route) -> Option<GaugeG
     matches!(route.policy().shedding, Shedding::Hold | Shedding::Order).then(|| load.purchases.enter())
 }
 
-/// The API's response to a request that was shed.
-pub(crate) fn overload_problem() -> Problem {
-    Problem::new(kinds::OVERLOADED).retry_after(Duration::from_secs(RETRY_AFTER_SECONDS))
-}
-
 /// Responds with 503: a problem document for the API, and otherwise a page that needs no session or template.
 pub(crate) async fn reject(app: &App, class: WorkClass, route: Option<&Route>, request: Request) -> Response {
     app.replica.context().load.record_rejection(class);
@@ -49,11 +41,11 @@ pub(crate) async fn reject(app: &App, class: WorkClass, route: Option<&Route>, r
     // If the body is larger or incomplete, the connection closes after the response.
     _ = axum::body::to_bytes(body, DRAINED_BYTES_MAX).await;
     if route.is_some_and(Route::is_api) {
-        return overload_problem().into_response();
+        return Problem::overloaded().into_response();
     }
     let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
     let mut response = (StatusCode::SERVICE_UNAVAILABLE, Html(overload_page(language))).into_response();
-    response.headers_mut().insert(header::RETRY_AFTER, RETRY_AFTER_SECONDS.into());
+    response.headers_mut().insert(header::RETRY_AFTER, Problem::OVERLOAD_RETRY_SECONDS.into());
     response.extensions_mut().insert(ProblemCode(kinds::OVERLOADED.code));
     response
 }

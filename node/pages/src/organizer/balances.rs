@@ -7,13 +7,13 @@ use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_cluster::queries::orders::HasOpenBalanceQuery;
 use marquee_cluster::replica::Failure;
-use marquee_cluster::reports::revenue::for_each_order;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::{AccountId, BookingNumber, OfficeId, Order, OrderId, PerformanceId, VenueId, levels};
 use marquee_services::office::office_level;
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::use_cases::{BalanceList, list_balances};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
@@ -90,31 +90,23 @@ pub(super) async fn show_balances(
             name,
         )
     };
-    let replica = desk.visit.app.replica.clone();
-    let read = move || -> Result<(Vec<Order>, Vec<Order>), Failure> {
-        let snapshot = replica.snapshot()?;
-        let ledger = snapshot.ledger()?;
-        let Some(performance) = query.performance else {
-            let open = ledger.open_balances(id.partition(), query.after, PAGE_SIZE + 1)?;
-            return Ok((open, ledger.used_returns(id.partition(), query.returns_after, PAGE_SIZE + 1)?));
-        };
-        // Unlike the venue's index, a scan also finds refunds that failed below feature level 9.
-        let mut open = Vec::new();
-        for_each_order(&ledger, performance, |order| {
-            if open.len() <= PAGE_SIZE && Some(order.id) > query.after && order.has_open_balance() {
-                open.push(order.clone());
+    let context = desk.visit.context();
+    let read = move || {
+        let list = |list, after| list_balances(&context, id, list, after, PAGE_SIZE);
+        Ok::<_, Problem>(match query.performance {
+            Some(performance) => (list(BalanceList::OpenOf(performance), query.after)?, (Vec::new(), None)),
+            None => {
+                (list(BalanceList::Open, query.after)?, list(BalanceList::UsedReturns, query.returns_after)?)
             }
-        })?;
-        Ok((open, Vec::new()))
+        })
     };
-    let (mut open, mut returned) =
+    let ((open, last_open), (returned, last_returned)) =
         tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
     let here = balances_path(id);
     let filter =
         query.performance.map_or_else(String::new, |performance| format!("&performance={performance}"));
-    let next_balances = truncate_to_page(&mut open).map(|last| format!("{here}?after={last}{filter}"));
-    let next_returns =
-        truncate_to_page(&mut returned).map(|last| format!("{here}?returns_after={last}#returns"));
+    let next_balances = last_open.map(|last| format!("{here}?after={last}{filter}"));
+    let next_returns = last_returned.map(|last| format!("{here}?returns_after={last}#returns"));
     let returns = return_rows(&desk, &returned).await;
     desk.visit.render(&BalancesPage {
         frame: desk.visit.layout(NavItem::Organize),
@@ -153,13 +145,6 @@ pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(V
         is_open.then_some((id, name))
     });
     join_all(checks).await.into_iter().flatten().collect()
-}
-
-/// Cuts a list to one page. Returns the cursor of the next page, if there is one.
-fn truncate_to_page(orders: &mut Vec<Order>) -> Option<OrderId> {
-    let has_more = orders.len() > PAGE_SIZE;
-    orders.truncate(PAGE_SIZE);
-    orders.last().filter(|_last| has_more).map(|last| last.id)
 }
 
 fn balance_rows(desk: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, OpenBalance)> {

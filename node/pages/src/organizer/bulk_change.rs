@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_cluster::queries::kills::{SeatKills, SeatKillsQuery};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::revenue::RevenueTotals;
-use marquee_http::selling::kills::submit_kill;
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{Currency, HallId, PerformanceId, RequestKey};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::use_cases::kill_seats;
 use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, PriceCategory};
 use marquee_state::levels;
@@ -184,8 +184,9 @@ impl Change {
                 if current != reviewed.version || free_digest != digest_seats(&found.free) {
                     return Err(changed());
                 }
-                let kill = submit_kill(&desk.visit.app, key, performance, found.free, copy.reason.clone());
-                return Box::pin(kill).await.map_err(NotChanged::Failed);
+                let context = desk.visit.context();
+                let kill = kill_seats(&context, key, performance, found.free, copy.reason.clone());
+                return kill.await.map_err(NotChanged::Failed);
             }
         };
         match Box::pin(desk.writer.write(key, action)).await.map_err(Problem::from) {

@@ -7,11 +7,11 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_http::selling::bookings::buyer_change::{BuyerChangeForm, change_buyer};
 use marquee_ledger::OrderId;
 use marquee_ledger::order::Buyer;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::use_cases::{self, BuyerEdit};
 
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
@@ -68,14 +68,11 @@ pub(super) async fn submit_buyer_change(
         return Ok(redirect_to(&desk.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
-    let wish = BuyerChangeForm {
-        name: Some(filled.fields.get("name")),
-        email: Some(filled.fields.get("email")),
-        leaves_account: filled.fields.contains("leaves"),
-        reason: filled.fields.get("reason"),
-    };
-    let read = wish.validate(&desk.visit.app, &proved.order);
-    let Some((buyer, reason)) = filled.record_result(read, first_pointer_segment)? else {
+    let mut edit = BuyerEdit::default();
+    (edit.name, edit.email) = (Some(filled.fields.get("name")), Some(filled.fields.get("email")));
+    (edit.leaves_account, edit.reason) = (filled.fields.contains("leaves"), filled.fields.get("reason"));
+    let read = edit.validate(&desk.visit.app, &proved.order);
+    let Some((buyer, _reason)) = filled.record_result(read, first_pointer_segment)? else {
         return desk.show_rejected_form(&filled, &build_page(&desk, &proved, &showing, &filled, None));
     };
     // If the order changed after the review, show the review again.
@@ -85,9 +82,8 @@ pub(super) async fn submit_buyer_change(
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return desk.visit.render_with_status(status, &page);
     }
-    let by = desk.grant.account;
     let (key, secret) = (posted.idempotency_key(), posted.derive_token());
-    let done = change_buyer(&desk.visit.app, (key, secret), id, (buyer, reason), Some(by)).await;
+    let done = use_cases::change_buyer(&desk.visit.context(), key, secret, id, &edit).await;
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&desk.order_path(id))),
         None => desk.show_rejected_form(&filled, &build_page(&desk, &proved, &showing, &filled, None)),

@@ -4,10 +4,11 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_http::selling::bookings::comps::{CompForm, issue_comps};
+use marquee_http::selling::exchanges;
 use marquee_ledger::PerformanceId;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::use_cases::{self, Contact, REASON_CHARS_MAX};
 use serde_json::{Value, json};
 
 use super::super::web::error_pages::ProblemView;
@@ -15,7 +16,6 @@ use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, red
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
-use super::refunds::REASON_CHARS_MAX;
 use super::view_models::Breadcrumb;
 
 /// Maximum number of seat numbers that are read from the form.
@@ -53,20 +53,20 @@ pub(super) async fn submit_comps(
     let showing = desk.load_performance(id)?;
     let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
     let mut filled = FormState::from_submission(&posted);
-    if let Some(mut body) = parse_selection(&desk, &hall, &mut filled) {
-        for name in ["email", "name", "reason"] {
-            body[name] = filled.fields.get(name).into();
-        }
-        let form: CompForm = serde_json::from_value(body).map_err(|error| Problem::internal(&error))?;
-        let (keys, language) =
-            ((posted.idempotency_key(), posted.derive_token()), desk.say.texts().language());
-        let issued =
-            Box::pin(issue_comps(&desk.visit.app, keys, id, form, language, desk.grant.account)).await;
+    if let Some(body) = parse_selection(&desk, &hall, &mut filled) {
+        let issued = async {
+            let selection = exchanges::parse_selection(&desk.visit.app, id, &body.to_string())?;
+            let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
+            let (key, secret) = (posted.idempotency_key(), posted.derive_token());
+            let recipient = Contact::new(Some(email), Some(name));
+            use_cases::issue_comps(&desk.visit.context(), key, secret, id, selection, recipient, &reason)
+                .await
+        };
         let field_of = |pointer: &str| match first_pointer_segment(pointer).as_str() {
             "best_available" | "areas" => "quantity".to_owned(),
             other => other.to_owned(),
         };
-        if let Some(order) = filled.record_result(issued, field_of)? {
+        if let Some(order) = filled.record_result(issued.await, field_of)? {
             return Ok(redirect_to(&desk.order_path(order)));
         }
     }

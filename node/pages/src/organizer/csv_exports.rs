@@ -11,21 +11,19 @@ use marquee_cluster::queries::orders::{FirstEntriesQuery, UsedTicketsQuery};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
 use marquee_formats::csv_table;
 use marquee_http::extract::{Id, Query};
-use marquee_http::selling::bookings::body::{order_status_name, ticket_status_name};
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
-use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::history::Actor;
 use marquee_ledger::order::Ticket;
 use marquee_ledger::{BookingNumber, EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
 use marquee_services::office::office_level;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::Performance;
 use serde::Deserialize;
 
-use super::super::selling::exchange_review::is_exchanged;
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::order_lines::{amount_cells, detail_cells, extra_cells};
@@ -282,7 +280,7 @@ fn leading_cells(order: &Order, showing: &PerformanceDetails) -> Row {
     vec![
         Cell::text(order.id.to_string()),
         Cell::Timestamp(order.placed_at_ms, showing.zone.clone()),
-        Cell::text(if is_exchanged(order) { "exchanged" } else { order_status_name(order.status) }),
+        Cell::text(OrderView::new(order).status),
         Cell::text(order.performance.to_string()),
         Cell::LocalTime(showing.performance.schedule.starts_at_ms, showing.zone.clone()),
         Cell::text(&order.buyer.name),
@@ -314,10 +312,10 @@ fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
     [number.as_str(), showing.event.facts.title.as_str(), channel, method].map(Cell::text)
 }
 
-/// Returns the refunded amount, and the unpaid part of an invoice.
+/// Returns the refunded amount, and the unpaid part of an invoice or bank transfer.
 fn balance_cells(order: &Order) -> [Cell; 2] {
-    let refunded: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
-    [refunded, order.receivable()].map(|amount| Cell::Money(amount, order.currency))
+    let view = OrderView::new(order);
+    [view.refunded, view.amount_due.unwrap_or(0)].map(|amount| Cell::Money(amount, order.currency))
 }
 
 fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
@@ -355,36 +353,20 @@ fn ticket_row(
         Some(Some((_ticket, at_ms))) => ("admitted", *at_ms),
         Some(None) => ("not_admitted", None),
     };
-    let (mut section, mut row, mut seat, mut area) = ("", "", "", "");
-    match ticket.place.place {
-        SeatOrArea::Seat(index) => {
-            if let Some(label) = hall.seat(index) {
-                (section, row, seat) = (label.section, label.row, label.number);
-            }
-        }
-        SeatOrArea::Area(index) => {
-            if let Some((known, of_section)) = hall.area(index) {
-                (section, area) = (of_section, known.name.as_str());
-            }
-        }
-    }
-    let sale = &showing.performance.sale;
-    let concession = sale.concessions.get(usize::from(ticket.place.concession));
-    let holder = order.holder(ticket);
+    let derived = OrderView::new(order).ticket(nth.into(), &showing.performance, hall, None);
     let category = hall.map.categories.get(usize::from(ticket.place.category));
-    let replacement = order.exchanged_for(nth.into());
     let mut cells = leading_cells(order, showing);
     cells.extend([
         Cell::text(id.to_string()),
-        Cell::text(if replacement.is_some() { "exchanged" } else { ticket_status_name(ticket.status) }),
-        Cell::text(&holder.name),
-        Cell::text(&holder.email),
-        Cell::text(section),
-        Cell::text(row),
-        Cell::text(seat),
-        Cell::text(area),
+        Cell::text(derived.status),
+        Cell::text(&derived.holder.name),
+        Cell::text(&derived.holder.email),
+        Cell::text(derived.section),
+        Cell::text(derived.row.unwrap_or_default()),
+        Cell::text(derived.number.unwrap_or_default()),
+        Cell::text(derived.area.unwrap_or_default()),
         Cell::text(hall.category(ticket.place.category)),
-        concession.map_or(Cell::Empty, Cell::text),
+        Cell::text(derived.concession),
         Cell::Money(ticket.place.price, order.currency),
         Cell::text(order.currency.code()),
         category.map_or(Cell::Empty, |category| Cell::text(&category.name)),
@@ -397,6 +379,6 @@ fn ticket_row(
     cells.extend(amount_cells(order, Some(nth.into())));
     cells.extend(detail_cells(order));
     cells.push(if nth == 0 { Cell::Money(order.extras(), order.currency) } else { Cell::Empty });
-    cells.push(replacement.map_or(Cell::Empty, |later| Cell::text(later.to_string())));
+    cells.push(derived.exchanged_for.map_or(Cell::Empty, |later| Cell::text(later.to_string())));
     cells
 }

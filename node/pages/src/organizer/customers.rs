@@ -11,6 +11,7 @@ use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::reports::customers::{Customer, CustomerHistory, CustomerList};
+use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
@@ -205,10 +206,7 @@ pub(super) async fn withdraw_consent(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (proved, _showing) = desk.load_order(id)?;
-    Box::pin(desk.visit.app.selling.withdraw_marketing_consent(&proved.order, Some(desk.grant.account)))
-        .await?;
+    use_cases::withdraw_consent(&visit.context(), id, ActingAs::Seller).await?;
     Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
 }
 

@@ -7,10 +7,10 @@ use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::document_pdf::shift_to_local_ms;
-use marquee_http::selling::documents::authorize_document_list;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::documents::{Document, DocumentNumber};
 use marquee_ledger::{BookingNumber, VenueId};
+use marquee_services::selling::use_cases;
 use serde::Deserialize;
 
 use super::access::OrganizerContext;
@@ -91,18 +91,13 @@ pub(super) async fn list_documents(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let (app, organization) = (&desk.visit.app, desk.grant.organization);
-    authorize_document_list(app, desk.visit.caller.caller(), id, organization).await?;
     let year = query.parse_year()?;
     let after = query.after.parse::<DocumentNumber>().ok();
-    let mut documents = app.selling.venue_documents(id, organization, year, after, PAGE_SIZE + 1).await?;
-    let has_more = documents.len() > PAGE_SIZE;
-    documents.truncate(PAGE_SIZE);
+    let (documents, last) =
+        use_cases::venue_documents(&desk.visit.context(), id, organization, year, after, PAGE_SIZE).await?;
     let here = format!("/organizer/venues/{id}/documents");
     let year = year.map_or_else(String::new, |year| year.to_string());
-    let next = documents
-        .last()
-        .filter(|_last| has_more)
-        .map(|last| format!("{here}?year={year}&after={}", last.number));
+    let next = last.map(|last| format!("{here}?year={year}&after={last}"));
     let rows = documents.iter().map(|document| DocumentRow {
         link: DocumentLink::new(desk.visit.texts(), document),
         order_href: desk.order_path(document.order),
@@ -131,7 +126,7 @@ pub(super) async fn export_documents(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let (app, organization) = (&desk.visit.app, desk.grant.organization);
-    authorize_document_list(app, desk.visit.caller.caller(), id, organization).await?;
+    use_cases::authorize_document_list(&desk.visit.context(), id, organization).await?;
     let (year, selling) = (query.parse_year()?, app.selling.clone());
     let batches = stream::try_unfold(None, move |after: Option<DocumentNumber>| {
         let selling = selling.clone();

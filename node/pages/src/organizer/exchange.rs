@@ -4,17 +4,17 @@ use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::history::Actor;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
-use marquee_state::organizations::Permission;
+use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS, OrderInput};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use super::access::OrganizerContext;
 use crate::selling::exchange::{ExchangeChoices, ExchangeFlow, FormPairs, find_field};
-use crate::selling::exchange_review::{ExchangeReview, exchange_order_request};
+use crate::selling::exchange_review::ExchangeReview;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
@@ -45,7 +45,7 @@ pub(super) async fn show_exchange(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
     let (proved, showing) = desk.load_order(id)?;
-    check_may_exchange(&desk)?;
+    use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = query.hold else {
         return flow(&desk, &proved.order).show(&ExchangeChoices::parse(&uri, &[]), None);
     };
@@ -69,7 +69,6 @@ pub(super) async fn show_exchange(
 pub(super) async fn submit_exchange(
     visit: PageContext,
     Id(id): Id<OrderId>,
-    ClientIp(address): ClientIp,
     storefront: StorefrontUrl,
     uri: Uri,
     headers: HeaderMap,
@@ -77,10 +76,10 @@ pub(super) async fn submit_exchange(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
     let (proved, _showing) = desk.load_order(id)?;
-    check_may_exchange(&desk)?;
+    use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = find_field(&posted.form, "hold") else {
         let steps = flow(&desk, &proved.order);
-        return Box::pin(steps.submit(&uri, (address, &headers), &posted)).await;
+        return Box::pin(steps.submit(&uri, &headers, &posted)).await;
     };
     let (selling, back) = (&desk.visit.app.selling, desk.order_path(id));
     let key = posted.content_idempotency_key();
@@ -92,25 +91,18 @@ pub(super) async fn submit_exchange(
         }));
     };
     if find_field(&posted.form, "release").is_some() {
-        selling.release_hold(key, hold_id, hold.secret).await?;
+        use_cases::release_hold(&desk.visit.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
-    let request = exchange_order_request(&desk.visit, hold_id, &hold, "", &storefront);
-    let order = Box::pin(selling.place_order(key, request)).await?;
+    let input = OrderInput::new(storefront.bookings_url());
+    let order = use_cases::book_hold(&desk.visit.context(), key, hold_id, Some(hold.secret), input).await?;
     Ok(redirect_to(&desk.order_path(order)))
 }
 
-/// Returns whether the caller's role allows exchanges. They replace tickets and can cause refunds.
+/// Returns whether the caller's role allows exchanges.
 pub(super) fn may_exchange(desk: &OrganizerContext) -> bool {
-    desk.grant.has(Permission::EditOrders) && desk.grant.has(Permission::Refund)
-}
-
-fn check_may_exchange(desk: &OrganizerContext) -> Result<(), Problem> {
-    if may_exchange(desk) {
-        return Ok(());
-    }
-    Err(Problem::forbidden("an exchange requires the permissions to edit orders and to refund"))
+    EXCHANGE_PERMISSIONS.iter().all(|permission| desk.grant.has(*permission))
 }
 
 fn flow<'v>(desk: &'v OrganizerContext, order: &'v Order) -> ExchangeFlow<'v> {

@@ -9,12 +9,14 @@ use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::office::door::{ScanUndo, TicketAttendance};
-use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
-use marquee_ledger::rules::{Action, DisputeState, Party, Prohibition};
+use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus};
+use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::messaging::email_delivery;
 use marquee_services::office::{door, read_ledger};
+use marquee_services::selling::order_view::{OrderView, refund_status_name};
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
+use marquee_services::selling::use_cases;
 use marquee_state::messages::{MessageStatus, MessageSubject};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
@@ -34,7 +36,7 @@ use super::localizer::Localizer;
 use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
 use super::order_lines::OrderLinesView;
 use super::orders::order_badge;
-use super::refunds::{can_refund, max_refund};
+use super::refunds::can_refund;
 use super::settlement::{OpenBalance, open_balances};
 use super::view_models::{Badge, Breadcrumb};
 
@@ -134,17 +136,8 @@ pub(super) async fn resend_or_stop_email(
     posted: PostedForm<EmailActionForm>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, _showing) = desk.load_order(id)?;
-    let replica = &desk.visit.app.replica;
-    let letters = email_delivery::emails_for_order(replica, &proved.order).await;
-    let wanted = letters.iter().find(|letter| letter.draft.id.to_string() == posted.form.letter);
-    let wanted = wanted.ok_or_else(|| Problem::not_found("order"))?;
-    if posted.form.what == "stop" {
-        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.grant.account, "stopping a queued e-mail");
-        email_delivery::cancel_email(replica, wanted).await?;
-    } else {
-        email_delivery::resend_email(replica, wanted).await?;
-    }
+    let stops = posted.form.what == "stop";
+    use_cases::resend_or_stop_email(&desk.visit.context(), id, &posted.form.letter, stops).await?;
     Ok(redirect_to(&desk.order_path(id)))
 }
 
@@ -176,7 +169,8 @@ pub(super) async fn show_order(
     let desk = OrganizerContext::authorize_for_orders(visit)?;
     let (proved, showing) = desk.load_order(id)?;
     let order = &proved.order;
-    let say = &desk.say;
+    let (say, view, door) = (&desk.say, OrderView::new(order), desk.visit.app.selling.door_status(order)?);
+    let money = |amount| say.format_money(amount, order.currency);
     let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
     let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
     let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
@@ -192,16 +186,12 @@ pub(super) async fn show_order(
     let letters = email_delivery::emails_for_order(&desk.visit.app.replica, order).await;
     let tickets = order.tickets.iter().enumerate().map(|(index, ticket)| {
         let words = say.format_ticket_line(&hall, &showing.performance.sale, &ticket.place);
-        let is_blocked = note.is_blocked
-            || order.permits(Action::Admit, Party::Scanner, index, false) == Err(Prohibition::Disputed);
+        let status = view.ticket(index, &showing.performance, &hall, Some(&door)).status;
         TicketRow {
             place: words.place,
             kind: words.kind,
             price: say.format_money(ticket.place.price, order.currency),
-            status: match order.exchanged_for(index) {
-                Some(_later) => Badge { key: "exchanged", name: say.t("exchange-status"), kind: "" },
-                None => ticket_badge(say, ticket.status, attendance[index].is_used(), is_blocked),
-            },
+            status: ticket_badge(say, status, attendance[index].is_used()),
             whose: describe_recipient(desk.visit.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
         }
     });
@@ -250,18 +240,12 @@ pub(super) async fn show_order(
         tickets,
         total: say.format_money(order.total, order.currency),
         breakdown: OrderLinesView::new(say, order, &seats),
-        platform_fee: order.choice.connected.as_ref().map(|connected| {
-            let refunded = say.format_money(order.refunded_platform_fee(), order.currency);
-            (say.format_money(connected.fee, order.currency), refunded)
-        }),
-        remains: order
-            .returned_amounts()
-            .next()
-            .map(|_first| say.format_money(order.net_revenue(), order.currency)),
+        platform_fee: view.platform_fee.map(|fee| (money(fee), money(order.refunded_platform_fee()))),
+        remains: view.remaining.map(money),
         payment: describe_payment(say, order),
         gateway: order.intent.clone().unwrap_or_default(),
         is_paid_at_counter: order.is_paid_at_counter(),
-        refundable: say.format_money(max_refund(order), order.currency),
+        refundable: money(view.max_refund),
         cancel_until: can_buyer_cancel.then(|| at(order.cancel_until_ms)),
         refunds: refunds.collect(),
         balances: open_balances(&desk, order),
@@ -298,14 +282,15 @@ fn booking_url(order: &Order, storefront: &StorefrontUrl) -> String {
     }
 }
 
-fn ticket_badge(say: &Localizer, status: TicketStatus, is_used: bool, is_blocked: bool) -> Badge {
-    let (key, words, kind) = match status {
-        TicketStatus::Pending => ("pending", "org-ticket-pending", "warn"),
-        TicketStatus::Valid if is_blocked => ("blocked", "org-ticket-blocked", "bad"),
-        TicketStatus::Valid if is_used => ("used", "org-ticket-used", ""),
-        TicketStatus::Valid => ("valid", "org-ticket-valid", "good"),
-        TicketStatus::Cancelled if is_used => ("cancelled", "org-ticket-used-cancelled", "bad"),
-        TicketStatus::Cancelled => ("cancelled", "org-ticket-cancelled", "bad"),
+fn ticket_badge(say: &Localizer, status: &'static str, is_used: bool) -> Badge {
+    let (key, words, kind) = match (status, is_used) {
+        ("pending", _) => (status, "org-ticket-pending", "warn"),
+        ("exchanged", _) => (status, "exchange-status", ""),
+        ("blocked", _) => (status, "org-ticket-blocked", "bad"),
+        ("valid", true) => ("used", "org-ticket-used", ""),
+        ("valid", false) => (status, "org-ticket-valid", "good"),
+        (_canceled, true) => (status, "org-ticket-used-cancelled", "bad"),
+        (_canceled, false) => (status, "org-ticket-cancelled", "bad"),
     };
     Badge { key, name: say.t(words), kind }
 }
@@ -313,32 +298,32 @@ fn ticket_badge(say: &Localizer, status: TicketStatus, is_used: bool, is_blocked
 /// Returns a refund's badge, and the gateway's error message or id.
 fn refund_badge(say: &Localizer, order: &Order, status: &RefundStatus) -> (Badge, String) {
     let mut detail = String::new();
-    let (key, words, kind) = match status {
-        RefundStatus::Requested if order.is_on_invoice() => ("requested", "org-refund-owed", "warn"),
-        RefundStatus::Requested if order.is_paid_at_counter() => ("requested", "counter-owed", "warn"),
-        RefundStatus::Requested => ("requested", "org-refund-requested", "warn"),
-        RefundStatus::Settled => ("settled", "org-refund-settled", "good"),
-        RefundStatus::Held => ("held", "org-refund-held", "warn"),
-        RefundStatus::Retried => ("retried", "org-refund-retried", ""),
-        RefundStatus::Dropped => ("dropped", "org-refund-dropped", ""),
-        RefundStatus::PaidOtherwise => ("paid_otherwise", "org-refund-paid-otherwise", "good"),
-        RefundStatus::WrittenOff => ("written_off", "org-refund-written-off", ""),
+    let (words, kind) = match status {
+        RefundStatus::Requested if order.is_on_invoice() => ("org-refund-owed", "warn"),
+        RefundStatus::Requested if order.is_paid_at_counter() => ("counter-owed", "warn"),
+        RefundStatus::Requested => ("org-refund-requested", "warn"),
+        RefundStatus::Settled => ("org-refund-settled", "good"),
+        RefundStatus::Held => ("org-refund-held", "warn"),
+        RefundStatus::Retried => ("org-refund-retried", ""),
+        RefundStatus::Dropped => ("org-refund-dropped", ""),
+        RefundStatus::PaidOtherwise => ("org-refund-paid-otherwise", "good"),
+        RefundStatus::WrittenOff => ("org-refund-written-off", ""),
         RefundStatus::Failed { message } | RefundStatus::Unpaid { message } => {
             detail = hashed_text::display(message);
-            ("failed", "org-refund-failed", "bad")
+            ("org-refund-failed", "bad")
         }
         RefundStatus::AtGateway { name, act } => {
             detail.clone_from(name);
             match act {
-                GatewayRefundState::Refunded => ("settled", "org-refund-at-gateway", "good"),
-                GatewayRefundState::RefundFailed => ("failed", "org-refund-failed", "bad"),
-                GatewayRefundState::Disputed => ("disputed", "dispute-open", "warn"),
-                GatewayRefundState::DisputeWon => ("dispute_won", "dispute-won", "good"),
-                GatewayRefundState::DisputeLost => ("dispute_lost", "dispute-lost", "bad"),
+                GatewayRefundState::Refunded => ("org-refund-at-gateway", "good"),
+                GatewayRefundState::RefundFailed => ("org-refund-failed", "bad"),
+                GatewayRefundState::Disputed => ("dispute-open", "warn"),
+                GatewayRefundState::DisputeWon => ("dispute-won", "good"),
+                GatewayRefundState::DisputeLost => ("dispute-lost", "bad"),
             }
         }
     };
-    (Badge { key, name: say.t(words), kind }, detail)
+    (Badge { key: refund_status_name(status), name: say.t(words), kind }, detail)
 }
 
 fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {

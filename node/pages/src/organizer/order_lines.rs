@@ -3,6 +3,7 @@
 use marquee_ledger::Order;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::pricing::{LineKind, OrderLine, tax_totals};
+use marquee_services::selling::order_view::OrderView;
 
 use super::localizer::Localizer;
 use super::spreadsheet::Cell;
@@ -55,19 +56,15 @@ impl OrderLinesView {
             let rate = sum.rate?.to_string();
             Some((say.with2("order-lines-tax", "rate", &rate, "net", &money(sum.net)), money(sum.tax)))
         });
-        let mut details = Vec::new();
-        if let Some(given) = &order.details {
-            details.extend(given.answers.iter().map(|answer| (answer.label.clone(), answer.answer.clone())));
-            if !given.billing_address.is_empty() {
-                details.push((say.t("order-lines-billing"), given.billing_address.clone()));
-            }
-        }
+        let view = OrderView::new(order);
+        let answers = view.answers.iter().map(|answer| (answer.label.clone(), answer.answer.clone()));
+        let billing = view.billing_address.map(|text| (say.t("order-lines-billing"), text.to_owned()));
         Self {
             is_recorded: pricing.is_some(),
             rows: lines.iter().map(row).collect(),
             taxes: taxes.collect(),
             promo_code: promo_code(order).map(str::to_owned),
-            details,
+            details: answers.chain(billing).collect(),
         }
     }
 }
@@ -95,13 +92,13 @@ pub(super) fn extra_cells(order: &Order) -> [Cell; 2] {
 
 /// Returns the promo code, the answers as lines of `key: answer`, and the billing address.
 pub(super) fn detail_cells(order: &Order) -> [Cell; 3] {
-    let details = order.details.as_deref();
-    let answers = details.into_iter().flat_map(|details| &details.answers);
-    let answers: Vec<String> = answers.map(|given| format!("{}: {}", given.key, given.answer)).collect();
+    let view = OrderView::new(order);
+    let answers: Vec<String> =
+        view.answers.iter().map(|given| format!("{}: {}", given.key, given.answer)).collect();
     [
         promo_code(order).map_or(Cell::Empty, Cell::text),
         Cell::text(answers.join("\n")),
-        details.map_or(Cell::Empty, |details| Cell::text(&details.billing_address)),
+        view.billing_address.map_or(Cell::Empty, Cell::text),
     ]
 }
 

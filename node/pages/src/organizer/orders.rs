@@ -7,11 +7,10 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_services::selling::order_view::OrderView;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::selling::booking::{count_active_tickets, total_after_refunds};
-use super::super::selling::exchange_review::is_exchanged;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
@@ -192,8 +191,8 @@ impl OrderListRow {
                 order.buyer.name.clone()
             },
             email: order.buyer.email.clone(),
-            tickets: say.format_number(count_active_tickets(order) as u64),
-            total: say.format_money(total_after_refunds(order), order.currency),
+            tickets: say.format_number(OrderView::new(order).ticket_count as u64),
+            total: say.format_money(OrderView::new(order).current_total, order.currency),
             status: order_badge(say, order),
             date: starts_at_ms.filter(|_at| with_date).map(|at_ms| say.format_time(at_ms, &zone)),
         }
@@ -215,7 +214,9 @@ pub(super) fn order_badge(say: &Localizer, order: &Order) -> Badge {
         OrderStatus::Booked => ("booked", say.t("org-order-booked"), "good"),
         OrderStatus::Declined => ("declined", say.t("org-order-declined"), "bad"),
         OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),
-        OrderStatus::Cancelled if is_exchanged(order) => ("exchanged", say.t("exchange-status"), ""),
+        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => {
+            ("exchanged", say.t("exchange-status"), "")
+        }
         OrderStatus::Cancelled => ("cancelled", say.t("org-order-cancelled"), "bad"),
     };
     Badge { key, name, kind }

@@ -7,13 +7,14 @@ use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::command::{Cancellation, CancellingParty};
+use marquee_ledger::command::CancellingParty;
 use marquee_ledger::quote::{Payout, refund_quote};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, TicketId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
-use marquee_state::sanitize::strip_invisible;
+use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::use_cases::{self, ActingAs};
 
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
@@ -21,9 +22,6 @@ use super::access::OrganizerContext;
 use super::form::{FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::view_models::Breadcrumb;
-
-/// Maximum length of the reason, in characters.
-pub(super) const REASON_CHARS_MAX: usize = 500;
 
 #[derive(Template)]
 #[template(path = "organizer/refund.html")]
@@ -80,12 +78,7 @@ enum RefundSelection {
 
 /// Returns whether the seller can cancel a ticket of the order or refund an amount.
 pub(crate) fn can_refund(order: &Order) -> bool {
-    max_refund(order) > 0 || !cancellable_tickets(order).is_empty()
-}
-
-/// Returns the highest amount that the seller can refund without canceling tickets, in minor units.
-pub(super) fn max_refund(order: &Order) -> i64 {
-    if order.permits_refund(Party::Seller).is_ok() { order.refundable().max(0) } else { 0 }
+    OrderView::new(order).max_refund > 0 || !cancellable_tickets(order).is_empty()
 }
 
 /// Shows the refund form, or the review step if the query has `review`.
@@ -106,8 +99,8 @@ pub(super) async fn show_refund_form(
         fields.push("what", if all.is_empty() { "amount" } else { "all" });
     }
     let is_review = fields.contains("review");
-    let wish = if is_review { parse_refund_form(&desk, &proved.order, &mut filled) } else { None };
-    let page = build_page(&desk, &proved.order, &showing, &filled, wish.as_ref())?;
+    let selection = if is_review { parse_refund_form(&desk, &proved.order, &mut filled) } else { None };
+    let page = build_page(&desk, &proved.order, &showing, &filled, selection.as_ref())?;
     if filled.faulty.is_empty() { desk.visit.render(&page) } else { desk.show_rejected_form(&filled, &page) }
 }
 
@@ -127,33 +120,32 @@ pub(super) async fn issue_refund(
     for ticket in posted.form.get("tickets").split_whitespace() {
         filled.fields.push("ticket", ticket);
     }
-    let Some(wish) = parse_refund_form(&desk, order, &mut filled) else {
+    let Some(selection) = parse_refund_form(&desk, order, &mut filled) else {
         return desk.show_rejected_form(&filled, &build_page(&desk, order, &showing, &filled, None)?);
     };
     // If the amount changed after the review, show the review again.
-    if filled.fields.get("expected").parse() != Ok(refund_amount(&desk, order, &wish)) {
-        let page = build_page(&desk, order, &showing, &filled, Some(&wish))?;
+    if filled.fields.get("expected").parse() != Ok(refund_amount(&desk, order, &selection)) {
+        let page = build_page(&desk, order, &showing, &filled, Some(&selection))?;
         return desk.visit.render_with_status(StatusCode::CONFLICT, &page);
     }
-    let selling = &desk.visit.app.selling;
-    let reason = strip_invisible(&filled.fields.get("reason"));
-    let by = desk.visit.credentials().account.map(|(account, _roles)| account);
-    let done = match wish {
+    let (context, key, reason) =
+        (desk.visit.context(), posted.idempotency_key(), filled.fields.get("reason"));
+    let done = match selection {
         RefundSelection::Tickets(chosen) => {
-            let cancellation = Cancellation {
-                order: id,
-                tickets: chosen.into_iter().map(|index| ticket_id(order, index)).collect(),
-                ground: CancellingParty::Seller,
-                reason,
-                by,
-                frees_used_seats: filled.fields.contains("frees_used_seats")
-                    && has_after_sales_rules(&desk, order),
-            };
-            selling.submit_cancellation(posted.idempotency_key(), cancellation).await
+            let tickets = Some(chosen.into_iter().map(|index| ticket_id(order, index)).collect());
+            let frees_seats = filled.fields.contains("frees_used_seats");
+            use_cases::cancel_tickets(
+                &context,
+                key,
+                id,
+                ActingAs::Seller,
+                tickets,
+                Some(&reason),
+                frees_seats,
+            )
+            .await
         }
-        RefundSelection::Amount(amount) => {
-            selling.refund(posted.idempotency_key(), id, Some(amount), reason, by).await
-        }
+        RefundSelection::Amount(amount) => use_cases::refund(&context, key, id, Some(amount), &reason).await,
     };
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&desk.order_path(id))),
@@ -167,22 +159,20 @@ fn parse_refund_form(
     filled: &mut FormState,
 ) -> Option<RefundSelection> {
     let FormState { fields, faulty, .. } = filled;
-    let reason = strip_invisible(&fields.get("reason"));
-    if reason.is_empty() {
-        faulty.add("reason", "is required: the buyer will see it");
-    }
-    if reason.chars().count() > REASON_CHARS_MAX || reason.contains('\n') {
-        faulty.add("reason", format!("must be one line of at most {REASON_CHARS_MAX} characters"));
+    match use_cases::validate_reason(&fields.get("reason")) {
+        Ok(reason) if reason.is_empty() => faulty.add("reason", "is required: the buyer will see it"),
+        Ok(_reason) => {}
+        Err(problem) => _ = faulty.add_from_problem(problem, first_pointer_segment),
     }
     let valid = cancellable_tickets(order);
-    let wish = match fields.get("what").as_str() {
+    let selection = match fields.get("what").as_str() {
         "amount" => match parse_amount(&fields.get("amount"), order.currency) {
             Ok(0) => {
                 faulty.add("amount", "must be greater than zero");
                 None
             }
-            Ok(amount) if amount > max_refund(order) => {
-                let most = desk.say.format_money(max_refund(order), order.currency);
+            Ok(amount) if amount > OrderView::new(order).max_refund => {
+                let most = desk.say.format_money(OrderView::new(order).max_refund, order.currency);
                 faulty.add("amount", desk.say.with("org-refund-most", "amount", &most));
                 None
             }
@@ -209,7 +199,7 @@ fn parse_refund_form(
         }
         _all => Some(RefundSelection::Tickets(valid)),
     };
-    wish.filter(|_wish| faulty.is_empty())
+    selection.filter(|_selection| faulty.is_empty())
 }
 
 /// Returns the indices of the tickets that the seller can cancel. The seller can also cancel used tickets.
@@ -229,8 +219,8 @@ fn has_after_sales_rules(desk: &OrganizerContext, order: &Order) -> bool {
 }
 
 /// Returns the refund amount in minor units.
-fn refund_amount(desk: &OrganizerContext, order: &Order, wish: &RefundSelection) -> i64 {
-    match wish {
+fn refund_amount(desk: &OrganizerContext, order: &Order, selection: &RefundSelection) -> i64 {
+    match selection {
         RefundSelection::Amount(amount) => *amount,
         RefundSelection::Tickets(chosen) => {
             refund_quote(order, chosen, CancellingParty::Seller, desk.say.now_ms()).amount
@@ -242,11 +232,11 @@ fn build_review(
     desk: &OrganizerContext,
     order: &Order,
     tickets: &[TicketCheckbox],
-    wish: &RefundSelection,
+    selection: &RefundSelection,
 ) -> RefundReview {
     let say = &desk.say;
     let money = |amount: i64| say.format_money(amount, order.currency);
-    let (chosen, words): (&[usize], String) = match wish {
+    let (chosen, words): (&[usize], String) = match selection {
         RefundSelection::Amount(_) => (&[][..], say.t("org-refund-review-amount")),
         RefundSelection::Tickets(chosen) => {
             (chosen.as_slice(), say.count("org-refund-review-tickets", chosen.len() as u64))
@@ -265,7 +255,7 @@ fn build_review(
         Payout::BoxOffice => Some("counter-refund-warning"),
         Payout::BankTransfer => Some("org-refund-bank-transfer"),
     };
-    let expected = refund_amount(desk, order, wish);
+    let expected = refund_amount(desk, order, selection);
     RefundReview {
         words,
         lines: shown.iter().map(|ticket| (ticket.place.clone(), ticket.price.clone())).collect(),
@@ -288,7 +278,7 @@ fn build_page(
     order: &Order,
     showing: &PerformanceDetails,
     filled: &FormState,
-    wish: Option<&RefundSelection>,
+    selection: Option<&RefundSelection>,
 ) -> Result<RefundPage, Problem> {
     let FormState { fields, faulty, .. } = filled;
     let say = &desk.say;
@@ -309,7 +299,7 @@ fn build_page(
             }
         })
         .collect();
-    let review = wish.map(|wish| build_review(desk, order, &tickets, wish));
+    let review = selection.map(|selection| build_review(desk, order, &tickets, selection));
     let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
     let here = desk.order_path(order.id);
     let mut trail = desk.order_breadcrumbs(showing, &when);
@@ -327,7 +317,7 @@ fn build_page(
         what: fields.get("what"),
         tickets,
         amount: fields.get("amount"),
-        refundable: say.format_money(max_refund(order), order.currency),
+        refundable: say.format_money(OrderView::new(order).max_refund, order.currency),
         reason: fields.get("reason"),
         faults: faults.collect(),
         review,

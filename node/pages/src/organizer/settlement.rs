@@ -6,20 +6,19 @@ use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::debts::{DebtAction, DebtKind, DebtSettlement};
+use marquee_ledger::debts::{DebtAction, DebtKind};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::rules::DisputeState;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::use_cases::{self, REASON_CHARS_MAX};
 use marquee_state::organizations::Permission;
-use marquee_state::sanitize::strip_invisible;
 
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
-use super::refunds::REASON_CHARS_MAX;
 use super::view_models::Breadcrumb;
 
 #[derive(Template)]
@@ -133,10 +132,10 @@ pub(super) async fn submit_settlement(
     let order = &proved.order;
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
     let mut filled = FormState::from_submission(&posted);
-    if let Some((action, reason)) = parse_form(order, chosen, &mut filled) {
+    if let Some(action) = parse_form(order, chosen, &mut filled) {
         // Do not check the balance first, so that a repeated submission gets the original response.
-        let settlement = DebtSettlement { order: id, action, reason, by: desk.grant.account };
-        let done = desk.visit.app.selling.settle_debt(posted.idempotency_key(), settlement).await;
+        let (key, reason) = (posted.idempotency_key(), filled.fields.get("reason"));
+        let done = use_cases::settle_balance(&desk.visit.context(), key, id, action, &reason).await;
         if filled.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&desk.order_path(id)));
         }
@@ -178,8 +177,8 @@ const fn text_keys(action: DebtAction) -> (&'static str, &'static str) {
     }
 }
 
-/// Returns the action with the amount that was entered, and the reason.
-fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> Option<(DebtAction, String)> {
+/// Returns the action with the amount that was entered.
+fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> Option<DebtAction> {
     let FormState { fields, faulty, .. } = filled;
     if let (DebtAction::InvoicePaid(_), Some(text)) = (action, fields.get_non_empty("amount")) {
         match parse_amount(&text, order.currency) {
@@ -188,14 +187,10 @@ fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> 
             Err(error) => faulty.add("amount", error.to_string()),
         }
     }
-    let reason = strip_invisible(&fields.get("reason"));
-    if reason.is_empty() && !matches!(action, DebtAction::Retry(_)) {
-        faulty.add("reason", "must not be empty");
+    if let Err(problem) = use_cases::validate_settlement_reason(action, &fields.get("reason")) {
+        faulty.add_from_problem(problem, first_pointer_segment);
     }
-    if reason.chars().count() > REASON_CHARS_MAX || reason.contains('\n') {
-        faulty.add("reason", format!("must be one line of at most {REASON_CHARS_MAX} characters"));
-    }
-    faulty.is_empty().then_some((action, reason))
+    faulty.is_empty().then_some(action)
 }
 
 fn build_page(

@@ -3,12 +3,11 @@
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::command::CancellingParty;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::use_cases;
 
-use super::booking::load_visible_order;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// The checkout's option to pay by bank transfer.
@@ -72,16 +71,6 @@ pub(crate) async fn withdraw_order(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (found, role) = load_visible_order(&visit, id)?;
-    if role != OrderRole::Buyer {
-        return Err(Problem::forbidden("only the buyer can withdraw an order here"));
-    }
-    if found.order.awaits_transfer() {
-        visit
-            .app
-            .selling
-            .cancel_tickets(None, id, Vec::new(), CancellingParty::Buyer, String::new(), None)
-            .await?;
-    }
+    use_cases::withdraw_order(&visit.context(), id).await?;
     Ok(redirect_to(&format!("/bookings/{id}")))
 }

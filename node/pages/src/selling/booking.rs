@@ -19,15 +19,17 @@ use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
-use marquee_ledger::rules::{Action, Party, PaymentState};
+use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::use_cases::{self, CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER};
 use marquee_state::levels;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
@@ -39,7 +41,7 @@ use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
 use crate::selling::exchange::exchangeable_tickets;
-use crate::selling::exchange_review::{ExchangeLink, is_exchanged, show_completion};
+use crate::selling::exchange_review::{ExchangeLink, show_completion};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_payment_notice, refund_view,
@@ -255,10 +257,7 @@ pub(crate) fn load_visible_order(
     visit: &PageContext,
     id: OrderId,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
-    let unknown = || Problem::not_found("order");
-    let proved = visit.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
-    let standing = visit.app.selling.order_role(&proved.order, &visit.credentials()).ok_or_else(unknown)?;
-    Ok((proved, standing))
+    use_cases::load_authorized_order(&visit.app, id, &visit.credentials())
 }
 
 fn build_page(
@@ -268,7 +267,7 @@ fn build_page(
     problem: Option<&Problem>,
     arrival: NavigationSource,
 ) -> Result<BookingPage, Problem> {
-    let order = &proved.order;
+    let (order, view) = (&proved.order, OrderView::new(&proved.order));
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
     let showing =
@@ -316,7 +315,7 @@ fn build_page(
         seller: order.choice.seller.clone(),
         brand: selling.seller_presentation(&showing.event).brand,
         is_pending: needs_auto_refresh(order),
-        payment: payment_status_code(&order.payment),
+        payment: view.payment_status,
         guest_link: is_guest.then(|| format!("{here}?key={}", guest_tokens::encode(order.secret))),
         has_valid: tickets.iter().any(|ticket| ticket.qr.is_some()),
         keep_until_ms: if tickets.iter().any(|ticket| ticket.qr.is_some()) {
@@ -337,9 +336,10 @@ fn build_page(
         refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),
         summary: OrderSummary::for_order(texts, order),
         is_tax_recorded: order.pricing.is_some(),
-        remains: PaymentTotals::from_order(order)
-            .filter(|paid| paid.back > 0)
-            .map(|paid| texts.money(paid.net_amount(), order.currency)),
+        remains: view
+            .remaining
+            .filter(|_amount| view.payment_status == "captured")
+            .map(|amount| texts.money(amount, order.currency)),
         policy: has_tickets(order).then(|| format_order_refund_terms(texts, order, when, now_ms)),
         here,
     })
@@ -356,8 +356,8 @@ fn build_reschedule_notice(
 ) -> Result<RescheduleNotice, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let moved = texts.with("moved-from", "before", before);
-    let is_asked = order.valid_tickets().next().is_some() && now_ms < order.whole_until_ms;
-    if !is_asked {
+    let needs_answer = order.valid_tickets().next().is_some() && now_ms < order.whole_until_ms;
+    if !needs_answer {
         return Ok(RescheduleNotice { words: moved, come: None, has_said: false, refund: None });
     }
     let terms = visit.app.selling.ledger_performance(order.performance)?.map(|sold| sold.terms);
@@ -384,11 +384,7 @@ pub(crate) async fn confirm_attendance(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (_proved, standing) = load_visible_order(&visit, id)?;
-    if standing != OrderRole::Buyer {
-        return Err(Problem::forbidden("only the buyer can confirm attendance"));
-    }
-    visit.app.selling.confirm_attendance(id).await?;
+    use_cases::confirm_attendance(&visit.context(), id).await?;
     Ok(redirect_to(&format!("/bookings/{id}#moved")))
 }
 
@@ -403,42 +399,9 @@ fn can_retry_payment(visit: &PageContext, order: &Order) -> Result<bool, Problem
     }))
 }
 
-/// The captured amount of an order and its settled or pending refunds, in minor units.
-pub(crate) struct PaymentTotals {
-    pub(crate) captured: i64,
-    pub(crate) back: i64,
-}
-
-impl PaymentTotals {
-    /// Returns `None` if no payment has been captured.
-    pub(crate) fn from_order(order: &Order) -> Option<Self> {
-        let PaymentStatus::Captured { .. } = order.payment else { return None };
-        let back: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
-        Some(Self { captured: order.net_revenue() + back, back })
-    }
-
-    pub(crate) const fn net_amount(&self) -> i64 {
-        self.captured - self.back
-    }
-}
-
 /// Returns whether an order has tickets, or will have once it is paid.
 fn has_tickets(order: &Order) -> bool {
     order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Cancelled)
-}
-
-/// Counts the tickets that are not cancelled. For a fully cancelled order, returns the original count.
-pub(crate) fn count_active_tickets(order: &Order) -> usize {
-    let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
-    if live == 0 { order.tickets.len() } else { live }
-}
-
-/// Returns the total to show next to [`count_active_tickets`]: the amount after refunds, once the order is paid.
-pub(crate) fn total_after_refunds(order: &Order) -> i64 {
-    match order.payment_state() {
-        PaymentState::Paid | PaymentState::Invoiced => order.net_revenue(),
-        PaymentState::Unpaid | PaymentState::Free => order.total,
-    }
 }
 
 /// Returns the message key of the page heading.
@@ -457,23 +420,23 @@ fn headline_key(order: &Order) -> &'static str {
         OrderStatus::Lapsed => "still-waiting",
         OrderStatus::Declined => "not-paid",
         OrderStatus::Unfulfilled => "seats-were-gone",
-        OrderStatus::Cancelled if is_exchanged(order) => "exchange-headline",
+        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => "exchange-headline",
         OrderStatus::Cancelled => "cancelled-booking",
     }
 }
 
 /// Returns the status badge of an order.
 pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
-    let (key, name, kind) = match order.status {
-        OrderStatus::AwaitingPayment => ("awaiting_payment", "order-awaiting-payment", "warn"),
-        OrderStatus::Lapsed => ("lapsed", "order-lapsed", "warn"),
-        OrderStatus::Booked => ("booked", "order-booked", "good"),
-        OrderStatus::Declined => ("declined", "order-declined", "bad"),
-        OrderStatus::Unfulfilled => ("unfulfilled", "order-unfulfilled", "bad"),
-        OrderStatus::Cancelled if is_exchanged(order) => ("exchanged", "exchange-status", ""),
-        OrderStatus::Cancelled => ("cancelled", "order-cancelled", "bad"),
+    let (name, kind) = match order.status {
+        OrderStatus::AwaitingPayment => ("order-awaiting-payment", "warn"),
+        OrderStatus::Lapsed => ("order-lapsed", "warn"),
+        OrderStatus::Booked => ("order-booked", "good"),
+        OrderStatus::Declined => ("order-declined", "bad"),
+        OrderStatus::Unfulfilled => ("order-unfulfilled", "bad"),
+        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => ("exchange-status", ""),
+        OrderStatus::Cancelled => ("order-cancelled", "bad"),
     };
-    StatusBadge { key, name: texts.t(name), kind }
+    StatusBadge { key: OrderView::new(order).status, name: texts.t(name), kind }
 }
 
 /// Returns whether the page should refresh automatically.
@@ -490,17 +453,6 @@ fn needs_auto_refresh(order: &Order) -> bool {
     let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
     // Without a gateway, payments and refunds wait for a person, so refreshing would not help.
     ((waits && payment) || refunding) && !order.is_paid_without_gateway()
-}
-
-fn payment_status_code(payment: &PaymentStatus) -> &'static str {
-    match payment {
-        PaymentStatus::Free => "free",
-        PaymentStatus::Pending => "pending",
-        PaymentStatus::ActionRequired { .. } => "action_required",
-        PaymentStatus::Captured { .. } => "captured",
-        PaymentStatus::Invoiced => "invoiced",
-        PaymentStatus::Declined { .. } => "declined",
-    }
 }
 
 /// Describes how an order was paid, or the state of its payment.
@@ -543,10 +495,6 @@ pub(crate) fn translate_reason(texts: Texts, words: &str) -> String {
     texts.t(key).into_owned()
 }
 
-/// Cancellation reasons as stored in the ledger.
-pub(crate) const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
-pub(crate) const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
-
 fn ticket_views(
     visit: &PageContext,
     order: &Order,
@@ -555,6 +503,7 @@ fn ticket_views(
     hall: &HallMap,
 ) -> Vec<TicketView> {
     let (texts, selling, asker) = (visit.texts(), &visit.app.selling, visit.credentials());
+    let view = OrderView::new(order);
     let views = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
         let id = order.id.ticket(index);
         let code = selling.ticket_code(order, index, &showing.performance, &asker);
@@ -571,21 +520,15 @@ fn ticket_views(
             let cancellation = order.permits(Action::Cancel, Party::Buyer, position, door.is_used(position));
             cancellation.err().and_then(|prohibition| describe_restriction(texts, prohibition))
         };
-        let is_told = passing.as_ref().is_some_and(|passing| passing.offered.is_some());
+        let shows_offer = passing.as_ref().is_some_and(|passing| passing.offered.is_some());
         TicketView {
             id: id.to_string(),
-            status: match ticket.status {
-                TicketStatus::Pending => "pending",
-                TicketStatus::Valid if is_blocked => "blocked",
-                TicketStatus::Valid => "valid",
-                TicketStatus::Cancelled if order.exchanged_for(position).is_some() => "exchanged",
-                TicketStatus::Cancelled => "cancelled",
-            },
+            status: view.ticket(position, &showing.performance, hall, Some(door)).status,
             place: seat_details(texts, hall, ticket.place.place),
             kind: words.kind,
             price: texts.money(ticket.place.price, order.currency),
             qr: code.map(|code| render_qr_svg(&code)),
-            whose: describe_recipient(texts, ticket, hand).filter(|_whose| !is_told),
+            whose: describe_recipient(texts, ticket, hand).filter(|_whose| !shows_offer),
             restriction,
             passing,
         }
@@ -647,8 +590,8 @@ pub(crate) async fn cancel_transfer(
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
-    let called_back = transfers::withdraw_offer(&visit, id, posted).await;
-    redirect_or_show_error(&visit, id, called_back)
+    let canceled = use_cases::cancel_transfer(&visit.context(), posted.idempotency_key(), id).await;
+    redirect_or_show_error(&visit, id, canceled)
 }
 
 fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {

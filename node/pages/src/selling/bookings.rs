@@ -9,10 +9,11 @@ use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
+use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
-use crate::selling::booking::{StatusBadge, count_active_tickets, order_status_badge, total_after_refunds};
+use crate::selling::booking::{StatusBadge, order_status_badge};
 use crate::selling::ticket::ticket_status_badge;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
@@ -115,9 +116,9 @@ impl BookingCard {
             title: showing.event.facts.title.clone(),
             when: format_start_time(visit, showing),
             venue: format_venue(showing),
-            tickets: texts.count("tickets", count_active_tickets(order)),
+            tickets: texts.count("tickets", OrderView::new(order).ticket_count),
             status: order_status_badge(texts, order),
-            total: texts.money(total_after_refunds(order), order.currency),
+            total: texts.money(OrderView::new(order).current_total, order.currency),
             starts_at_ms: showing.performance.schedule.starts_at_ms,
             is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,
         }

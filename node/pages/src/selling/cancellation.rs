@@ -18,11 +18,11 @@ use marquee_ledger::rules::{Action, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::selling::booking::{CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER, load_visible_order};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -124,9 +124,8 @@ fn build_page(
     chosen: TicketSelection<'_>,
     problem: Option<&Problem>,
 ) -> Result<CancelPage, Problem> {
-    let (proved, standing) = load_visible_order(visit, id)?;
-    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &proved.order, standing)?;
-    let order = &proved.order;
+    let (ref order, standing) =
+        use_cases::authorize_order(&visit.context(), id, ActingAs::Either, &[Permission::Refund])?;
     let selling = &visit.app.selling;
     let showing =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
@@ -293,22 +292,10 @@ pub(crate) async fn cancel_tickets(
     Id(id): Id<OrderId>,
     posted: PostedForm<CancelForm>,
 ) -> Result<Response, Problem> {
-    let (proved, standing) = load_visible_order(&visit, id)?;
-    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &proved.order, standing)?;
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
-    // The service treats an empty list as all tickets, which an empty form never intends.
-    if tickets.is_empty() {
-        return Err(Problem::new(kinds::EMPTY_SELECTION));
-    }
-    let ground = standing.cancelling_party();
-    let reason = if standing.may_act_for_seller() { CANCELLED_BY_ORGANIZER } else { CANCELLED_BY_BUYER };
-    let by = visit.credentials().account.map(|(account, _roles)| account);
-    let by = by.filter(|_by| standing.may_act_for_seller());
-    visit
-        .app
-        .selling
-        .cancel_tickets(posted.idempotency_key(), id, tickets, ground, reason.to_owned(), by)
+    let key = posted.idempotency_key();
+    use_cases::cancel_tickets(&visit.context(), key, id, ActingAs::Either, Some(tickets), None, false)
         .await?;
     Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

@@ -11,20 +11,18 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::{
     distinct_hall_name, format_refund_policy, format_venue, title_with_formats,
 };
-use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::kinds;
-use marquee_http::selling::bookings::{PAYMENT_METHOD_BYTES_MAX, free};
 use marquee_http::selling::guest_tokens;
-use marquee_ledger::command::{OrderRequest, PaymentChoice, SeatOrArea};
-use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::waitlist::offer_deadline_ms;
 use marquee_ledger::{Hold, HoldId, Money, OrderId, Outcome, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::HallMap;
-use marquee_state::accounts::{EmailAddress, PersonName};
+use marquee_services::selling::use_cases::{self, Contact, OrderInput};
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Language, Texts};
 
@@ -35,7 +33,7 @@ use super::checkout_access::{
 };
 use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
-use super::exchange_review::{ExchangeReview, exchange_order_request, open_checkout};
+use super::exchange_review::{ExchangeReview, open_checkout};
 use super::order_summary::OrderSummary;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
@@ -376,7 +374,6 @@ pub(crate) async fn place_order(
     visit: PageContext,
     Id(id): Id<HoldId>,
     storefront: StorefrontUrl,
-    ClientIp(address): ClientIp,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
     let lookup = find_own_hold(&visit, id);
@@ -403,14 +400,7 @@ pub(crate) async fn place_order(
         Ok(true) => return Box::pin(show_again(&visit, id, form, StatusCode::OK, Feedback::review())).await,
         Err(problem) => return show_rejection(&visit, (id, &hold), form, problem, identity).await,
     }
-    let ordered = match build_order_request(&visit, id, &hold, form, &storefront).await {
-        Ok(request) => {
-            let network = visit.app.limits.buyer_network(visit.caller.caller(), address);
-            free::place_order(&visit.app, network, posted.idempotency_key(), request).await
-        }
-        Err(problem) => Err(problem),
-    };
-    let order = match ordered {
+    let order = match book_hold(&visit, id, &hold, &posted, &storefront).await {
         Ok(order) => order,
         Err(mut problem) => {
             if problem.code() == kinds::TAX_CHANGED.code && hold.exchange.is_none() {
@@ -428,65 +418,33 @@ async fn complete_order(visit: &PageContext, order: OrderId) -> Result<Response,
     Ok(grant_booking(visit, &found.ok_or_else(|| Problem::not_found("order"))?.order))
 }
 
-async fn build_order_request(
+async fn book_hold(
     visit: &PageContext,
     id: HoldId,
     hold: &Hold,
-    form: &CheckoutForm,
+    posted: &PostedForm<CheckoutForm>,
     storefront: &StorefrontUrl,
-) -> Result<OrderRequest, Problem> {
-    let gateway = visit.app.selling.gateway_name();
+) -> Result<OrderId, Problem> {
+    let form = &posted.form;
     // A free order never reaches the gateway.
     let method =
         if form.method.is_empty() && hold.amount_due() == 0 { "hosted" } else { form.method.as_str() };
     let method = if form.is_paid_later() && hold.total() > 0 { BANK_TRANSFER_GATEWAY } else { method };
-    let is_token = method.bytes().all(|byte| byte.is_ascii_graphic());
-    if !is_token || !(1..=PAYMENT_METHOD_BYTES_MAX).contains(&method.len()) {
-        return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN));
+    let mut input = OrderInput::new(storefront.bookings_url());
+    input.method = Some(method.to_owned());
+    // An exchange keeps the buyer and the answers of the old order.
+    if hold.exchange.is_none() {
+        input.contact = Contact::from_page(&form.email, &form.name);
+        input.marketing_consent = form.marketing_consent == "yes";
+        if visit.app.selling.has_order_lines() {
+            input.checkout = form.checkout(&find_performance(visit, hold)?.rules().questions)?;
+        }
     }
-    if hold.exchange.is_some() {
-        return Ok(exchange_order_request(visit, id, hold, method, storefront));
-    }
-    let buyer = match visit.load_account().await? {
-        Some(account) => Buyer {
-            account: Some(account.id),
-            email: account.email.to_string(),
-            name: account.name.as_str().to_owned(),
-            language: String::new(),
-        },
-        None => Buyer { account: None, ..parse_guest_buyer(&form.email, &form.name)? },
-    };
-    let language = visit.app.selling.order_language(visit.texts().language().tag());
-    let buyer = Buyer { language, ..buyer };
-    let (method, return_url) = (method.to_owned(), storefront.bookings_url());
-    let seller = visit.app.selling.seller_name();
-    let marketing = MarketingChoice::at_checkout(form.marketing_consent == "yes");
-    let checkout = match visit.app.selling.has_order_lines() {
-        true => form.checkout(&find_performance(visit, hold)?.rules().questions)?,
-        false => None,
-    };
-    let payment = PaymentChoice {
-        gateway: gateway.to_owned(),
-        method,
-        return_url,
-        seller,
-        connected: None,
-        marketing,
-        checkout,
-    };
-    Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
-}
-
-/// Validates form fields and builds a buyer without an account.
-pub(crate) fn parse_guest_buyer(email: &str, name: &str) -> Result<Buyer, Problem> {
-    let email: EmailAddress =
-        email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
-    let name: PersonName = name.parse().map_err(|error| Problem::invalid("/name", &format!("{error}")))?;
-    Ok(Buyer {
-        account: None,
-        email: email.to_string(),
-        name: name.as_str().to_owned(),
-        language: String::new(),
+    let key = posted.idempotency_key();
+    use_cases::book_hold(&visit.context(), key, id, Some(hold.secret), input).await.map_err(|problem| {
+        // Buyers do not type the token, so a message about its format would not help them.
+        let is_about_token = problem.errors().iter().any(|error| error.pointer == "/payment/method");
+        if is_about_token { Problem::new(kinds::PAYMENT_METHOD_UNKNOWN) } else { problem }
     })
 }
 
@@ -503,7 +461,7 @@ pub(crate) async fn extend_hold(
     };
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();
-    match visit.app.selling.extend_hold(key, id, hold.secret).await.map_err(Problem::from) {
+    match use_cases::extend_hold(&visit.context(), key, id, Some(hold.secret)).await {
         Ok(_until_ms) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
         Ok(_until_ms) => Box::pin(save_choices(&visit, id, &hold, &posted.form)).await,
         Err(problem) => show_rejection(&visit, (id, &hold), &posted.form, problem, identity).await,
@@ -521,7 +479,7 @@ pub(crate) async fn release_hold(
         HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
     };
-    visit.app.selling.release_hold(posted.idempotency_key(), id, hold.secret).await?;
+    use_cases::release_hold(&visit.context(), posted.idempotency_key(), id, Some(hold.secret)).await?;
     Ok(redirect_to(&match &hold.exchange {
         Some(replacement) => format!("/bookings/{}/exchange", replacement.order),
         None => format!("/performances/{}", hold.performance),

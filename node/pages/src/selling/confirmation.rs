@@ -5,15 +5,14 @@
 
 use axum::http::header;
 use axum::response::Response;
-use marquee_http::extract::{ClientIp, Id};
+use marquee_http::extract::Id;
 use marquee_http::{App, Problem};
 use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
-use marquee_ledger::command::{BuyerChange, Secret};
-use marquee_ledger::order::{Buyer, OrderStatus};
+use marquee_ledger::command::Secret;
+use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::quotas::Quotas;
 use marquee_services::selling::permissions::OrderRole;
-use marquee_state::accounts::EmailAddress;
+use marquee_services::selling::use_cases;
 use marquee_state::levels;
 use serde::Deserialize;
 
@@ -84,30 +83,19 @@ fn may_request_correction(visit: &PageContext, order: &Order) -> bool {
 pub(crate) async fn correct_email(
     visit: PageContext,
     Id(id): Id<OrderId>,
-    ClientIp(address): ClientIp,
     posted: PostedForm<EmailCorrectionForm>,
 ) -> Result<Response, Problem> {
     let app = &visit.app;
     let found =
         app.selling.order_with_receipt(id)?.filter(|found| may_request_correction(&visit, &found.order));
-    let Some(before) = found.map(|found| found.order.buyer) else {
+    let Some(order) = found.map(|found| found.order) else {
         // The proof's cookie expires after an hour, so the buyer can get here, too. The booking page checks access.
         return Ok(redirect_to(&format!("/bookings/{id}?notice=not-corrected")));
     };
-    let email = match posted.form.email.parse::<EmailAddress>() {
-        Ok(email) => email.to_string(),
-        Err(error) => {
-            return show_booking_with_problem(&visit, id, &Problem::invalid("/email", &error.to_string()));
-        }
-    };
-    // The owner of the mistyped e-mail address may have an account that the order has joined.
-    let buyer = Buyer { account: None, email, ..before };
-    let network = app.limits.buyer_network(visit.caller.caller(), address);
-    let quotas = Quotas::for_buyer_correction(app, network, &buyer).await;
     let (key, secret) = (posted.idempotency_key(), posted.derive_token());
-    let change = BuyerChange { order: id, buyer, secret, reason: String::new(), by: None };
-    let correction = async { app.selling.correct_buyer(key, change).await.map_err(Problem::from) };
-    if let Err(problem) = quotas.enforce(key, correction).await {
+    if let Err(problem) =
+        use_cases::correct_email(&visit.context(), key, secret, order, &posted.form.email).await
+    {
         if problem.status().is_server_error() {
             return Err(problem);
         }

@@ -6,9 +6,9 @@ use marquee_http::extract::Id;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::levels;
 
-use crate::selling::booking::load_visible_order;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// The choice that is stored with an order, as its buyer sees it.
@@ -51,10 +51,6 @@ pub(crate) async fn withdraw_consent(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (proved, role) = load_visible_order(&visit, id)?;
-    if role != OrderRole::Buyer {
-        return Err(Problem::forbidden("only the buyer can withdraw consent on this page"));
-    }
-    Box::pin(visit.app.selling.withdraw_marketing_consent(&proved.order, None)).await?;
+    use_cases::withdraw_consent(&visit.context(), id, ActingAs::Buyer).await?;
     Ok(redirect_to(&format!("/bookings/{id}#consent")))
 }

@@ -7,18 +7,16 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::document_pdf::{document_title, format_issue_date};
-use marquee_http::selling::documents::{
-    document_path, document_pdf_response, retain_readable, validate_recipient,
-};
+use marquee_http::selling::documents::{document_path, document_pdf_response};
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentKind};
 use marquee_ledger::{Order, OrderId};
+use marquee_services::selling::use_cases;
 use marquee_state::levels;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::selling::booking::load_visible_order;
 use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
 
 /// The data of `document_section.html`.
@@ -63,7 +61,7 @@ impl DocumentsSection {
         }
         let mut documents = app.selling.unconfirmed_documents(order.id)?;
         let is_first = documents.is_empty();
-        retain_readable(app, order, &visit.credentials(), &mut documents);
+        use_cases::retain_readable(app, order, &visit.credentials(), &mut documents);
         let may_issue = order.can_have_documents()
             && app.selling.order_role(order, &visit.credentials()).is_some_and(|role| {
                 app.authorize_seller(visit.caller.caller(), Permission::Refund, order, role).is_ok()
@@ -104,11 +102,8 @@ pub(crate) async fn request_document(
     Id(id): Id<OrderId>,
     posted: PostedForm<DocumentForm>,
 ) -> Result<Response, Problem> {
-    let (found, role) = load_visible_order(&visit, id)?;
-    visit.app.authorize_seller(visit.caller.caller(), Permission::Refund, &found.order, role)?;
-    let address = validate_recipient(&posted.form.billing_address)?;
-    let (key, language) = (posted.content_idempotency_key(), visit.texts().language().tag());
-    visit.app.selling.request_document(key, &found.order, address, language).await?;
+    let key = posted.content_idempotency_key();
+    use_cases::issue_document(&visit.context(), key, id, &posted.form.billing_address).await?;
     let back = match safe_redirect_path(&posted.form.back) {
         "/" => format!("/bookings/{id}"),
         path => path.to_owned(),

@@ -2,28 +2,24 @@
 //!
 //! The result is a hold, which the buyer reviews at the checkout. Staff use the same steps from the order page.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use marquee_http::api::display_text::{distinct_hall_name, format_line_item};
-use marquee_http::extract::{ClientIp, Id};
+use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
-use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PricedSeat, SeatOrArea, Selection};
-use marquee_ledger::exchange::ExchangeRequest;
+use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
-use marquee_services::selling::exchanges::exchange_holder;
-use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
 
-use super::booking::load_visible_order;
 use super::exchange_review::open_checkout;
 use super::seat_selection::{BestAvailableForm, parse_selection, show_exchange_seats};
 use super::waiting_room::redirect_to_queue;
@@ -92,7 +88,7 @@ pub(crate) async fn show_exchange(
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let order = load_own_order(&visit, id)?;
+    let (order, _role) = use_cases::authorize_order(&visit.context(), id, ActingAs::Buyer, &[])?;
     ExchangeFlow::for_buyer(&visit, &order).show(&ExchangeChoices::parse(&uri, &[]), None)
 }
 
@@ -100,22 +96,13 @@ pub(crate) async fn show_exchange(
 pub(crate) async fn start_exchange(
     visit: PageContext,
     Id(id): Id<OrderId>,
-    ClientIp(address): ClientIp,
     uri: Uri,
     headers: HeaderMap,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let order = load_own_order(&visit, id)?;
+    let (order, _role) = use_cases::authorize_order(&visit.context(), id, ActingAs::Buyer, &[])?;
     let flow = ExchangeFlow::for_buyer(&visit, &order);
-    Box::pin(flow.submit(&uri, (address, &headers), &posted)).await
-}
-
-fn load_own_order(visit: &PageContext, id: OrderId) -> Result<Order, Problem> {
-    let (proved, role) = load_visible_order(visit, id)?;
-    if role != OrderRole::Buyer {
-        return Err(Problem::forbidden("staff exchange tickets on the order page"));
-    }
-    Ok(proved.order)
+    Box::pin(flow.submit(&uri, &headers, &posted)).await
 }
 
 /// Returns the indices of the tickets that `party` can exchange now.
@@ -193,7 +180,7 @@ impl<'v> ExchangeFlow<'v> {
     pub(crate) async fn submit(
         &self,
         uri: &Uri,
-        client: (IpAddr, &HeaderMap),
+        headers: &HeaderMap,
         posted: &PostedForm<FormPairs>,
     ) -> Result<Response, Problem> {
         let choices = ExchangeChoices::parse(uri, &posted.form);
@@ -204,7 +191,7 @@ impl<'v> ExchangeFlow<'v> {
         if find_field(&posted.form, "map").is_some() {
             return Ok(redirect_to(&format!("{}&map=yes", self.url(&choices, target.id))));
         }
-        match self.hold_seats(&choices, &target, client, posted).await {
+        match self.hold_seats(&choices, &target, headers, posted).await {
             Ok(hold) if self.by.is_some() => Ok(redirect_to(&format!("{}/exchange?hold={hold}", self.back))),
             Ok(hold) => Ok(open_checkout(self.visit, hold, posted.derive_token())),
             Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
@@ -317,34 +304,20 @@ impl<'v> ExchangeFlow<'v> {
         &self,
         choices: &ExchangeChoices,
         target: &Arc<Performance>,
-        (address, headers): (IpAddr, &HeaderMap),
+        headers: &HeaderMap,
         posted: &PostedForm<FormPairs>,
     ) -> Result<HoldId, Problem> {
-        let (app, caller) = (&self.visit.app, self.visit.caller.caller());
-        let hold = HoldRequest {
-            performance: target.id,
-            holder: exchange_holder(self.order),
-            selection: self.selection(choices, target, &posted.form)?,
-            secret: posted.derive_token(),
-            options: None,
-        };
-        let key = posted.content_idempotency_key();
-        let (from, pass) = if self.by.is_some() {
-            (None, None)
-        } else {
-            let pass = queue::admit_hold(app, (caller, address, headers), target.id, key).await?;
-            (app.limits.buyer_network(caller, address), pass)
-        };
-        let request = ExchangeRequest {
-            order: self.order.id,
-            // The indices were validated, and an order has at most 200 tickets.
-            tickets: choices.tickets.iter().map(|index| self.order.id.ticket(*index as u8)).collect(),
-            hold,
-            pass,
-            by: self.by,
-            waives_difference: choices.waives_difference,
-        };
-        Ok(app.selling.start_exchange(from, key, request).await?.hold)
+        let (id, mut input) = (self.order.id, ExchangeInput::default());
+        // The indices were validated, and an order has at most 200 tickets.
+        input.tickets = Some(choices.tickets.iter().map(|index| id.ticket(*index as u8)).collect());
+        (input.performance, input.waives_difference) = (Some(target.id), choices.waives_difference);
+        let pass = queue::pass_from(&self.visit.app, headers, target.id);
+        let select = |_target| Ok((self.selection(choices, target, &posted.form)?, pass));
+        let (key, secret) = (posted.content_idempotency_key(), posted.derive_token());
+        let acting = if self.by.is_some() { ActingAs::Seller } else { ActingAs::Buyer };
+        let (_target, held) =
+            use_cases::start_exchange(&self.visit.context(), key, secret, id, acting, input, &select).await?;
+        Ok(held.hold)
     }
 
     /// Returns the seats that a form asks for: those picked on the map, or the best available ones.

@@ -5,11 +5,9 @@ use axum::http::header;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{LineItem, format_line_item};
-use marquee_http::extract::StorefrontUrl;
 use marquee_http::selling::guest_tokens;
-use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, PricedSeat, Secret};
+use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::history::{Actor, OrderAction};
-use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_texts::FormattedTime;
 
@@ -160,11 +158,6 @@ impl ExchangeLink {
     }
 }
 
-/// Returns whether an order has no tickets left, and exchanges replaced at least one of them.
-pub(crate) fn is_exchanged(order: &Order) -> bool {
-    order.status == OrderStatus::Cancelled && !order.successors().is_empty()
-}
-
 /// Confirms an exchange to the visitor who paid through its payment link, which does not open the new booking. Returns
 /// `None` for anyone else.
 pub(super) fn show_completion(visit: &PageContext, id: OrderId) -> Result<Option<Response>, Problem> {
@@ -193,27 +186,6 @@ pub(super) fn open_checkout(visit: &PageContext, hold: HoldId, secret: Secret) -
     let cookie = visit.exchange_cookie(hold, secret);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     response
-}
-
-/// Builds the order for an exchange's hold. The ledger takes the buyer and the answers from the old order.
-pub(crate) fn exchange_order_request(
-    visit: &PageContext,
-    id: HoldId,
-    hold: &Hold,
-    method: &str,
-    storefront: &StorefrontUrl,
-) -> OrderRequest {
-    let selling = &visit.app.selling;
-    let payment = PaymentChoice {
-        gateway: selling.gateway_name().to_owned(),
-        method: method.to_owned(),
-        return_url: storefront.bookings_url(),
-        seller: selling.seller_name(),
-        connected: None,
-        marketing: None,
-        checkout: None,
-    };
-    OrderRequest { hold: id, secret: hold.secret, buyer: Buyer::default(), payment }
 }
 
 /// A buyer change revokes an order's token, so an older booking must not reveal the next one.

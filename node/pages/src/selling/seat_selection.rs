@@ -1,7 +1,6 @@
 //! `/performances/{id}`: the seat map and the best-available form.
 
 use std::borrow::Cow;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use askama::Template;
@@ -21,6 +20,7 @@ use marquee_ledger::{HoldId, PerformanceId, RequestKey};
 use marquee_services::organizations::suspension;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::use_cases;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
@@ -402,7 +402,7 @@ pub(crate) async fn hold_best_available(
     headers: HeaderMap,
     posted: PostedForm<BestAvailableForm>,
 ) -> Result<Response, Problem> {
-    match place_hold(&visit, id, address, &headers, &posted).await {
+    match place_hold(&visit, id, &headers, &posted).await {
         Ok(hold) => Ok(redirect_to(&format!("/checkout/{hold}"))),
         Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
             Ok(redirect_to_queue(id, &problem, &posted.form.code))
@@ -423,7 +423,6 @@ pub(crate) async fn hold_best_available(
 async fn place_hold(
     visit: &PageContext,
     id: PerformanceId,
-    address: IpAddr,
     headers: &HeaderMap,
     posted: &PostedForm<BestAvailableForm>,
 ) -> Result<HoldId, Problem> {
@@ -441,11 +440,10 @@ async fn place_hold(
     let options = HoldOptions { promo_code, ..HoldOptions::default() }.boxed();
     let request =
         HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options };
-    let from = visit.app.limits.buyer_network(visit.caller.caller(), address);
+    let (context, pass) = (visit.context(), queue::pass_from(&visit.app, headers, id));
     let (mut key, mut ended_holds) = (posted.content_idempotency_key(), 0);
     loop {
-        let pass = queue::admit_hold(&visit.app, (visit.caller.caller(), address, headers), id, key).await?;
-        let hold = selling.place_hold_with_pass(from, key, request.clone(), pass).await?.hold;
+        let hold = use_cases::place_hold(&context, key, request.clone(), pass).await?.hold;
         // A cached page repeats its `request` value, so the key may belong to a hold that has since ended.
         if key.is_none() || selling.find_hold(hold)?.is_some() {
             return Ok(hold);

@@ -13,10 +13,10 @@ use marquee_http::api::display_text::format_line_item;
 use marquee_http::api::display_text::{
     directions_url, distinct_hall_name, format_door_time, format_venue, title_with_formats,
 };
-use marquee_http::extract::{ClientIp, Id, Query, StorefrontUrl};
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::ticket_pdf::{self, PaperSizeQuery};
-use marquee_http::{Problem, kinds, selling::bookings, selling::guest_tokens, selling::tickets};
-use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
+use marquee_http::{Problem, kinds, selling::bookings, selling::guest_tokens};
+use marquee_ledger::order::{Ticket, TicketStatus};
 use marquee_ledger::rules::{Action, Party, TicketState};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::selling::PerformanceDetails;
@@ -24,12 +24,12 @@ use marquee_services::selling::branding::Brand;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::permissions::{CallerCredentials, TicketRole};
+use marquee_services::selling::use_cases::{self, Contact};
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
 use crate::selling::booking::{GuestTokenQuery, StatusBadge, render_qr_svg, seat_details};
-use crate::selling::checkout::parse_guest_buyer;
 use crate::selling::downloads;
 use crate::selling::transfers::{self, TransferControls, TransferForm};
 use crate::selling::wallets;
@@ -171,18 +171,18 @@ pub(crate) async fn show_ticket(
     Id(id): Id<TicketId>,
     Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
 ) -> Result<Response, Problem> {
-    let looked = LoadedTicket::load(&visit, id)?;
+    let loaded = LoadedTicket::load(&visit, id)?;
     let asker = visit.credentials();
-    let hand = looked.as_ref().and_then(|looked| looked.caller_access(&visit, &asker));
+    let hand = loaded.as_ref().and_then(|loaded| loaded.caller_access(&visit, &asker));
     if !key.is_empty() {
-        return move_token_to_cookie(&visit, id, looked.as_ref(), hand, &key);
+        return move_token_to_cookie(&visit, id, loaded.as_ref(), hand, &key);
     }
-    match (looked, hand) {
-        (Some(looked), Some(TicketRole::Holder)) if looked.ticket().gift.is_some() => {
-            visit.render(&build_ticket_page(&visit, &looked, None)?)
+    match (loaded, hand) {
+        (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().gift.is_some() => {
+            visit.render(&build_ticket_page(&visit, &loaded, None)?)
         }
-        (Some(looked), Some(TicketRole::Invited)) => {
-            visit.render(&build_accept_page(&visit, &looked, None, AcceptTransferForm::default()).await?)
+        (Some(loaded), Some(TicketRole::Invited)) => {
+            visit.render(&build_accept_page(&visit, &loaded, None, AcceptTransferForm::default()).await?)
         }
         // The buyer and the seller see the ticket on its booking page.
         (Some(_), Some(TicketRole::Holder | TicketRole::Of(_))) => {
@@ -201,13 +201,13 @@ pub(crate) async fn show_ticket(
 fn move_token_to_cookie(
     visit: &PageContext,
     id: TicketId,
-    looked: Option<&LoadedTicket>,
+    loaded: Option<&LoadedTicket>,
     hand: Option<TicketRole>,
     key: &str,
 ) -> Result<Response, Problem> {
     let ticket_token = guest_tokens::decode(key);
     let with_link = CallerCredentials { account: None, token: None, ticket_token };
-    let is_good = looked.is_some_and(|looked| looked.caller_access(visit, &with_link).is_some());
+    let is_good = loaded.is_some_and(|loaded| loaded.caller_access(visit, &with_link).is_some());
     match ticket_token.filter(|_token| is_good) {
         Some(secret) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));
@@ -226,11 +226,11 @@ fn show_expired_link(visit: &PageContext) -> Result<Response, Problem> {
 
 fn build_ticket_page(
     visit: &PageContext,
-    looked: &LoadedTicket,
+    loaded: &LoadedTicket,
     problem: Option<&Problem>,
 ) -> Result<TicketPage, Problem> {
-    let LoadedTicket { order, index, showing } = looked;
-    let (selling, ticket) = (&visit.app.selling, looked.ticket());
+    let LoadedTicket { order, index, showing } = loaded;
+    let (selling, ticket) = (&visit.app.selling, loaded.ticket());
     let hall = selling.seat_map(&showing.performance)?;
     let id = order.id.ticket(*index);
     let here = format!("/tickets/{id}");
@@ -246,7 +246,7 @@ fn build_ticket_page(
         brand: visit.app.selling.seller_presentation(&showing.event).brand,
         frame: visit.layout(NavItem::Bookings),
         id: id.to_string(),
-        shown: looked.details(visit, &hall),
+        shown: loaded.details(visit, &hall),
         status: ticket_status_badge(texts, order, position, &door),
         restriction,
         problem: problem.map(ProblemView::new),
@@ -281,24 +281,24 @@ pub(crate) fn ticket_status_badge(
 
 async fn build_accept_page(
     visit: &PageContext,
-    looked: &LoadedTicket,
+    loaded: &LoadedTicket,
     problem: Option<&Problem>,
     wrote: AcceptTransferForm,
 ) -> Result<AcceptTransferPage, Problem> {
-    let hall = visit.app.selling.seat_map(&looked.showing.performance)?;
+    let hall = visit.app.selling.seat_map(&loaded.showing.performance)?;
     let account = match visit.caller.caller().account_id() {
         // This may query another node, because the account and the ticket can be stored on different ones.
         Some(account) => Some(visit.app.selling.default_buyer(account, None).await?),
         None => None,
     };
-    let to = looked.ticket().offered.as_ref().map_or("", |to| &to.name);
+    let to = loaded.ticket().offered.as_ref().map_or("", |to| &to.name);
     // A ticket without a valid code cannot have been used since it was offered.
-    let permitted = looked.order.permits(Action::Transfer, Party::Holder, usize::from(looked.index), false);
+    let permitted = loaded.order.permits(Action::Transfer, Party::Holder, usize::from(loaded.index), false);
     let prohibited = permitted.err().map(Problem::from);
     Ok(AcceptTransferPage {
         frame: visit.layout(NavItem::Bookings),
-        here: format!("/tickets/{}", looked.order.id.ticket(looked.index)),
-        shown: looked.details(visit, &hall),
+        here: format!("/tickets/{}", loaded.order.id.ticket(loaded.index)),
+        shown: loaded.details(visit, &hall),
         problem: prohibited.as_ref().or(problem).map(ProblemView::new),
         can_accept: prohibited.is_none(),
         account: account.map(|known| RecipientAccount { name: known.name, email: known.email }),
@@ -321,24 +321,12 @@ pub(crate) struct AcceptTransferForm {
 pub(crate) async fn accept_transfer(
     visit: PageContext,
     Id(id): Id<TicketId>,
-    ClientIp(address): ClientIp,
     posted: PostedForm<AcceptTransferForm>,
 ) -> Result<Response, Problem> {
     let account = visit.caller.caller().account_id();
     let secret = posted.derive_token();
-    let accepted = async {
-        let holder = match account {
-            Some(account) => visit.app.selling.default_buyer(account, None).await?,
-            None => parse_guest_buyer(&posted.form.email, &posted.form.name)?,
-        };
-        let holder =
-            Buyer { language: visit.app.selling.order_language(visit.texts().language().tag()), ..holder };
-        let token = visit.credentials().ticket_token;
-        let (network, key) =
-            (visit.app.limits.buyer_network(visit.caller.caller(), address), posted.idempotency_key());
-        tickets::complete_transfer_from(&visit.app, network, id, token, key, holder, secret).await
-    };
-    match accepted.await {
+    let holder = Contact::from_page(&posted.form.email, &posted.form.name);
+    match use_cases::accept_transfer(&visit.context(), posted.idempotency_key(), secret, id, holder).await {
         Ok(()) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));
             let cookie = visit.ticket_cookie(id, secret).filter(|_cookie| account.is_none());
@@ -347,10 +335,10 @@ pub(crate) async fn accept_transfer(
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => match LoadedTicket::load(&visit, id)? {
-            Some(looked)
-                if looked.caller_access(&visit, &visit.credentials()) == Some(TicketRole::Invited) =>
+            Some(loaded)
+                if loaded.caller_access(&visit, &visit.credentials()) == Some(TicketRole::Invited) =>
             {
-                let page = build_accept_page(&visit, &looked, Some(&problem), posted.form).await?;
+                let page = build_accept_page(&visit, &loaded, Some(&problem), posted.form).await?;
                 visit.render_with_status(problem.status(), &page)
             }
             Some(_) | None => show_expired_link(&visit),
@@ -374,8 +362,8 @@ pub(crate) async fn cancel_transfer(
     Id(id): Id<TicketId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let called_back = transfers::withdraw_offer(&visit, id, posted).await;
-    redirect_or_show_error(&visit, id, called_back)
+    let canceled = use_cases::cancel_transfer(&visit.context(), posted.idempotency_key(), id).await;
+    redirect_or_show_error(&visit, id, canceled)
 }
 
 /// Redirects to the ticket page, or shows it with the error.
@@ -390,8 +378,8 @@ fn redirect_or_show_error(
         Err(problem) => problem,
     };
     match LoadedTicket::load(visit, id)? {
-        Some(looked) if looked.caller_access(visit, &visit.credentials()) == Some(TicketRole::Holder) => {
-            visit.render_with_status(problem.status(), &build_ticket_page(visit, &looked, Some(&problem))?)
+        Some(loaded) if loaded.caller_access(visit, &visit.credentials()) == Some(TicketRole::Holder) => {
+            visit.render_with_status(problem.status(), &build_ticket_page(visit, &loaded, Some(&problem))?)
         }
         // Once the recipient has accepted, the sender no longer has access to the ticket.
         Some(_) | None => Err(problem),
@@ -405,7 +393,7 @@ pub(crate) async fn download_pdf(
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
     let asker = visit.credentials();
-    let (order, index, _hand) = tickets::load_authorized_ticket(&visit.app, id, &asker)?;
+    let (order, index, _hand) = use_cases::load_authorized_ticket(&visit.app, id, &asker)?;
     ticket_pdf::tickets_pdf_response(&visit.app, &order, Some(index), &asker, &query, visit.texts()).await
 }
 
@@ -415,7 +403,7 @@ pub(crate) async fn download_calendar_entry(
     front: StorefrontUrl,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    let (order, index, hand) = tickets::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
+    let (order, index, hand) = use_cases::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
     if hand != TicketRole::Holder {
         return Err(Problem::not_found("ticket"));
     }

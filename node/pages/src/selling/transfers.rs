@@ -1,16 +1,16 @@
 //! Ticket transfers from the booking or ticket page: start a transfer, show its link, or cancel it.
 
-use marquee_http::{Problem, selling::bookings, selling::guest_tokens, selling::tickets};
-use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
+use marquee_http::{Problem, selling::bookings, selling::guest_tokens};
+use marquee_ledger::order::{Ticket, TicketStatus};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::permissions::{TicketRole, transfer_token};
+use marquee_services::selling::use_cases::{self, Contact};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::selling::checkout::parse_guest_buyer;
-use crate::web::visit::{EmptyForm, PageContext, PostedForm};
+use crate::web::visit::{PageContext, PostedForm};
 
 /// The transfer actions available to a ticket's holder.
 pub(crate) struct TransferControls {
@@ -71,33 +71,13 @@ pub(crate) struct TransferForm {
 }
 
 /// Starts a ticket transfer.
-///
-/// # Errors
-/// See [`authorize_transfer`](tickets::authorize_transfer). Also fails if the form is invalid or the ledger rejects the
-/// transfer.
 pub(crate) async fn offer_ticket(
     visit: &PageContext,
     id: TicketId,
     posted: PostedForm<TransferForm>,
 ) -> Result<(), Problem> {
-    tickets::authorize_transfer(&visit.app, id, &visit.credentials())?;
-    // Use the sender's language until the recipient accepts.
-    let language = visit.app.selling.order_language(visit.texts().language().tag());
-    let to = Buyer { language, ..parse_guest_buyer(&posted.form.email, &posted.form.name)? };
-    Ok(visit.app.selling.transfer_ticket(posted.idempotency_key(), id, to).await?)
-}
-
-/// Cancels a pending transfer.
-///
-/// # Errors
-/// See [`authorize_transfer`](tickets::authorize_transfer). Also fails if the transfer has just been accepted.
-pub(crate) async fn withdraw_offer(
-    visit: &PageContext,
-    id: TicketId,
-    posted: PostedForm<EmptyForm>,
-) -> Result<(), Problem> {
-    tickets::authorize_transfer(&visit.app, id, &visit.credentials())?;
-    Ok(visit.app.selling.cancel_transfer(posted.idempotency_key(), id).await?)
+    let recipient = Contact::from_page(&posted.form.email, &posted.form.name);
+    use_cases::transfer_ticket(&visit.context(), posted.idempotency_key(), id, recipient).await
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.

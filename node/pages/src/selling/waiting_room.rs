@@ -12,13 +12,14 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState, Token};
 use marquee_http::api::display_text::{format_venue, title_with_formats};
 use marquee_http::extract::{Id, Query};
-use marquee_http::selling::queue::{enter_queue, pass_cookie_name, room_state, room_status};
+use marquee_http::selling::queue::{pass_cookie_name, room_state};
 use marquee_http::web::cookies;
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::promo_codes::normalize_code;
+use marquee_services::selling::use_cases::{enter_queue, room_status};
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
@@ -121,7 +122,7 @@ pub(crate) async fn show_queue(
     Query(query): Query<QueueQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (app, caller) = (&visit.app, visit.caller.caller());
+    let (app, context) = (&visit.app, visit.context());
     let status = room_status(app, id, None).await?;
     let code = carried_code(&headers, query.code.as_deref());
     let seats_href = seat_page_path(id, code.as_deref());
@@ -134,14 +135,14 @@ pub(crate) async fn show_queue(
         let is_own = Token::parse_unverified(&token).is_some_and(|token| token.owner == owner);
         let mut response = redirect_to(&queue_path(id));
         store_code(app, &headers, &mut response, (id, &status), code.as_deref());
-        if is_own && let Ok((answer, status)) = enter_queue(app, caller, id, Some(&token)).await {
+        if is_own && let Ok((answer, status)) = enter_queue(&context, id, Some(&token)).await {
             store_place(app, &headers, &mut response, &status, &answer);
         }
         return Ok(response);
     }
     let (answer, problem) = match cookies::get(&headers, &token_cookie_name(&status)) {
         None => (None, None),
-        Some(token) => match enter_queue(app, caller, id, Some(token)).await {
+        Some(token) => match enter_queue(&context, id, Some(token)).await {
             Ok((answer, _status)) => (Some(answer), None),
             Err(problem) if is_token_unusable(&problem) => (None, Some(problem)),
             Err(problem) if problem.status().is_server_error() => return Err(problem),
@@ -173,14 +174,14 @@ pub(crate) async fn join_queue(
     headers: HeaderMap,
     posted: PostedForm<JoinQueueForm>,
 ) -> Result<Response, Problem> {
-    let (app, caller) = (&visit.app, visit.caller.caller());
+    let (app, context) = (&visit.app, visit.context());
     let status = room_status(app, id, None).await?;
     let mut response = redirect_to(&queue_path(id));
     let code = carried_code(&headers, posted.form.code.as_deref());
     let token = cookies::get(&headers, &token_cookie_name(&status));
-    let mut entered = enter_queue(app, caller, id, token).await;
+    let mut entered = enter_queue(&context, id, token).await;
     if entered.as_ref().is_err_and(is_token_unusable) {
-        entered = enter_queue(app, caller, id, None).await;
+        entered = enter_queue(&context, id, None).await;
     }
     match entered {
         Ok((answer, status)) => store_place(app, &headers, &mut response, &status, &answer),

@@ -11,6 +11,7 @@ use axum::response::Response;
 use marquee_config::WalletKind;
 use marquee_http::{Problem, kinds, selling::wallets};
 use marquee_ledger::TicketId;
+use marquee_services::selling::use_cases;
 
 use crate::web::visit::{PageContext, redirect_to};
 
@@ -56,7 +57,7 @@ async fn add_to_wallet(
     match wallet {
         "apple" => wallets::apple_pass_response(&visit.app, ticket, &asker, language).await,
         "google" => {
-            Ok(redirect_to(&wallets::create_google_link(&visit.app, ticket, &asker, language).await?))
+            Ok(redirect_to(&use_cases::create_google_link(&visit.app, ticket, &asker, language).await?))
         }
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }

@@ -10,6 +10,7 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, ConversationId, Order, RequestKey};
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
+use marquee_services::selling::order_view;
 use marquee_services::support::identity::{BookingOwnership, RequesterIdentity};
 use marquee_services::support::{self, AgentScope, NewSupportMessage};
 use marquee_state::accounts::Role;
@@ -17,9 +18,7 @@ use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Language, Texts};
 use serde::Deserialize;
 
-use super::super::selling::booking::{
-    StatusBadge, count_active_tickets, order_status_badge, total_after_refunds,
-};
+use super::super::selling::booking::{StatusBadge, order_status_badge};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::help_articles::{ARTICLES, HelpArticle};
 use super::super::support::staff_names::load_account_names;
@@ -266,8 +265,8 @@ impl OrderView {
             when: texts.format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
             venue: format_venue(&showing),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            total: texts.money(total_after_refunds(order), order.currency),
-            tickets: texts.count("tickets", count_active_tickets(order)),
+            total: texts.money(order_view::OrderView::new(order).current_total, order.currency),
+            tickets: texts.count("tickets", order_view::OrderView::new(order).ticket_count),
             status: order_status_badge(texts, order),
             can_refund: crate::organizer::can_refund(order),
             can_change: order.status == OrderStatus::Booked,

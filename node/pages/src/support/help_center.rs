@@ -9,13 +9,12 @@ use marquee_http::api::display_text::{format_order_refund_terms, format_venue};
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{Order, OrderId};
-use marquee_services::messaging::email_delivery;
 use marquee_services::selling::order_lists::OrderFilter;
-use marquee_state::organizations::Permission;
+use marquee_services::selling::use_cases;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use crate::selling::booking::{StatusBadge, load_visible_order, order_status_badge};
+use crate::selling::booking::{StatusBadge, order_status_badge};
 use crate::support::help_articles::{
     ARTICLES, BookingActions, HelpArticle, TranslatedParagraph, search_articles,
 };
@@ -195,17 +194,6 @@ pub(crate) async fn resend_tickets(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (proved, standing) = load_visible_order(&visit, id)?;
-    visit.app.authorize_seller(visit.caller.caller(), Permission::EditOrders, &proved.order, standing)?;
-    if !visit.app.settings.cluster.mail.is_enabled() {
-        return Err(Problem::new(kinds::NOT_FOUND));
-    }
-    if proved.order.valid_tickets().next().is_none() {
-        return Err(Problem::new(kinds::NOT_BOOKED));
-    }
-    let language = visit.texts().language().tag();
-    if !email_delivery::resend_tickets(&visit.app.replica, &proved.order, language).await? {
-        return Err(Problem::new(kinds::SENT_ENOUGH));
-    }
+    use_cases::resend_tickets(&visit.context(), id).await?;
     Ok(redirect_to("/help/no-email?sent=true"))
 }

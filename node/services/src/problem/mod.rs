@@ -193,6 +193,15 @@ impl Problem {
         Self::new(kinds::HOLD_TOKEN_NEEDED)
     }
 
+    /// The time after which a client may repeat a request that was shed.
+    pub const OVERLOAD_RETRY_SECONDS: u64 = 3;
+
+    /// Returns the problem for a request that was shed.
+    #[must_use]
+    pub fn overloaded() -> Self {
+        Self::new(kinds::OVERLOADED).retry_after(Duration::from_secs(Self::OVERLOAD_RETRY_SECONDS))
+    }
+
     /// Creates the problem for a selection that exceeds the seat limit of one hold.
     #[must_use]
     pub fn too_many_seats() -> Self {

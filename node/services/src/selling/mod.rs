@@ -9,7 +9,7 @@
 //! `early_refusal` (rejections without a log entry), `debts` (open balances), [`door_status`], `guest_linking` (linking guest orders), and the organizer's reports
 //! in [`reports`].
 //!
-//! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
+//! **Architecture invariant**: handlers enter through [`use_cases`], and nothing here decides
 //! whether a seat is available.
 
 mod bank_transfers;
@@ -30,6 +30,7 @@ pub mod holds;
 pub mod live;
 pub mod mirror;
 pub mod order_lists;
+pub mod order_view;
 pub mod orders;
 pub(crate) mod payouts;
 pub mod permissions;
@@ -42,6 +43,7 @@ pub mod sales_totals;
 mod table_detection;
 pub mod tickets;
 pub mod unpaid_limit;
+pub mod use_cases;
 pub mod view_counts;
 pub mod waitlist;
 pub mod waitlist_offers;

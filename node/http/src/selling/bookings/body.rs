@@ -1,15 +1,15 @@
 //! JSON representations of orders and tickets.
 
-use marquee_ledger::command::{CancellingParty, SeatOrArea};
-use marquee_ledger::order::{
-    GatewayRefundState, Order, OrderAction, OrderStatus, PaymentStatus, RefundStatus, Ticket, TicketStatus,
-};
+use marquee_ledger::command::CancellingParty;
+use marquee_ledger::order::{Order, OrderAction, PaymentStatus, Ticket};
 use marquee_ledger::quote::refund_quote;
 use marquee_ledger::terms::RefundPolicy;
 use marquee_ledger::{AccountId, BookingNumber, EventId, OrderId, PerformanceId, TicketId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::order_view::{OrderView, refund_status_name};
+pub use marquee_services::selling::order_view::{order_status_name, ticket_status_name};
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::{CallerCredentials, OrderRole, TicketRole, transfer_token};
 use serde::Serialize;
@@ -328,6 +328,7 @@ impl<'a> OrderRenderer<'a> {
         with_token: bool,
     ) -> Result<OrderBody, Problem> {
         let OrderWithReceipt { order, receipt } = proved;
+        let view = OrderView::new(order);
         let money = |amount| MoneyBody::new(amount, order.currency);
         let PerformanceDetails { performance, event, venue, zone, .. } = &self.showing;
         let starts_at_ms = performance.schedule.starts_at_ms;
@@ -348,12 +349,10 @@ impl<'a> OrderRenderer<'a> {
         let cancellable_tickets = cancellable.iter().map(|index| order.id.ticket(*index as u8)).collect();
         let exchangeable = order.exchangeable_by_buyer(performance.rules(), &door.used, now_ms);
         let tickets = (0..).zip(&order.tickets);
-        let tickets = tickets.map(|(index, ticket)| self.render_ticket(order, index, ticket, &door, asker));
-        let is_captured = matches!(order.payment, PaymentStatus::Captured { .. });
-        let connected = order.choice.connected.as_deref().filter(|_connected| is_for_seller && is_captured);
+        let tickets = tickets.map(|(index, ticket)| self.render_ticket(&view, index, ticket, &door, asker));
+        let platform_fee = view.platform_fee.filter(|_fee| is_for_seller);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
             PriceBreakdown::new(order.pricing.as_deref(), order.currency);
-        let details = order.details.as_deref();
         Ok(OrderBody {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -372,19 +371,16 @@ impl<'a> OrderRenderer<'a> {
             tax_totals,
             promo_code,
             lines,
-            answers: details.iter().flat_map(|details| &details.answers).map(OrderAnswerBody::from).collect(),
-            billing_address: details
-                .map(|details| details.billing_address.clone())
-                .filter(|text| !text.is_empty()),
+            answers: view.answers.iter().map(OrderAnswerBody::from).collect(),
+            billing_address: view.billing_address.map(str::to_owned),
             marketing_consent: order.choice.marketing.map(MarketingConsentBody::new),
-            amount_due: (order.is_on_invoice() || order.awaits_transfer())
-                .then(|| money(order.open_amount())),
+            amount_due: view.amount_due.map(money),
             bank_transfer: BankTransferBody::for_order(order),
             amount_owed: (owed > 0).then(|| money(owed)),
             seller: Some(order.choice.seller.clone()).filter(|seller| !seller.is_empty()),
-            platform_fee: connected.map(|connected| money(connected.fee)),
-            platform_fee_refunded: connected.map(|_connected| money(order.refunded_platform_fee())),
-            payment: render_payment(&order.payment),
+            platform_fee: platform_fee.map(money),
+            platform_fee_refunded: platform_fee.map(|_fee| money(order.refunded_platform_fee())),
+            payment: render_payment(&view),
             tickets: tickets.collect(),
             refunds: render_refunds(order, is_for_seller),
             remarks: if is_for_seller { render_remarks(order) } else { Vec::new() },
@@ -406,47 +402,28 @@ impl<'a> OrderRenderer<'a> {
     /// Renders one ticket for the caller.
     pub(crate) fn render_ticket(
         &self,
-        order: &Order,
+        view: &OrderView<'_>,
         index: u8,
         ticket: &Ticket,
         door: &DoorStatus,
         asker: &CallerCredentials,
     ) -> TicketBody {
-        let place = &ticket.place;
+        let (order, place) = (view.order, &ticket.place);
         let performance = &self.showing.performance;
-        let (mut section, mut row, mut number, mut area) = (String::new(), None, None, None);
-        match place.place {
-            SeatOrArea::Seat(seat) => {
-                if let Some(label) = self.map.seat(seat) {
-                    label.section.clone_into(&mut section);
-                    row = Some(label.row.to_owned());
-                    number = Some(label.number.to_owned());
-                }
-            }
-            SeatOrArea::Area(index) => {
-                if let Some((known, of_section)) = self.map.area(index) {
-                    of_section.clone_into(&mut section);
-                    area = Some(known.name.clone());
-                }
-            }
-        }
-        let concession = performance.sale.concessions.get(usize::from(place.concession));
+        let derived = view.ticket(index.into(), performance, &self.map, Some(door));
         let hand = self.app.selling.ticket_role(order, index, asker);
         TicketBody {
             id: order.id.ticket(index),
-            status: if door.is_blocked(order, usize::from(index)) {
-                "blocked"
-            } else {
-                ticket_status_name(ticket.status)
-            },
+            // The API reports an exchanged ticket as canceled.
+            status: derived.exchanged_for.map_or(derived.status, |_later| ticket_status_name(ticket.status)),
             used: self.app.selling.may_manage_order(order, asker).then(|| door.is_used(usize::from(index))),
-            exchanged_for: order.exchanged_for(usize::from(index)),
-            section,
-            row,
-            number,
-            area,
+            exchanged_for: derived.exchanged_for,
+            section: derived.section.to_owned(),
+            row: derived.row.map(str::to_owned),
+            number: derived.number.map(str::to_owned),
+            area: derived.area.map(str::to_owned),
             price_category: self.map.category(place.category).to_owned(),
-            concession: concession.cloned().unwrap_or_default(),
+            concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),
             code: self.app.selling.ticket_code(order, index, performance, asker),
             given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
@@ -489,41 +466,14 @@ pub fn ticket_link(id: TicketId, token: &str) -> String {
     format!("/tickets/{id}?key={token}")
 }
 
-/// Returns the API name of an order status.
-pub const fn order_status_name(status: OrderStatus) -> &'static str {
-    match status {
-        OrderStatus::AwaitingPayment => "awaiting_payment",
-        OrderStatus::Lapsed => "lapsed",
-        OrderStatus::Booked => "booked",
-        OrderStatus::Declined => "declined",
-        OrderStatus::Unfulfilled => "unfulfilled",
-        OrderStatus::Cancelled => "cancelled",
+fn render_payment(view: &OrderView<'_>) -> PaymentBody {
+    let mut body = PaymentBody { status: view.payment_status, url: None, code: None, message: None };
+    if let PaymentStatus::ActionRequired { url } = &view.order.payment {
+        body.url = Some(url.clone());
+    } else if let PaymentStatus::Declined { code, message } = &view.order.payment {
+        (body.code, body.message) = (Some(code.clone()), Some(message.clone()));
     }
-}
-
-/// Returns the API name of a ticket status.
-pub const fn ticket_status_name(status: TicketStatus) -> &'static str {
-    match status {
-        TicketStatus::Pending => "pending",
-        TicketStatus::Valid => "valid",
-        TicketStatus::Cancelled => "cancelled",
-    }
-}
-
-fn render_payment(status: &PaymentStatus) -> PaymentBody {
-    let simple = |status| PaymentBody { status, url: None, code: None, message: None };
-    match status {
-        PaymentStatus::Free => simple("free"),
-        PaymentStatus::Pending => simple("pending"),
-        PaymentStatus::ActionRequired { url } => {
-            PaymentBody { url: Some(url.clone()), ..simple("action_required") }
-        }
-        PaymentStatus::Captured { .. } => simple("captured"),
-        PaymentStatus::Invoiced => simple("invoiced"),
-        PaymentStatus::Declined { code, message } => {
-            PaymentBody { code: Some(code.clone()), message: Some(message.clone()), ..simple("declined") }
-        }
-    }
+    body
 }
 
 fn render_refunds(order: &Order, is_for_seller: bool) -> Vec<RefundBody> {
@@ -531,23 +481,7 @@ fn render_refunds(order: &Order, is_for_seller: bool) -> Vec<RefundBody> {
         id,
         amount: MoneyBody::new(refund.amount, order.currency),
         reason: refund.reason.clone(),
-        status: match refund.status {
-            RefundStatus::Requested => "requested",
-            RefundStatus::Settled => "settled",
-            RefundStatus::Failed { .. } | RefundStatus::Unpaid { .. } => "failed",
-            RefundStatus::Held => "held",
-            RefundStatus::Retried => "retried",
-            RefundStatus::Dropped => "dropped",
-            RefundStatus::PaidOtherwise => "paid_otherwise",
-            RefundStatus::WrittenOff => "written_off",
-            RefundStatus::AtGateway { act, .. } => match act {
-                GatewayRefundState::Refunded => "settled",
-                GatewayRefundState::RefundFailed => "failed",
-                GatewayRefundState::Disputed => "disputed",
-                GatewayRefundState::DisputeWon => "dispute_won",
-                GatewayRefundState::DisputeLost => "dispute_lost",
-            },
-        },
+        status: refund_status_name(&refund.status),
         requested_at: format_timestamp(refund.requested_at_ms),
         by: refund.by.filter(|_by| is_for_seller),
     });

@@ -1,28 +1,24 @@
 //! Complimentary tickets that an organizer issues.
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::comps::CompRequest;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{AccountId, OrderId, PerformanceId, RequestKey};
-use marquee_services::quotas::Quotas;
-use marquee_services::selling::permissions::CallerCredentials;
-use marquee_state::organizations::Permission;
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases::{self, Contact};
 use marquee_texts::Language;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::body::OrderBody;
-use super::{order_response, validate_contact, validate_required_reason};
+use super::{order_response, validate_contact};
 use crate::api::created::created_response;
-use crate::extract::{Caller, Id, IdempotencyKey, Json};
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::guest_tokens;
-use crate::selling::kills::authorize_performance;
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
@@ -66,25 +62,22 @@ pub struct CompForm {
 async fn create_comps(
     State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<CompForm>,
 ) -> Result<Response, Problem> {
-    authorize_performance(&app, &caller, Permission::EditOrders, performance)?;
-    let signed = caller.account()?;
-    let keys = (idempotency.key(), guest_tokens::new_secret(&idempotency));
-    let language = Language::negotiate(&headers, None);
-    let id = Box::pin(issue_comps(&app, keys, performance, form, language, signed.account)).await?;
-    let axum::Json(body) = order_response(&app, id, &CallerCredentials::from_claims(signed))?;
-    created_response(format!("/v1/bookings/{id}"), &body)
+    let CompForm { seats, best_available, areas, email, name, reason } = form;
+    let resolver = SeatResolver::for_published(&app, performance)?;
+    let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
+    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let recipient = Contact::new(Some(email), name);
+    let id =
+        use_cases::issue_comps(&context, key, secret, performance, selection, recipient, &reason).await?;
+    created_response(format!("/v1/bookings/{id}"), &order_response(&app, id, &context)?.0)
 }
 
 /// Books complimentary tickets for a published performance. The caller must have authorized the request.
-///
-/// # Errors
-/// If the form is invalid, a message quota is used up, or the ledger rejects the order.
-#[compile_once]
+#[doc(hidden)]
 pub async fn issue_comps(
     app: &App,
     (key, secret): (Option<RequestKey>, Secret),
@@ -94,15 +87,10 @@ pub async fn issue_comps(
     by: AccountId,
 ) -> Result<OrderId, Problem> {
     let CompForm { seats, best_available, areas, email, name, reason } = form;
-    let language = app.selling.order_language(language.tag());
-    let recipient = Buyer { language, ..validate_contact(&email, name)? };
-    let reason = validate_required_reason(&reason)?;
     let resolver = SeatResolver::for_published(app, performance)?;
     let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
-    let quotas = Quotas::for_comps(app, by, &recipient).await;
-    let request = CompRequest { performance, selection, secret, recipient, reason, by };
-    let issue = async {
-        app.selling.issue_comps(key, request).await.map_err(|error| resolver.error_to_problem(error))
-    };
-    quotas.enforce(key, issue).await
+    let recipient =
+        Buyer { language: app.selling.order_language(language.tag()), ..validate_contact(&email, name)? };
+    use_cases::submit_comps(app, key, CompRequest { performance, selection, secret, recipient, reason, by })
+        .await
 }

@@ -1,16 +1,14 @@
 //! Withdrawing a buyer's marketing consent.
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use marquee_ledger::OrderId;
-use marquee_services::selling::permissions::OrderRole;
-use marquee_state::organizations::Permission;
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases::{self, ActingAs};
 
 use super::body::OrderBody;
-use super::{load_authorized_order, order_response};
-use crate::extract::{Caller, Id, IdempotencyKey};
+use super::order_response;
+use crate::extract::{Id, IdempotencyKey};
 use crate::problem::Problem;
-use crate::selling::guest_tokens;
 use crate::{App, routes};
 
 /// Withdraw marketing consent
@@ -28,14 +26,9 @@ use crate::{App, routes};
 pub(super) async fn withdraw_consent(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     _idempotency: IdempotencyKey,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, role) = load_authorized_order(&app, id, &asker)?;
-    app.authorize_seller(&caller, Permission::EditOrders, &found.order, role)?;
-    let by = caller.account_id().filter(|_account| role != OrderRole::Buyer);
-    Box::pin(app.selling.withdraw_marketing_consent(&found.order, by)).await?;
-    order_response(&app, id, &asker)
+    use_cases::withdraw_consent(&context, id, ActingAs::Either).await?;
+    order_response(&app, id, &context)
 }

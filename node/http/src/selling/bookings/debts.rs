@@ -1,23 +1,20 @@
 //! Routes that settle owed refunds and invoices, and that list a venue's open balances and used returns.
 
 use axum::extract::{Path, State};
-use marquee_ledger::debts::{DebtAction, DebtKind, DebtSettlement};
+use marquee_ledger::debts::{DebtAction, DebtKind};
 use marquee_ledger::order::{OrderAction, RefundId};
-use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, RequestKey, VenueId};
-use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
-use marquee_state::accounts::Role;
-use marquee_state::organizations::{Permission, Resource};
+use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, VenueId};
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases::{self, BalanceList};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::body::{BankTransferBody, OrderBody};
 use super::history::HistoryEntryBody;
-use super::{
-    REASON_CHARS_MAX, load_authorized_order, order_response, validate_line, validate_required_reason,
-};
+use super::order_response;
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination};
+use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -147,26 +144,20 @@ struct UsedReturnBody {
 async fn settle_refund(
     State(app): State<App>,
     Path((id, refund)): Path<(String, String)>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<RefundSettlementForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let id: OrderId = id.parse().map_err(|_no_id| Problem::not_found("order"))?;
     let refund = RefundId(refund.parse().map_err(|_no_number| Problem::not_found("refund"))?);
-    let reason = form.reason.unwrap_or_default();
-    let (action, reason) = match form.action {
-        RefundSettlementAction::Retry => (
-            DebtAction::Retry(refund),
-            validate_line(&reason, "/reason", REASON_CHARS_MAX)?.trim().to_owned(),
-        ),
-        RefundSettlementAction::PaidOtherwise => {
-            (DebtAction::PaidOtherwise(refund), validate_required_reason(&reason)?)
-        }
-        RefundSettlementAction::WriteOff => {
-            (DebtAction::WriteOff(refund), validate_required_reason(&reason)?)
-        }
+    let action = match form.action {
+        RefundSettlementAction::Retry => DebtAction::Retry(refund),
+        RefundSettlementAction::PaidOtherwise => DebtAction::PaidOtherwise(refund),
+        RefundSettlementAction::WriteOff => DebtAction::WriteOff(refund),
     };
-    settle(&app, &caller, idempotency.key(), id, action, reason).await
+    use_cases::settle_balance(&context, idempotency.key(), id, action, &form.reason.unwrap_or_default())
+        .await?;
+    order_response(&app, id, &context)
 }
 
 /// Record the payment of an invoice
@@ -185,12 +176,13 @@ async fn settle_refund(
 async fn record_invoice_payment(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<InvoicePaymentForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let reason = validate_required_reason(&form.reason)?;
-    settle(&app, &caller, idempotency.key(), id, DebtAction::InvoicePaid(form.amount), reason).await
+    let action = DebtAction::InvoicePaid(form.amount);
+    use_cases::settle_balance(&context, idempotency.key(), id, action, &form.reason).await?;
+    order_response(&app, id, &context)
 }
 
 /// Write off an invoice
@@ -205,12 +197,13 @@ async fn record_invoice_payment(
 async fn write_off_invoice(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<InvoiceWriteOffForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let reason = validate_required_reason(&form.reason)?;
-    settle(&app, &caller, idempotency.key(), id, DebtAction::WriteOffInvoice, reason).await
+    use_cases::settle_balance(&context, idempotency.key(), id, DebtAction::WriteOffInvoice, &form.reason)
+        .await?;
+    order_response(&app, id, &context)
 }
 
 /// List a venue's open balances
@@ -223,14 +216,13 @@ async fn write_off_invoice(
     responses((status = 200, description = "A page of orders", body = PagedList<OpenBalanceBody>)),
 )]
 async fn list_open_balances(
-    State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    context: RequestContext,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OpenBalanceBody>>, Problem> {
-    let asker = authorize_venue(&app, &caller, venue)?;
-    let orders = app.selling.open_balances(venue, page.decode_cursor()?, page.limit + 1)?;
-    Ok(axum::Json(render_page(&app, &asker, &orders, page.limit, render_open_balance)))
+    let (orders, next) =
+        use_cases::list_balances(&context, venue, BalanceList::Open, page.decode_cursor()?, page.limit)?;
+    Ok(axum::Json(PagedList::new(orders.iter().map(render_open_balance).collect(), next)))
 }
 
 /// List a venue's returns of used tickets
@@ -243,63 +235,18 @@ async fn list_open_balances(
     responses((status = 200, description = "A page of orders", body = PagedList<UsedReturnBody>)),
 )]
 async fn list_used_returns(
-    State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    context: RequestContext,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<UsedReturnBody>>, Problem> {
-    let asker = authorize_venue(&app, &caller, venue)?;
-    let orders = app.selling.used_returns(venue, page.decode_cursor()?, page.limit + 1)?;
-    Ok(axum::Json(render_page(&app, &asker, &orders, page.limit, render_used_return)))
-}
-
-async fn settle(
-    app: &App,
-    caller: &Caller,
-    key: Option<RequestKey>,
-    order: OrderId,
-    action: DebtAction,
-    reason: String,
-) -> Result<axum::Json<OrderBody>, Problem> {
-    let signed = caller.account()?;
-    let (asker, by) = (CallerCredentials::from_claims(signed), signed.account);
-    let (found, role) = load_authorized_order(app, order, &asker)?;
-    if !app.selling.may_manage_order(&found.order, &asker) {
-        tracing::info!(%order, account = %by, "settlement rejected: the caller is not the organizer or support");
-        return Err(Problem::forbidden("only the event's organizer and support can settle an open balance"));
-    }
-    // Support staff settle only orders that they did not buy, so on their own order they need the permission.
-    if !signed.roles.may_act_as(Role::Support) || role == OrderRole::Buyer {
-        app.authorize(caller, Permission::SettleBalances, Resource::sale(&found.order))?;
-    }
-    app.selling.settle_debt(key, DebtSettlement { order, action, reason, by }).await?;
-    order_response(app, order, &asker)
-}
-
-fn authorize_venue(app: &App, caller: &Caller, id: VenueId) -> Result<CallerCredentials, Problem> {
-    let signed = caller.account()?;
-    if app.replica.catalog_cache().read().venue(id).is_none() {
-        return Err(Problem::not_found("venue"));
-    }
-    if !signed.roles.may_act_as(Role::Support) {
-        app.authorize(caller, Permission::ViewOrders, Resource::Venue(id))?;
-    }
-    Ok(CallerCredentials::from_claims(signed))
-}
-
-/// Renders those of the first `limit` orders that the caller may manage: another organization's
-/// event can play at the venue. A further order shows that there is another page.
-fn render_page<T>(
-    app: &App,
-    asker: &CallerCredentials,
-    orders: &[Order],
-    limit: usize,
-    render: fn(&Order) -> T,
-) -> PagedList<T> {
-    let page = &orders[..orders.len().min(limit)];
-    let last = page.last().map(|order| order.id).filter(|_last| orders.len() > limit);
-    let visible = page.iter().filter(|order| app.selling.may_manage_order(order, asker));
-    PagedList::new(visible.map(render).collect(), last)
+    let (orders, next) = use_cases::list_balances(
+        &context,
+        venue,
+        BalanceList::UsedReturns,
+        page.decode_cursor()?,
+        page.limit,
+    )?;
+    Ok(axum::Json(PagedList::new(orders.iter().map(render_used_return).collect(), next)))
 }
 
 fn render_open_balance(order: &Order) -> OpenBalanceBody {

@@ -5,7 +5,10 @@ pub mod buyer_change;
 pub mod comps;
 mod consent;
 mod debts;
-pub mod free;
+#[doc(hidden)]
+pub mod free {
+    pub use crate::selling::compat::place_order;
+}
 mod history;
 
 use std::collections::BTreeMap;
@@ -17,44 +20,39 @@ use axum::response::Response;
 use body::OrderBody;
 pub use body::{OrderRenderer, TicketBody, ticket_link};
 use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::command::{Cancellation, HoldRequest, OrderRequest, PaymentChoice};
-use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::Buyer;
+use marquee_ledger::command::HoldRequest;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
+use marquee_services::RequestContext;
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::orders::OrderWithReceipt;
-use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
-use marquee_state::accounts::EmailAddress;
-use marquee_state::accounts::email::NotAnEmailAddress;
-use marquee_state::organizations::Permission;
-use marquee_state::sanitize::strip_invisible;
-use marquee_texts::{Language, Texts};
+use marquee_services::selling::permissions::CallerCredentials;
+pub use marquee_services::selling::use_cases::PAYMENT_METHOD_BYTES_MAX;
+use marquee_services::selling::use_cases::{self, ActingAs, Contact, OrderInput};
+pub(crate) use marquee_services::selling::use_cases::{
+    NAME_CHARS_MAX, REASON_CHARS_MAX, load_authorized_order, validate_contact, validate_line,
+};
+use marquee_texts::Texts;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::api::created::created_response;
 use crate::extract::{
-    Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, PreferHeader, Query, StorefrontUrl,
+    Caller, Id, IdempotencyKey, Json, PagedList, Pagination, PreferHeader, Query, StorefrontUrl,
 };
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::checkout_input::{AddOnChoice, merge_options, validate_checkout};
+use crate::selling::queue::pass_from;
 use crate::selling::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
 use crate::selling::ticket_pdf::{self, PaperSizeQuery};
-use crate::{App, kinds, routes, selling::guest_tokens};
+use crate::{App, routes, selling::guest_tokens};
 
 /// Default time that a response waits for the payment. The `PreferHeader` header overrides it.
 const DEFAULT_PAYMENT_WAIT: Duration = Duration::from_secs(5);
 const MAX_PAYMENT_WAIT: Duration = Duration::from_secs(30);
-/// Maximum length of a payment method token.
-pub const PAYMENT_METHOD_BYTES_MAX: usize = 200;
-/// Maximum length of the name on a ticket.
-pub(crate) const NAME_CHARS_MAX: usize = 200;
-/// Maximum length of a reason shown to the buyer.
-pub(crate) const REASON_CHARS_MAX: usize = 500;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -203,7 +201,7 @@ struct RefundForm {
 )]
 async fn book_hold(
     State(app): State<App>,
-    (caller, ClientIp(address)): (Caller, ClientIp),
+    context: RequestContext,
     prefer: PreferHeader,
     headers: HeaderMap,
     storefront: StorefrontUrl,
@@ -215,27 +213,13 @@ async fn book_hold(
         Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
         None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
     };
-    // An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
-    let is_incomplete = body.payment.is_none() || (body.email.is_none() && caller.account_id().is_none());
-    let skips_buyer =
-        is_incomplete && app.selling.find_hold(body.hold_id)?.is_none_or(|hold| hold.exchange.is_some());
-    let mut payment = match body.payment {
-        Some(method) => validate_payment_method(&app, method, body.marketing_consent, &storefront)?,
-        None if skips_buyer => payment_choice(&app, String::new(), false, &storefront),
-        None => return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`")),
-    };
-    payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
-    let language = buyer_language(&app, &headers);
-    let buyer = if skips_buyer {
-        Buyer::default()
-    } else {
-        Buyer { language, ..resolve_buyer(&app, &caller, body.email.as_deref(), body.name).await? }
-    };
-    let secret = crate::selling::holds::resolve_hold_secret(&app, body.hold_id, &caller, token)?;
-    let request = OrderRequest { hold: body.hold_id, secret, buyer, payment };
-    let from = app.limits.buyer_network(&caller, address);
-    let id = free::place_order(&app, from, idempotency.key(), request).await?;
-    await_payment_and_respond(&app, id, &caller, prefer).await
+    let mut input = OrderInput::new(storefront.bookings_url());
+    (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
+    input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    (input.method, input.gateway) =
+        body.payment.map_or((None, None), |form| (Some(form.method), form.gateway));
+    let id = use_cases::book_hold(&context, idempotency.key(), body.hold_id, token, input).await?;
+    await_payment_and_respond(&app, id, &context, prefer).await
 }
 
 /// Hold and book in one step
@@ -254,7 +238,7 @@ async fn book_hold(
 async fn hold_and_book(
     State(app): State<App>,
     Id(event): Id<EventId>,
-    (caller, ClientIp(address), headers): (Caller, ClientIp, HeaderMap),
+    (context, headers): (RequestContext, HeaderMap),
     prefer: PreferHeader,
     storefront: StorefrontUrl,
     idempotency: IdempotencyKey,
@@ -264,43 +248,19 @@ async fn hold_and_book(
     if shop.performance.event != event {
         return Err(Problem::not_found("performance"));
     }
-    let DirectPurchaseForm { seats, best_available, areas, payment, email, name, marketing_consent, .. } =
-        body;
-    let mut payment = validate_payment_method(&app, payment, marketing_consent, &storefront)?;
-    payment.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    let mut input = OrderInput::new(storefront.bookings_url());
+    (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
+    input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    (input.method, input.gateway) = (Some(body.payment.method), body.payment.gateway);
     let options =
-        merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?;
-    let language = buyer_language(&app, &headers);
-    let buyer = Buyer { language, ..resolve_buyer(&app, &caller, email.as_deref(), name).await? };
-    let secret = guest_tokens::new_secret(&idempotency);
-    let hold = HoldRequest {
-        performance: shop.performance.id,
-        holder: caller.hold_owner(secret),
-        selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
-        secret,
-        options: options.boxed(),
-    };
-    let from = app.limits.buyer_network(&caller, address);
-    let client = (&caller, address, &headers);
-    let pass = super::queue::admit_hold(&app, client, hold.performance, idempotency.key()).await?;
-    let quotas = free::purchase_quotas(&app, from, &hold, &buyer).await?;
-    let counted = match quotas.count(idempotency.key()).await {
-        Ok(counted) => counted,
-        Err(over_quota) => {
-            let paid =
-                Box::pin(free::buy_unless_free(&app, from, idempotency.key(), hold, (buyer, payment), pass))
-                    .await;
-            let id = paid.map_err(|error| shop.error_to_problem(error))?.ok_or(over_quota)?;
-            return await_payment_and_respond(&app, id, &caller, prefer).await;
-        }
-    };
-    let bought = app.selling.buy_with_pass(from, idempotency.key(), hold, buyer, payment, pass).await;
-    let bought = bought.map_err(|not_done| shop.error_to_problem(not_done));
-    if counted.is_some() && free::booked_no_free_seats(&app, &bought) {
-        quotas.uncount(counted).await;
-    }
-    let id = bought?;
-    await_payment_and_respond(&app, id, &caller, prefer).await
+        merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?
+            .boxed();
+    let DirectPurchaseForm { performance_id: performance, seats, best_available, areas, .. } = body;
+    let selection = shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
+    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let hold = HoldRequest { performance, holder: context.hold_owner(secret), selection, secret, options };
+    let id = use_cases::buy(&context, key, hold, pass_from(&app, &headers, performance), input).await?;
+    await_payment_and_respond(&app, id, &context, prefer).await
 }
 
 /// Get a booking
@@ -318,15 +278,9 @@ async fn hold_and_book(
 async fn read_booking(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (proved, _standing) = load_authorized_order(&app, id, &asker)?;
-    Ok(axum::Json(
-        OrderRenderer::for_performance(&app, proved.order.performance)?
-            .render_order(&proved, &asker, false)?,
-    ))
+    order_response(&app, id, &context)
 }
 
 /// List your bookings
@@ -377,33 +331,22 @@ async fn list_my_bookings(
 async fn cancel_booking(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(body): Json<CancelTicketsForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, standing) = load_authorized_order(&app, id, &asker)?;
-    app.authorize_seller(&caller, Permission::Refund, &found.order, standing)?;
-    let tickets = match body.tickets {
-        // The ledger treats an empty list as all tickets.
-        Some(none) if none.is_empty() => {
-            return Err(Problem::new(kinds::EMPTY_SELECTION)
-                .with_field_error("/tickets", "select at least one ticket"));
-        }
-        named => named.unwrap_or_default(),
-    };
-    if body.free_used_seats && !standing.may_act_for_seller() {
-        return Err(Problem::forbidden(
-            "only the event's organizer and support can free the seats of used tickets",
-        ));
-    }
-    let (ground, frees_used_seats) = (standing.cancelling_party(), body.free_used_seats);
-    let reason = validate_line(&body.reason.unwrap_or_default(), "/reason", REASON_CHARS_MAX)?;
-    let by = caller.account_id().filter(|_by| standing.may_act_for_seller());
-    let cancellation = Cancellation { order: id, tickets, ground, reason, by, frees_used_seats };
-    app.selling.submit_cancellation(idempotency.key(), cancellation).await?;
-    order_response(&app, id, &asker)
+    let (key, reason) = (idempotency.key(), Some(body.reason.as_deref().unwrap_or_default()));
+    use_cases::cancel_tickets(
+        &context,
+        key,
+        id,
+        ActingAs::Either,
+        body.tickets,
+        reason,
+        body.free_used_seats,
+    )
+    .await?;
+    order_response(&app, id, &context)
 }
 
 /// Refund a booking
@@ -418,21 +361,12 @@ async fn cancel_booking(
 async fn refund_booking(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (found, standing) = load_authorized_order(&app, id, &asker)?;
-    app.authorize_seller(&caller, Permission::Refund, &found.order, standing)?;
-    if !standing.may_act_for_seller() {
-        tracing::info!(order = %id, account = ?caller.account_id(), "refund rejected: the caller is not the organizer or support");
-        return Err(Problem::forbidden("only the event's organizer and support can issue refunds"));
-    }
-    let reason = validate_line(&body.reason, "/reason", REASON_CHARS_MAX)?;
-    app.selling.refund(idempotency.key(), id, body.amount, reason, caller.account_id()).await?;
-    order_response(&app, id, &asker)
+    use_cases::refund(&context, idempotency.key(), id, body.amount, &body.reason).await?;
+    order_response(&app, id, &context)
 }
 
 /// Download a booking's tickets as PDF
@@ -452,73 +386,25 @@ async fn refund_booking(
 async fn download_tickets_pdf(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let asker = guest_tokens::caller_credentials(&caller, &headers);
-    let (proved, _standing) = load_authorized_order(&app, id, &asker)?;
-    let texts = Texts::for_language(Language::negotiate(&headers, None));
+    let (asker, texts) = (context.credentials(), Texts::for_language(context.language));
+    let (proved, _role) = load_authorized_order(&app, id, &asker)?;
     ticket_pdf::tickets_pdf_response(&app, &proved.order, None, &asker, &query, texts).await
-}
-
-/// Loads an order and the caller's role in it, such as buyer or seller. An order that the caller may not read
-/// is reported as not found.
-pub(crate) fn load_authorized_order(
-    app: &App,
-    id: OrderId,
-    asker: &CallerCredentials,
-) -> Result<(OrderWithReceipt, OrderRole), Problem> {
-    let unknown = || Problem::not_found("order");
-    let proved = app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
-    let Some(standing) = app.selling.order_role(&proved.order, asker) else {
-        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
-        return Err(unknown());
-    };
-    Ok((proved, standing))
-}
-
-/// Validates a single-line text, such as a name or a reason, and removes invisible characters.
-pub(crate) fn validate_line(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
-    let text = strip_invisible(text);
-    let is_fit = text.chars().take(chars_max + 1).count() <= chars_max && !text.contains('\n');
-    let words = || format!("at most {chars_max} characters, in one line");
-    if is_fit { Ok(text) } else { Err(Problem::invalid(pointer, &words())) }
-}
-
-/// Validates the `reason` of an action that staff must justify.
-fn validate_required_reason(reason: &str) -> Result<String, Problem> {
-    let reason = validate_line(reason, "/reason", REASON_CHARS_MAX)?.trim().to_owned();
-    if reason.is_empty() { Err(Problem::invalid("/reason", "must not be empty")) } else { Ok(reason) }
-}
-
-/// Validates the e-mail address and name of a ticket holder.
-pub(crate) fn validate_contact(email: &str, name: Option<String>) -> Result<Buyer, Problem> {
-    let email: EmailAddress =
-        email.parse().map_err(|wrong: NotAnEmailAddress| Problem::invalid("/email", &wrong.to_string()))?;
-    let name = validate_line(&name.unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
-    Ok(Buyer {
-        account: None,
-        email: email.as_str().to_owned(),
-        name: name.trim().to_owned(),
-        language: String::new(),
-    })
 }
 
 /// Waits for the payment to settle or the wait to time out, then returns the 201 response for the order.
 async fn await_payment_and_respond(
     app: &App,
     id: OrderId,
-    caller: &Caller,
+    context: &RequestContext,
     prefer: PreferHeader,
 ) -> Result<Response, Problem> {
     let longest = MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2);
     let settled = app.selling.await_payment(id, prefer.wait_duration(DEFAULT_PAYMENT_WAIT, longest)).await?;
     let proved = settled.ok_or_else(|| Problem::not_found("order"))?;
-    let signed_in = match caller {
-        Caller::Account(signed) => Some(CallerCredentials::from_claims(signed)),
-        Caller::Guest(_) => None,
-    };
+    let signed_in = context.claims.as_ref().map(CallerCredentials::from_claims);
     // The exchange of a guest's order stays a guest's order, even if the caller is signed in.
     let signed_in = signed_in.filter(|asker| {
         proved.order.replacement().is_none() || app.selling.order_role(&proved.order, asker).is_some()
@@ -538,69 +424,9 @@ async fn await_payment_and_respond(
 fn order_response(
     app: &App,
     id: OrderId,
-    asker: &CallerCredentials,
+    context: &RequestContext,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let proved = app.selling.order_with_receipt(id)?.ok_or_else(|| Problem::not_found("order"))?;
-    Ok(axum::Json(
-        OrderRenderer::for_performance(app, proved.order.performance)?.render_order(&proved, asker, false)?,
-    ))
-}
-
-fn validate_payment_method(
-    app: &App,
-    wish: PaymentMethodForm,
-    marketing_consent: bool,
-    at: &StorefrontUrl,
-) -> Result<PaymentChoice, Problem> {
-    let gateway = app.selling.gateway_name();
-    if wish.gateway.is_some_and(|wanted| wanted != gateway) {
-        return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
-            .with_field_error("/payment/gateway", format!("this node uses the payment gateway {gateway}"))
-            .with_extension("gateways", vec![gateway]));
-    }
-    let is_plain = wish.method.bytes().all(|byte| byte.is_ascii_graphic());
-    if wish.method.is_empty() || wish.method.len() > PAYMENT_METHOD_BYTES_MAX || !is_plain {
-        return Err(Problem::invalid(
-            "/payment/method",
-            &format!(
-                "must be the gateway's payment method token: up to {PAYMENT_METHOD_BYTES_MAX} visible ASCII characters"
-            ),
-        ));
-    }
-    Ok(payment_choice(app, wish.method, marketing_consent, at))
-}
-
-fn payment_choice(app: &App, method: String, marketing_consent: bool, at: &StorefrontUrl) -> PaymentChoice {
-    let (gateway, seller) = (app.selling.gateway_name().to_owned(), app.selling.seller_name());
-    let marketing = MarketingChoice::at_checkout(marketing_consent);
-    PaymentChoice {
-        gateway,
-        method,
-        return_url: at.bookings_url(),
-        seller,
-        connected: None,
-        marketing,
-        checkout: None,
-    }
-}
-
-/// Returns the language for the buyer's e-mails.
-pub(crate) fn buyer_language(app: &App, headers: &HeaderMap) -> String {
-    app.selling.order_language(Language::negotiate(headers, None).tag())
-}
-
-/// Returns the name and e-mail address of the person who buys or accepts a ticket, from the request or else
-/// from the caller's account.
-pub(crate) async fn resolve_buyer(
-    app: &App,
-    caller: &Caller,
-    email: Option<&str>,
-    name: Option<String>,
-) -> Result<Buyer, Problem> {
-    let name = name.map(|name| validate_line(&name, "/name", NAME_CHARS_MAX)).transpose()?;
-    match (email, caller.account_id()) {
-        (Some(email), account) => Ok(Buyer { account, ..validate_contact(email, name)? }),
-        (None, Some(account)) => Ok(Box::pin(app.selling.default_buyer(account, name)).await?),
-        (None, None) => Err(Problem::invalid("/email", "guests need an e-mail address for their tickets")),
-    }
+    let (proved, _role) = load_authorized_order(app, id, &context.credentials())?;
+    let renderer = OrderRenderer::for_performance(app, proved.order.performance)?;
+    Ok(axum::Json(renderer.render_order(&proved, &context.credentials(), false)?))
 }

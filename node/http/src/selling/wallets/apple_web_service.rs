@@ -9,13 +9,14 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::Order;
+use marquee_services::selling::use_cases::submit_wallet_command;
 use marquee_services::selling::wallets::{PassComposer, fetch_orders, pass_auth_token};
 use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey};
 use serde::Deserialize;
 use serde_json::json;
 use subtle::ConstantTimeEq;
 
-use super::{apple_provider, pkpass_response, submit_command, ticket_not_found, wallet_not_offered};
+use super::{apple_provider, pkpass_response, ticket_not_found, wallet_not_offered};
 use crate::extract::{Json, Query};
 use crate::routing::Routes;
 use crate::{App, Problem, kinds, routes};
@@ -59,7 +60,7 @@ async fn register_device(
             &format!("must be 1 to {IDENTIFIER_BYTES_MAX} hexadecimal digits"),
         ));
     }
-    Ok(match submit_command(&app, Command::Register { key, push_token }).await? {
+    Ok(match submit_wallet_command(&app, Command::Register { key, push_token }).await? {
         Outcome::Created => StatusCode::CREATED,
         Outcome::Noted => StatusCode::OK,
     })
@@ -71,7 +72,7 @@ async fn unregister_device(
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
     let key = authorize_registration(&app, path, &headers).await?;
-    submit_command(&app, Command::Unregister(vec![key])).await?;
+    submit_wallet_command(&app, Command::Unregister(vec![key])).await?;
     Ok(StatusCode::OK)
 }
 

@@ -5,22 +5,24 @@ mod apple_web_service;
 mod pass_content;
 
 use axum::extract::State;
-use axum::http::{HeaderMap, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use marquee_compile_once::compile_once;
-use marquee_ledger::{PerformanceId, TicketId};
+use marquee_ledger::TicketId;
+use marquee_services::RequestContext;
 use marquee_services::selling::permissions::CallerCredentials;
-use marquee_services::selling::wallets::{PassComposer, pass_auth_token, timestamp_from_ms};
-use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey, Wallets};
+use marquee_services::selling::use_cases;
+use marquee_services::selling::wallets::{pass_auth_token, timestamp_from_ms};
+use marquee_state::wallets::PassId;
 use marquee_texts::Language;
-use marquee_wallets::{AppleWalletClient, Pass, WalletError};
+use marquee_wallets::{AppleWalletClient, Pass};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::extract::{Caller, Id};
+pub use super::compat::create_google_link;
+use crate::extract::Id;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, Problem, kinds, routes, selling::guest_tokens};
+use crate::{App, Problem, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -46,35 +48,8 @@ pub async fn apple_pass_response(
     language: Language,
 ) -> Result<Response, Problem> {
     let apple = apple_provider(app).ok_or_else(wallet_not_offered)?;
-    let (_performance, id, pass) = build_pass(app, ticket, asker, language).await?;
+    let (_performance, id, pass) = use_cases::build_pass(app, ticket, asker, language).await?;
     pkpass_response(app, apple, &id, &pass)
-}
-
-/// Uploads a ticket to Google Wallet and returns the URL that saves it to a wallet.
-///
-/// # Errors
-/// The errors of [`apple_pass_response`], and `wallet-failed`.
-#[compile_once]
-pub async fn create_google_link(
-    app: &App,
-    ticket: TicketId,
-    asker: &CallerCredentials,
-    language: Language,
-) -> Result<String, Problem> {
-    let google = app.wallets.google.as_ref().ok_or_else(wallet_not_offered)?;
-    let (performance, id, pass) = build_pass(app, ticket, asker, language).await?;
-    let now = timestamp_from_ms(app.now_ms());
-    let failed = |error: WalletError| {
-        tracing::warn!(%ticket, %error, "failed to upload a pass to Google Wallet");
-        Problem::new(kinds::WALLET_FAILED)
-    };
-    google.write_class(&pass.occasion, now).await.map_err(failed)?;
-    let written = google.write_new_object(&pass, now).await;
-    // Register the pass after the uploads, even if the last one appears to have failed. An upload may have
-    // overwritten a newer update at Google, and registering schedules that update again.
-    let key = RegistrationKey { performance, pass: id, device: Device::Google };
-    submit_command(app, Command::Register { key, push_token: String::new() }).await?;
-    written.and_then(|()| google.save_link(&pass, now)).map_err(failed)
 }
 
 /// Download a ticket for Apple Wallet
@@ -93,16 +68,9 @@ pub async fn create_google_link(
 async fn download_apple_pass(
     State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<Response, Problem> {
-    apple_pass_response(
-        &app,
-        id,
-        &guest_tokens::caller_credentials(&caller, &headers),
-        Language::negotiate(&headers, None),
-    )
-    .await
+    apple_pass_response(&app, id, &context.credentials(), context.language).await
 }
 
 /// A link that saves a pass to Google Wallet.
@@ -126,41 +94,12 @@ struct WalletLink {
     responses((status = 200, description = "The link", body = WalletLink)),
 )]
 async fn add_google_pass(
-    State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
 ) -> Result<axum::Json<WalletLink>, Problem> {
-    let url = create_google_link(
-        &app,
-        id,
-        &guest_tokens::caller_credentials(&caller, &headers),
-        Language::negotiate(&headers, None),
-    )
-    .await?;
+    let url =
+        use_cases::create_google_link(context.node(), id, &context.credentials(), context.language).await?;
     Ok(axum::Json(WalletLink { url }))
-}
-
-/// Builds the wallet pass for the ticket's current code, if the caller may see that code. The pass is built
-/// here because the venue's leader may be a box office without wallet keys; only the order is fetched from
-/// the leader.
-async fn build_pass(
-    app: &App,
-    ticket: TicketId,
-    asker: &CallerCredentials,
-    language: Language,
-) -> Result<(PerformanceId, PassId, Pass), Problem> {
-    let found = app.replica.context().orders(app.replica.id(), &[ticket.order()]).await?.pop();
-    let ((order, _receipt), index) = found.zip(ticket.index()).ok_or_else(ticket_not_found)?;
-    let performance = app.selling.performance(order.performance).ok_or_else(ticket_not_found)?;
-    app.selling.ticket_code(&order, index, &performance, asker).ok_or_else(ticket_not_found)?;
-    let id = PassId {
-        ticket,
-        serial: order.tickets[usize::from(index)].serial,
-        language: language.tag().to_owned(),
-    };
-    let pass = app.pass(&order, &id)?.ok_or_else(ticket_not_found)?;
-    Ok((order.performance, id, pass))
 }
 
 fn pkpass_response(
@@ -186,11 +125,6 @@ fn pkpass_response(
         (header::LAST_MODIFIED, &modified),
     ];
     Ok((headers, bytes.map_err(|error| Problem::internal(&error))?).into_response())
-}
-
-async fn submit_command(app: &App, command: Command) -> Result<Outcome, Problem> {
-    let decision = app.replica.submit::<Wallets>(None, command).await?;
-    decision.map_err(|refusal| Problem::new(kinds::INVALID).detail(refusal.to_string()))
 }
 
 fn wallet_not_offered() -> Problem {

@@ -1,0 +1,107 @@
+//! Authorization for an order, a ticket or a performance.
+
+use marquee_ledger::{Order, OrderId, PerformanceId, TicketId};
+use marquee_state::organizations::{Permission, Resource};
+
+use crate::selling::hall::SeatIdPrefix;
+use crate::selling::orders::OrderWithReceipt;
+use crate::selling::permissions::{CallerCredentials, OrderRole, TicketRole};
+use crate::{NodeServices, Problem, RequestContext};
+
+/// The side of an order for which the caller wants to act.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ActingAs {
+    /// Only the buyer may act.
+    Buyer,
+    /// Only staff may act. A member may also on an order that they bought, but a support agent may not.
+    Seller,
+    /// The buyer acts as the buyer, and anybody else for the seller.
+    Either,
+}
+
+/// Loads an order and the role in which the caller acts. A member who acts for the seller needs all `permissions`.
+///
+/// # Errors
+/// `unknown-order` if the caller may not read the order; otherwise `forbidden`.
+pub fn authorize_order(
+    context: &RequestContext,
+    id: OrderId,
+    acting: ActingAs,
+    permissions: &[Permission],
+) -> Result<(Order, OrderRole), Problem> {
+    let (OrderWithReceipt { order, .. }, role) =
+        load_authorized_order(context.node(), id, &context.credentials())?;
+    if acting == ActingAs::Buyer && role != OrderRole::Buyer {
+        return Err(Problem::forbidden("only the buyer can do this here"));
+    }
+    if acting == ActingAs::Seller && role == OrderRole::Buyer {
+        if !context.selling().may_manage_order(&order, &context.credentials()) {
+            tracing::info!(order = %id, account = ?context.account_id(), "order change rejected: the caller is not the organizer or support");
+            return Err(Problem::forbidden("only the event's organizer and support can do this"));
+        }
+        for permission in permissions {
+            context.authorize(*permission, Resource::sale(&order))?;
+        }
+        return Ok((order, OrderRole::Seller));
+    }
+    for permission in permissions {
+        context.authorize_seller(*permission, &order, role)?;
+    }
+    Ok((order, role))
+}
+
+/// Loads an order and the caller's role in it, such as buyer or seller.
+///
+/// # Errors
+/// `unknown-order`, also if the caller may not read it.
+pub fn load_authorized_order(
+    node: &dyn NodeServices,
+    id: OrderId,
+    asker: &CallerCredentials,
+) -> Result<(OrderWithReceipt, OrderRole), Problem> {
+    let unknown = || Problem::not_found("order");
+    let proved = node.selling().order_with_receipt(id)?.ok_or_else(unknown)?;
+    let Some(standing) = node.selling().order_role(&proved.order, asker) else {
+        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
+        return Err(unknown());
+    };
+    Ok((proved, standing))
+}
+
+/// Loads a ticket's order, the ticket's index in it, and the caller's relation to the ticket.
+///
+/// # Errors
+/// `unknown-ticket`, also if the caller may not read it.
+pub fn load_authorized_ticket(
+    node: &dyn NodeServices,
+    id: TicketId,
+    asker: &CallerCredentials,
+) -> Result<(Order, u8, TicketRole), Problem> {
+    let unknown = || Problem::not_found("ticket");
+    let index = id.index().ok_or_else(unknown)?;
+    let order = node.selling().order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
+    if usize::from(index) >= order.tickets.len() {
+        return Err(unknown());
+    }
+    let Some(hand) = node.selling().ticket_role(&order, index, asker) else {
+        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
+        return Err(unknown());
+    };
+    Ok((order, index, hand))
+}
+
+/// Checks that the caller has a permission for the performance, and returns the prefix of its seat ids.
+///
+/// # Errors
+/// `unknown-performance`, or the reason for the denial.
+pub fn authorize_performance(
+    context: &RequestContext,
+    permission: Permission,
+    id: PerformanceId,
+) -> Result<SeatIdPrefix, Problem> {
+    let performance =
+        context.selling().performance_or_draft(id).ok_or_else(|| Problem::not_found("performance"))?;
+    context.authorize(permission, Resource::Performance(id))?;
+    Ok(SeatIdPrefix::new(performance.hall, performance.seat_map_version))
+}

@@ -1,0 +1,208 @@
+//! Changes to an existing order, and its e-mails.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::{Order, OrderId, RequestKey, TicketId};
+use marquee_state::organizations::Permission;
+
+use super::{
+    ActingAs, authorize_order, selected_tickets, validate_contact, validate_reason, validate_required_reason,
+};
+use crate::messaging::email_delivery;
+use crate::quotas::Quotas;
+use crate::{NodeServices, Problem, RequestContext, kinds};
+
+/// The default reason for a buyer's cancellation, as stored in the ledger.
+pub const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
+/// The default reason for a cancellation by staff, as stored in the ledger.
+pub const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
+
+/// Cancels the listed tickets, or all valid ones, and refunds them under the terms of the acting party.
+///
+/// # Errors
+/// If the caller is not authorized, the input is invalid, or the ledger rejects the cancellation.
+#[compile_once]
+pub async fn cancel_tickets(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    acting: ActingAs,
+    tickets: Option<Vec<TicketId>>,
+    reason: Option<&str>,
+    frees_used_seats: bool,
+) -> Result<(), Problem> {
+    let acting = if frees_used_seats { ActingAs::Seller } else { acting };
+    let (_order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
+    let (tickets, ground) = (selected_tickets(tickets)?, role.cancelling_party());
+    let by = context.account_id().filter(|_by| role.may_act_for_seller());
+    let default_reason = if by.is_some() { CANCELLED_BY_ORGANIZER } else { CANCELLED_BY_BUYER };
+    let reason = validate_reason(reason.unwrap_or(default_reason))?;
+    let cancellation = Cancellation { order: id, tickets, ground, reason, by, frees_used_seats };
+    Ok(context.selling().submit_cancellation(key, cancellation).await?)
+}
+
+/// Withdraws an order that awaits a bank transfer. Does nothing if it has since been paid or has expired.
+///
+/// # Errors
+/// If the caller is not the buyer.
+pub async fn withdraw_order(context: &RequestContext, id: OrderId) -> Result<(), Problem> {
+    if authorize_order(context, id, ActingAs::Buyer, &[])?.0.awaits_transfer() {
+        cancel_tickets(context, None, id, ActingAs::Buyer, None, Some(""), false).await?;
+    }
+    Ok(())
+}
+
+/// Refunds an amount, by default all that is refundable. The tickets stay valid.
+///
+/// # Errors
+/// If the caller is not authorized, the reason is invalid, or the ledger rejects the refund.
+#[compile_once]
+pub async fn refund(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    amount: Option<i64>,
+    reason: &str,
+) -> Result<(), Problem> {
+    authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
+    Ok(context.selling().refund(key, id, amount, validate_reason(reason)?, context.account_id()).await?)
+}
+
+/// A change of an order's buyer by staff. Fields that are `None` keep their values.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct BuyerEdit {
+    /// The name on the tickets.
+    pub name: Option<String>,
+    /// The e-mail address that receives the tickets.
+    pub email: Option<String>,
+    /// Whether to detach the order from the buyer's account.
+    pub leaves_account: bool,
+    /// The required reason, for the order's history.
+    pub reason: String,
+}
+
+impl BuyerEdit {
+    /// Validates the change and returns the new buyer and the reason.
+    ///
+    /// # Errors
+    /// `invalid` with a pointer to the field.
+    pub fn validate(&self, node: &dyn NodeServices, order: &Order) -> Result<(Buyer, String), Problem> {
+        let before = &order.buyer;
+        let reason = validate_required_reason(&self.reason)?;
+        let name = self.name.clone().unwrap_or_else(|| before.name.clone());
+        let account = before.account.filter(|_account| !self.leaves_account);
+        // Deleting an account clears the buyer's language, so fall back to English.
+        let language = if before.language.is_empty() {
+            node.selling().order_language("en")
+        } else {
+            before.language.clone()
+        };
+        let changed = validate_contact(self.email.as_ref().unwrap_or(&before.email), Some(name))?;
+        Ok((Buyer { account, language, ..changed }, reason))
+    }
+}
+
+/// Changes an order's buyer and e-mails the tickets. `secret` becomes the order's token.
+///
+/// # Errors
+/// If the caller is not authorized, the input is invalid, or the ledger rejects the change.
+#[compile_once]
+pub async fn change_buyer(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    secret: Secret,
+    id: OrderId,
+    edit: &BuyerEdit,
+) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
+    let (buyer, reason) = edit.validate(context.node(), &order)?;
+    let change = BuyerChange { order: id, buyer, secret, reason, by: context.account_id() };
+    Ok(context.selling().change_buyer(key, change).await?)
+}
+
+/// Corrects a guest's own e-mail address. The page must have verified its cookie that marks the buying browser.
+///
+/// # Errors
+/// If the e-mail address is invalid, a quota is used up, or the ledger allows no further correction.
+#[compile_once]
+pub async fn correct_email(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    secret: Secret,
+    order: Order,
+    email: &str,
+) -> Result<(), Problem> {
+    // The owner of the mistyped e-mail address may have an account that the order has joined.
+    let buyer = Buyer { account: None, email: validate_contact(email, None)?.email, ..order.buyer };
+    let quotas = Quotas::for_buyer_correction(context.node(), context.buyer_network(), &buyer).await;
+    let change = BuyerChange { order: order.id, buyer, secret, reason: String::new(), by: None };
+    quotas.enforce(key, async { Ok(context.selling().correct_buyer(key, change).await?) }).await
+}
+
+/// Withdraws the buyer's consent to marketing e-mail from the event's organization.
+///
+/// # Errors
+/// If the caller is not authorized.
+#[compile_once]
+pub async fn withdraw_consent(
+    context: &RequestContext,
+    id: OrderId,
+    acting: ActingAs,
+) -> Result<(), Problem> {
+    let (order, role) = authorize_order(context, id, acting, &[Permission::EditOrders])?;
+    let by = context.account_id().filter(|_by| role.may_act_for_seller());
+    Ok(context.selling().withdraw_marketing_consent(&order, by).await?)
+}
+
+/// Records that the buyer will attend a rescheduled performance.
+///
+/// # Errors
+/// If the caller is not the buyer.
+pub async fn confirm_attendance(context: &RequestContext, id: OrderId) -> Result<(), Problem> {
+    authorize_order(context, id, ActingAs::Buyer, &[])?;
+    Ok(context.selling().confirm_attendance(id).await?)
+}
+
+/// E-mails an order's tickets to its buyer again.
+///
+/// # Errors
+/// If the caller is not authorized, e-mail is disabled, no ticket is valid, or they were sent too often.
+#[compile_once]
+pub async fn resend_tickets(context: &RequestContext, id: OrderId) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Either, &[Permission::EditOrders])?;
+    if !context.settings().cluster.mail.is_enabled() {
+        return Err(Problem::new(kinds::NOT_FOUND));
+    }
+    if order.valid_tickets().next().is_none() {
+        return Err(Problem::new(kinds::NOT_BOOKED));
+    }
+    let is_sent = email_delivery::resend_tickets(context.replica(), &order, context.language.tag()).await?;
+    if is_sent { Ok(()) } else { Err(Problem::new(kinds::SENT_ENOUGH)) }
+}
+
+/// Resends an e-mail about an order, or stops a queued one.
+///
+/// # Errors
+/// If the caller is not authorized, or the order has no such e-mail.
+#[compile_once]
+pub async fn resend_or_stop_email(
+    context: &RequestContext,
+    id: OrderId,
+    email_id: &str,
+    stops: bool,
+) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
+    let emails = email_delivery::emails_for_order(context.replica(), &order).await;
+    let email = emails.iter().find(|email| email.draft.id.to_string() == email_id);
+    let email = email.ok_or_else(|| Problem::not_found("order"))?;
+    if stops {
+        let by = context.account()?.account;
+        tracing::info!(order = %id, letter = %email.draft.id, %by, "stopping a queued e-mail");
+        email_delivery::cancel_email(context.replica(), email).await?;
+    } else {
+        email_delivery::resend_email(context.replica(), email).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,225 @@
+//! Placing orders. Free orders have their own quotas, because they are booked at once and so escape the unpaid-seat
+//! limit.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::checkout::Checkout;
+use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret, Selection};
+use marquee_ledger::marketing::MarketingChoice;
+use marquee_ledger::order::{Buyer, PaymentStatus};
+use marquee_ledger::waiting_room::RoomPass;
+use marquee_ledger::{Hold, HoldId, OrderId, RequestKey};
+
+use super::{Contact, admit_hold, hold_secret, seat_problem};
+use crate::quotas::Quotas;
+use crate::selling::SalesError;
+use crate::selling::unpaid_limit::ClientNetwork;
+use crate::{NodeServices, Problem, RequestContext, kinds};
+
+/// Maximum length of a payment method token.
+pub const PAYMENT_METHOD_BYTES_MAX: usize = 200;
+
+/// The buyer's input at checkout.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct OrderInput {
+    /// The buyer. An exchange keeps its buyer and needs none.
+    pub contact: Contact,
+    /// The gateway's payment method token. An exchange for which nothing is due needs none.
+    pub method: Option<String>,
+    /// The gateway that the client expects.
+    pub gateway: Option<String>,
+    /// Whether the buyer agreed to marketing e-mail.
+    pub marketing_consent: bool,
+    /// The expected total, the answers and the billing address.
+    pub checkout: Option<Box<Checkout>>,
+    return_url: String,
+}
+
+impl OrderInput {
+    /// Creates an empty input. A gateway's page sends the buyer back to `return_url`, followed by the order's id.
+    #[must_use]
+    pub fn new(return_url: String) -> Self {
+        Self { return_url, ..Self::default() }
+    }
+
+    fn validate(self, context: &RequestContext) -> Result<(Contact, PaymentChoice), Problem> {
+        let gateway = context.selling().gateway_name();
+        if self.gateway.is_some_and(|expected| expected != gateway) {
+            return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
+                .with_field_error("/payment/gateway", format!("this node uses the payment gateway {gateway}"))
+                .with_extension("gateways", vec![gateway]));
+        }
+        let max = PAYMENT_METHOD_BYTES_MAX;
+        let is_token =
+            |text: &str| (1..=max).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic());
+        if !self.method.as_deref().is_none_or(is_token) {
+            let detail =
+                format!("must be the gateway's payment method token: up to {max} visible ASCII characters");
+            return Err(Problem::invalid("/payment/method", &detail));
+        }
+        let payment = PaymentChoice {
+            gateway: gateway.to_owned(),
+            marketing: MarketingChoice::at_checkout(self.marketing_consent && self.method.is_some()),
+            method: self.method.unwrap_or_default(),
+            return_url: self.return_url,
+            seller: context.selling().seller_name(),
+            connected: None,
+            checkout: self.checkout,
+        };
+        Ok((self.contact, payment))
+    }
+}
+
+/// Places an order for a hold's seats. The payment is in progress when this returns.
+///
+/// # Errors
+/// If the input is invalid, a quota for free bookings is used up, or the ledger rejects the order.
+#[compile_once]
+pub async fn book_hold(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    hold: HoldId,
+    token: Option<Secret>,
+    input: OrderInput,
+) -> Result<OrderId, Problem> {
+    // An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
+    let is_incomplete = input.method.is_none() || (input.contact.email.is_none() && context.claims.is_none());
+    let skips_buyer =
+        is_incomplete && context.selling().find_hold(hold)?.is_none_or(|hold| hold.exchange.is_some());
+    if input.method.is_none() && !skips_buyer {
+        return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
+    }
+    let (contact, payment) = input.validate(context)?;
+    let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
+    let request = OrderRequest { hold, secret: hold_secret(context, hold, token)?, buyer, payment };
+    place_order_within_quotas(context.node(), context.buyer_network(), key, request).await
+}
+
+/// Holds seats and places the order in one step.
+///
+/// # Errors
+/// See [`place_hold`](super::place_hold) and [`book_hold`].
+#[compile_once]
+pub async fn buy(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    hold: HoldRequest,
+    pass: Option<&str>,
+    input: OrderInput,
+) -> Result<OrderId, Problem> {
+    let (node, network, performance) = (context.node(), context.buyer_network(), hold.performance);
+    let (contact, payment) = input.validate(context)?;
+    let buyer = contact.into_caller(context).await?;
+    let pass = admit_hold(context, pass, performance, key).await?;
+    let to_problem = |error| seat_problem(node.selling(), performance, error);
+    let quotas = purchase_quotas(node, network, &hold, &buyer).await?;
+    let counted = match quotas.count(key).await {
+        Ok(counted) => counted,
+        Err(over_quota) => {
+            let paid = Box::pin(buy_unless_free(node, network, key, hold, (buyer, payment), pass)).await;
+            return paid.map_err(to_problem)?.ok_or(over_quota);
+        }
+    };
+    let bought =
+        node.selling().buy_with_pass(network, key, hold, buyer, payment, pass).await.map_err(to_problem);
+    if counted.is_some() && booked_no_free_seats(node, &bought) {
+        quotas.uncount(counted).await;
+    }
+    bought
+}
+
+/// Places an order for a hold's seats. `network` is `None` for exempt clients.
+///
+/// # Errors
+/// `free-seat-limit` or `message-quota` if the hold is free and a quota is used up. Also fails if the ledger
+/// rejects the order.
+#[doc(hidden)]
+pub async fn place_order_within_quotas(
+    node: &dyn NodeServices,
+    network: Option<ClientNetwork>,
+    key: Option<RequestKey>,
+    mut request: OrderRequest,
+) -> Result<OrderId, Problem> {
+    if let Some(network) = network {
+        // The ledger handles a missing hold: it replays a retry and rejects anything else.
+        let hold = node.selling().find_hold(request.hold)?.filter(|hold| hold.secret == request.secret);
+        // The order is tied to the total that is checked here, so a concurrent change cannot make it free.
+        let mut total = hold.as_ref().map(Hold::total);
+        if node.selling().has_order_lines() {
+            let checkout = request.payment.checkout.get_or_insert_default();
+            total = checkout.expected_total.or(total);
+            checkout.expected_total = total;
+        }
+        if let Some(hold) = hold.filter(|hold| total == Some(0) && hold.exchange.is_none()) {
+            let seats = u32::try_from(hold.places.len()).unwrap_or(u32::MAX);
+            let performance = hold.performance;
+            // Boxed, so that paid orders do not carry this large future.
+            return Box::pin(async move {
+                let quotas =
+                    Quotas::for_free_booking(node, network, performance, seats, &request.buyer).await;
+                let order = async { node.selling().place_order(key, request).await.map_err(Problem::from) };
+                quotas.enforce(key, order).await
+            })
+            .await;
+        }
+    }
+    node.selling().place_order(key, request).await.map_err(Problem::from)
+}
+
+/// Returns the quotas for holding and booking in one step. They are empty if the request cannot be free.
+async fn purchase_quotas<'a>(
+    node: &'a dyn NodeServices,
+    network: Option<ClientNetwork>,
+    hold: &HoldRequest,
+    buyer: &Buyer,
+) -> Result<Quotas<'a>, Problem> {
+    let Some(network) = network else { return Ok(Quotas::none(node)) };
+    let Some(seats) = node.selling().seat_count_if_free(hold)? else { return Ok(Quotas::none(node)) };
+    Ok(Quotas::for_free_booking(node, network, hold.performance, seats, buyer).await)
+}
+
+/// Completes a purchase that exceeds a quota for free bookings, if its seats cost money after all. Returns `None`
+/// if they are free. With options, discounts or best-available seats in any category, the total is known only once the
+/// seats are held.
+async fn buy_unless_free(
+    node: &dyn NodeServices,
+    network: Option<ClientNetwork>,
+    key: Option<RequestKey>,
+    hold: HoldRequest,
+    (buyer, payment): (Buyer, PaymentChoice),
+    pass: Option<RoomPass>,
+) -> Result<Option<OrderId>, SalesError> {
+    let may_cost_money = hold.options.is_some()
+        || node.selling().may_be_discounted_to_zero(&hold)
+        || matches!(&hold.selection, Selection::BestAvailable(best) if best.category.is_none());
+    if !may_cost_money {
+        return Ok(None);
+    }
+    // The order uses the request's idempotency key, so the hold needs another one.
+    let (secret, hold_key) = (hold.secret, key.map(|key| RequestKey { id: !key.id, ..key }));
+    let held = node.selling().place_hold_with_pass(network, hold_key, hold, pass).await?;
+    let result = if held.total.amount > 0 {
+        let request = OrderRequest { hold: held.hold, secret, buyer, payment };
+        node.selling().place_order(key, request).await.map(Some)
+    } else {
+        Ok(None)
+    };
+    if matches!(result, Ok(None) | Err(SalesError::Refused(_) | SalesError::Suspended))
+        && let Err(error) = node.selling().release_hold(None, held.hold, secret).await
+    {
+        tracing::debug!(hold = %held.hold, ?error, "failed to release an unused hold; it will expire");
+    }
+    result
+}
+
+/// Returns whether a purchase certainly booked no free seats: it was rejected, or the ledger chose seats that
+/// cost money.
+fn booked_no_free_seats(node: &dyn NodeServices, result: &Result<OrderId, Problem>) -> bool {
+    match result {
+        Ok(id) => matches!(
+            node.selling().order_with_receipt(*id),
+            Ok(Some(found)) if !matches!(found.order.payment, PaymentStatus::Free)
+        ),
+        Err(problem) => problem.status().is_client_error(),
+    }
+}

@@ -1,0 +1,96 @@
+//! Issuing and listing receipts, invoices and credit notes.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::documents::{Document, DocumentNumber};
+use marquee_ledger::{Order, OrderId, OrganizationId, RequestKey, VenueId};
+use marquee_state::organizations::{Permission, Resource};
+
+use super::{ActingAs, authorize_order, load_authorized_order, validate_text};
+use crate::selling::permissions::CallerCredentials;
+use crate::{NodeServices, Problem, RequestContext};
+
+/// Issues an order's first document, or replaces it if the billing address differs.
+///
+/// # Errors
+/// If the caller is not authorized, the billing address is too long, or the ledger rejects the request.
+#[compile_once]
+pub async fn issue_document(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    billing_address: &str,
+) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Either, &[Permission::Refund])?;
+    let recipient = validate_text(billing_address, "/billing_address")?;
+    Ok(context.selling().request_document(key, &order, recipient, context.language.tag()).await?)
+}
+
+/// Returns the documents of an order that the caller may read, oldest first.
+///
+/// # Errors
+/// If the caller may not read the order, or the replicas do not confirm the documents.
+#[compile_once]
+pub async fn order_documents(
+    node: &dyn NodeServices,
+    id: OrderId,
+    asker: &CallerCredentials,
+) -> Result<Vec<Document>, Problem> {
+    let (found, _role) = load_authorized_order(node, id, asker)?;
+    let mut documents = node.selling().order_documents(id).await?;
+    retain_readable(node, &found.order, asker, &mut documents);
+    Ok(documents)
+}
+
+/// Returns a page of an organization's documents at a venue, and the cursor of the next page.
+///
+/// # Errors
+/// See [`authorize_document_list`].
+#[compile_once]
+pub async fn venue_documents(
+    context: &RequestContext,
+    venue: VenueId,
+    organization: OrganizationId,
+    year: Option<u16>,
+    after: Option<DocumentNumber>,
+    limit: usize,
+) -> Result<(Vec<Document>, Option<DocumentNumber>), Problem> {
+    authorize_document_list(context, venue, organization).await?;
+    let mut documents =
+        context.selling().venue_documents(venue, organization, year, after, limit + 1).await?;
+    let has_more = documents.len() > limit;
+    documents.truncate(limit);
+    let next = documents.last().filter(|_last| has_more).map(|last| last.number);
+    Ok((documents, next))
+}
+
+/// Checks that the caller may list an organization's documents at a venue: the organization has some there, as a guest
+/// may, or the caller may see the venue's orders.
+///
+/// # Errors
+/// See [`RequestContext::authorize`].
+#[compile_once]
+pub async fn authorize_document_list(
+    context: &RequestContext,
+    venue: VenueId,
+    organization: OrganizationId,
+) -> Result<(), Problem> {
+    context.authorize(Permission::ViewOrders, Resource::AnyVenueOf(organization))?;
+    let Err(denied) = context.authorize(Permission::ViewOrders, Resource::Venue(venue)) else {
+        return Ok(());
+    };
+    let is_known = context.replica().catalog_cache().read().venue(venue).is_some();
+    let has_documents =
+        is_known && !context.selling().venue_documents(venue, organization, None, None, 1).await?.is_empty();
+    if has_documents { Ok(()) } else { Err(denied) }
+}
+
+/// Removes the documents that name a former buyer, unless the caller acts for the seller.
+pub fn retain_readable(
+    node: &dyn NodeServices,
+    order: &Order,
+    asker: &CallerCredentials,
+    documents: &mut Vec<Document>,
+) {
+    documents
+        .retain(|document| !document.names_former_buyer || node.selling().may_manage_order(order, asker));
+}

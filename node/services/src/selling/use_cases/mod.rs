@@ -1,0 +1,25 @@
+//! The use cases of buying and after-sales, which the API and the pages share.
+
+mod access;
+mod after_sales;
+mod balances;
+mod checkout;
+mod documents;
+mod holds;
+mod input;
+mod inventory;
+mod queue;
+mod transfers;
+mod wallet_passes;
+
+pub use access::*;
+pub use after_sales::*;
+pub use balances::*;
+pub use checkout::*;
+pub use documents::*;
+pub use holds::*;
+pub use input::*;
+pub use inventory::*;
+pub use queue::*;
+pub use transfers::*;
+pub use wallet_passes::*;

@@ -1,0 +1,104 @@
+//! Transferring a ticket to another person.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::command::Secret;
+use marquee_ledger::order::Buyer;
+use marquee_ledger::{RequestKey, TicketId};
+
+use super::{Contact, load_authorized_ticket};
+use crate::quotas::Quotas;
+use crate::selling::permissions::{CallerCredentials, transfer_token};
+use crate::selling::unpaid_limit::ClientNetwork;
+use crate::{NodeServices, Problem, RequestContext};
+
+/// Starts a transfer. The ticket's code stops working.
+///
+/// # Errors
+/// If the caller is not the holder or support, the recipient is invalid, or the ledger rejects the transfer.
+#[compile_once]
+pub async fn transfer_ticket(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: TicketId,
+    recipient: Contact,
+) -> Result<(), Problem> {
+    authorize_transfer(context.node(), id, &context.credentials())?;
+    Ok(context.selling().transfer_ticket(key, id, recipient.into_recipient(context)?).await?)
+}
+
+/// Cancels a pending transfer.
+///
+/// # Errors
+/// If the caller is not the holder or support, or no transfer is pending.
+#[compile_once]
+pub async fn cancel_transfer(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: TicketId,
+) -> Result<(), Problem> {
+    authorize_transfer(context.node(), id, &context.credentials())?;
+    Ok(context.selling().cancel_transfer(key, id).await?)
+}
+
+/// Accepts the transfer that the caller's ticket token names. `secret` becomes a guest's token for the ticket, and a
+/// retry with the same secret changes nothing.
+///
+/// # Errors
+/// `invalid`, `message-quota`, or `unknown-ticket` if the token does not match a pending transfer.
+#[compile_once]
+pub async fn accept_transfer(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    secret: Secret,
+    id: TicketId,
+    holder: Contact,
+) -> Result<(), Problem> {
+    let (holder, network) = (holder.into_caller(context).await?, context.buyer_network());
+    complete_transfer_from(context.node(), network, id, context.ticket_token, key, holder, secret).await
+}
+
+/// The part of [`accept_transfer`] that follows the validation.
+#[doc(hidden)]
+pub async fn complete_transfer_from(
+    node: &dyn NodeServices,
+    network: Option<ClientNetwork>,
+    id: TicketId,
+    token: Option<Secret>,
+    key: Option<RequestKey>,
+    holder: Buyer,
+    secret: Secret,
+) -> Result<(), Problem> {
+    let unknown = || Problem::not_found("ticket");
+    let order = node.selling().order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
+    let index = id.index().ok_or_else(unknown)?;
+    let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
+    if ticket.gift.as_ref().is_some_and(|gift| gift.secret == secret) {
+        return Ok(());
+    }
+    if token.is_none() || token != transfer_token(&order, index) {
+        tracing::info!(ticket = %id, account = ?holder.account, "ticket acceptance rejected: the token matches no pending transfer");
+        return Err(unknown().detail("the transfer was already accepted, cancelled or replaced"));
+    }
+    let quotas = Quotas::for_transfer(node, network, id, &holder).await;
+    let accept = async {
+        node.selling().accept_transfer(key, (id, ticket.serial), holder, secret).await.map_err(Problem::from)
+    };
+    quotas.enforce(key, accept).await
+}
+
+/// Checks that the caller may transfer the ticket.
+///
+/// # Errors
+/// `unknown-ticket` or `forbidden`.
+pub fn authorize_transfer(
+    node: &dyn NodeServices,
+    id: TicketId,
+    asker: &CallerCredentials,
+) -> Result<(), Problem> {
+    let (_order, _index, hand) = load_authorized_ticket(node, id, asker)?;
+    if hand.may_transfer() {
+        return Ok(());
+    }
+    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
+    Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
+}
