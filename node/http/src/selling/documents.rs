@@ -180,10 +180,10 @@ pub async fn document_pdf_response(
     app: &App,
     order: &str,
     number: &str,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<Response, Problem> {
     let order: OrderId = order.parse().map_err(|_no_id| Problem::not_found("order"))?;
-    let documents = use_cases::order_documents(app, order, asker).await?;
+    let documents = use_cases::order_documents(app, order, credentials).await?;
     let number: DocumentNumber = number.parse().map_err(|_no_number| Problem::new(kinds::NOT_FOUND))?;
     let document = documents.iter().find(|document| document.number == number);
     document_response(document.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?).await

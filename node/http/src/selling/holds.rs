@@ -176,19 +176,19 @@ async fn create_hold(
     idempotency: IdempotencyKey,
     Json(body): Json<HoldForm>,
 ) -> Result<impl IntoResponse, Problem> {
-    let shop = SeatResolver::for_published(&app, id)?;
+    let resolver = SeatResolver::for_published(&app, id)?;
     let secret = guest_tokens::new_secret(&idempotency);
     let HoldForm { seats, best_available, areas, promo_code, add_ons, donation } = body;
     let request = HoldRequest {
         performance: id,
         holder: context.hold_owner(secret),
-        selection: shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
+        selection: resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?,
         secret,
         options: merge_options(HoldOptions::default(), promo_code.as_deref(), add_ons, donation)?.boxed(),
     };
     let held =
         use_cases::place_hold(&context, idempotency.key(), request, pass_from(&app, &headers, id)).await?;
-    created_response(format!("/v1/holds/{}", held.hold), &shop.render_new_hold(&held, secret))
+    created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }
 
 /// Get a hold
@@ -211,8 +211,8 @@ async fn read_hold(
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
     let hold = use_cases::load_hold(&context, id, token)?;
-    let shop = SeatResolver::for_published(&app, hold.performance)?;
-    Ok(axum::Json(shop.render_hold(id, hold)).into_response())
+    let resolver = SeatResolver::for_published(&app, hold.performance)?;
+    Ok(axum::Json(resolver.render_hold(id, hold)).into_response())
 }
 
 /// Change a hold
@@ -239,8 +239,9 @@ async fn change_hold(
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
     let hold = use_cases::load_hold(&context, id, token)?;
-    let shop = SeatResolver::for_published(&app, hold.performance)?;
-    let concessions = body.concessions.map(|keys| shop.resolve_seat_concessions(&keys, hold.places.len()));
+    let resolver = SeatResolver::for_published(&app, hold.performance)?;
+    let concessions =
+        body.concessions.map(|keys| resolver.resolve_seat_concessions(&keys, hold.places.len()));
     let repricing = Repricing {
         hold: id,
         secret: hold.secret,
@@ -248,7 +249,7 @@ async fn change_hold(
         options: merge_options(hold.options(), body.promo_code.as_deref(), body.add_ons, body.donation)?,
     };
     let held = app.selling.reprice_hold(idempotency.key(), repricing).await?;
-    Ok(axum::Json(shop.render_new_hold(&held, hold.secret)).into_response())
+    Ok(axum::Json(resolver.render_new_hold(&held, hold.secret)).into_response())
 }
 
 /// Release a hold

@@ -205,11 +205,11 @@ async fn read_qr_code(
     Id(id): Id<TicketId>,
     context: RequestContext,
 ) -> Result<impl IntoResponse, Problem> {
-    let asker = context.credentials();
-    let (order, index, _hand) = use_cases::load_authorized_ticket(&app, id, &asker)?;
+    let credentials = context.credentials();
+    let (order, index, _role) = use_cases::load_authorized_ticket(&app, id, &credentials)?;
     let unknown = || Problem::not_found("ticket");
     let performance = app.selling.performance(order.performance).ok_or_else(unknown)?;
-    let code = app.selling.ticket_code(&order, index, &performance, &asker).ok_or_else(unknown)?;
+    let code = app.selling.ticket_code(&order, index, &performance, &credentials).ok_or_else(unknown)?;
     Ok(([(header::CONTENT_TYPE, "image/svg+xml")], render_qr_svg(&code)?))
 }
 
@@ -232,10 +232,10 @@ async fn download_ticket_pdf(
     context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let asker = context.credentials();
-    let (order, index, _hand) = use_cases::load_authorized_ticket(&app, id, &asker)?;
+    let credentials = context.credentials();
+    let (order, index, _role) = use_cases::load_authorized_ticket(&app, id, &credentials)?;
     let texts = Texts::for_language(context.language);
-    ticket_pdf::tickets_pdf_response(&app, &order, Some(index), &asker, &query, texts).await
+    ticket_pdf::tickets_pdf_response(&app, &order, Some(index), &credentials, &query, texts).await
 }
 
 /// Transfer a ticket
@@ -337,8 +337,8 @@ async fn list_received_tickets(
     let found =
         app.selling.list_account_orders(signed.account, OrderFilter::Received, before, page.limit).await?;
     let mut items = Vec::new();
-    for proved in &found.orders {
-        items.extend(render_received_tickets(&app, &proved.order, signed)?);
+    for stored in &found.orders {
+        items.extend(render_received_tickets(&app, &stored.order, signed)?);
     }
     Ok(axum::Json(PagedList::of_orders(items, &found)))
 }
@@ -349,8 +349,10 @@ pub(crate) fn render_received_tickets(
     order: &Order,
     by: &VerifiedClaims,
 ) -> Result<Vec<TicketDetailsBody>, Problem> {
-    let asker = CallerCredentials::from_claims(by);
-    tickets_transferred_to(order, by.account).map(|index| render_ticket(app, order, index, &asker)).collect()
+    let credentials = CallerCredentials::from_claims(by);
+    tickets_transferred_to(order, by.account)
+        .map(|index| render_ticket(app, order, index, &credentials))
+        .collect()
 }
 
 /// Renders a ticket code as an SVG QR code.
@@ -364,17 +366,17 @@ pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
 fn ticket_response(
     app: &App,
     id: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let (order, index, _hand) = use_cases::load_authorized_ticket(app, id, asker)?;
-    Ok(axum::Json(render_ticket(app, &order, index, asker)?))
+    let (order, index, _role) = use_cases::load_authorized_ticket(app, id, credentials)?;
+    Ok(axum::Json(render_ticket(app, &order, index, credentials)?))
 }
 
 fn render_ticket(
     app: &App,
     order: &Order,
     index: u8,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<TicketDetailsBody, Problem> {
     let renderer = OrderRenderer::for_performance(app, order.performance)?;
     let ticket = order.tickets.get(usize::from(index)).ok_or_else(|| Problem::not_found("ticket"))?;
@@ -383,20 +385,20 @@ fn render_ticket(
         index,
         ticket,
         &app.selling.door_status(order)?,
-        asker,
+        credentials,
     );
-    let showing = renderer.showing();
-    let starts_at_ms = showing.performance.schedule.starts_at_ms;
+    let details = renderer.details();
+    let starts_at_ms = details.performance.schedule.starts_at_ms;
     Ok(TicketDetailsBody {
         token: None,
         order_id: order.id,
         performance_id: order.performance,
         event_id: order.event,
-        event_title: showing.event.facts.title.clone(),
-        venue_name: showing.venue.facts.name.clone(),
-        hall_name: showing.hall.name.clone(),
+        event_title: details.event.facts.title.clone(),
+        venue_name: details.venue.facts.name.clone(),
+        hall_name: details.hall.name.clone(),
         starts_at: format_timestamp(starts_at_ms),
-        local_starts_at: format_local_time(starts_at_ms, &showing.zone),
+        local_starts_at: format_local_time(starts_at_ms, &details.zone),
         ticket,
     })
 }

@@ -71,14 +71,14 @@ pub(super) async fn show_balances(
     let say = &desk.say;
     let (trail, lead) = if let Some(performance) = query.performance {
         // An event's organizer need not own the venue.
-        let showing = desk.load_performance(performance)?;
-        if showing.venue.id != id {
+        let details = desk.load_performance(performance)?;
+        if details.venue.id != id {
             return Err(Problem::not_found("performance"));
         }
-        let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+        let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
         (
-            Breadcrumb::performance_trail(say, &showing, &when),
-            format!("{}, {}", showing.event.facts.title, when.text),
+            Breadcrumb::performance_trail(say, &details, &when),
+            format!("{}, {}", details.event.facts.title, when.text),
         )
     } else {
         let name = desk.load_venue(id)?.facts.name.clone();
@@ -151,9 +151,9 @@ fn balance_rows(desk: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, O
     let mut rows = Vec::new();
     for order in orders {
         // Orders of another organizer's event at this venue stay private.
-        let Ok(showing) = desk.load_performance(order.performance) else { continue };
+        let Ok(details) = desk.load_performance(order.performance) else { continue };
         for balance in open_balances(desk, order) {
-            rows.push((OrderLabel::new(desk, order, &showing, balance.since_ms), balance));
+            rows.push((OrderLabel::new(desk, order, &details, balance.since_ms), balance));
         }
     }
     rows
@@ -164,28 +164,28 @@ async fn return_rows(desk: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLab
     let names = load_account_names(&desk.visit, accounts.into_iter()).await;
     let mut rows = Vec::new();
     for order in orders {
-        let Ok(showing) = desk.load_performance(order.performance) else { continue };
+        let Ok(details) = desk.load_performance(order.performance) else { continue };
         let history =
             OrderHistory { say: &desk.say, order, seats: &[], attendance: &[], calls: &[], names: &names };
         for (at_ms, remark) in order.remarks() {
             let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.deed else { continue };
             let text = describe_used_return(&desk.say, tickets, are_seats_freed);
             let text = format!("{text} {}", history.remark_details(remark));
-            rows.push((OrderLabel::new(desk, order, &showing, at_ms), text));
+            rows.push((OrderLabel::new(desk, order, &details, at_ms), text));
         }
     }
     rows
 }
 
 impl OrderLabel {
-    fn new(desk: &OrganizerContext, order: &Order, showing: &PerformanceDetails, at_ms: u64) -> Self {
-        let when = desk.say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    fn new(desk: &OrganizerContext, order: &Order, details: &PerformanceDetails, at_ms: u64) -> Self {
+        let when = desk.say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
         Self {
             href: desk.order_path(order.id),
             number: BookingNumber::from(order.id).to_string(),
             buyer: order.buyer.name.clone(),
-            performance: format!("{}, {}", showing.event.facts.title, when.text),
-            at: desk.say.format_time(at_ms, &showing.zone),
+            performance: format!("{}, {}", details.event.facts.title, when.text),
+            at: desk.say.format_time(at_ms, &details.zone),
         }
     }
 }

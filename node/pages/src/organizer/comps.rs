@@ -37,10 +37,10 @@ pub(super) async fn show_comp_form(
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
-    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let details = desk.load_performance(id)?;
+    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
     let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
-    desk.visit.render(&build_page(&desk, &showing, &hall, &filled))
+    desk.visit.render(&build_page(&desk, &details, &hall, &filled))
 }
 
 /// Books the tickets and redirects to their order.
@@ -50,8 +50,8 @@ pub(super) async fn submit_comps(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
-    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let details = desk.load_performance(id)?;
+    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
     let mut filled = FormState::from_submission(&posted);
     if let Some(body) = parse_selection(&desk, &hall, &mut filled) {
         let issued = async {
@@ -70,7 +70,7 @@ pub(super) async fn submit_comps(
             return Ok(redirect_to(&desk.order_path(order)));
         }
     }
-    desk.show_rejected_form(&filled, &build_page(&desk, &showing, &hall, &filled))
+    desk.show_rejected_form(&filled, &build_page(&desk, &details, &hall, &filled))
 }
 
 /// Returns the chosen seats as the API's JSON, or `None` after recording an error.
@@ -109,7 +109,7 @@ fn parse_selection(desk: &OrganizerContext, hall: &HallMap, filled: &mut FormSta
 
 fn build_page(
     desk: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     hall: &HallMap,
     filled: &FormState,
 ) -> CompsPage {
@@ -143,14 +143,14 @@ fn build_page(
     ];
     let form = FormView::new(
         say,
-        format!("/organizer/performances/{}/comps", showing.performance.id),
+        format!("/organizer/performances/{}/comps", details.performance.id),
         groups,
         filled,
     );
-    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     CompsPage {
         frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, showing, &when),
+        trail: Breadcrumb::performance_trail(say, details, &when),
         heading: say.t("comps-title"),
         problem: filled.problem_view(),
         form: form.with_submit_label(say.t("comps-issue")),

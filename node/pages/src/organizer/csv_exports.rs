@@ -258,17 +258,17 @@ fn build_rows(app: &App, orders: &[ExportedOrder], per: RowUnit) -> Result<Vec<R
     let mut rows = Vec::new();
     for exported in orders {
         // A performance with orders is never removed from the catalog.
-        let showing = app
+        let details = app
             .selling
             .performance_details_or_draft(exported.order.performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
         match per {
-            RowUnit::Order => rows.push(order_row(exported, &showing)),
+            RowUnit::Order => rows.push(order_row(exported, &details)),
             RowUnit::Ticket => {
-                let hall = app.selling.seat_map(&showing.performance)?;
+                let hall = app.selling.seat_map(&details.performance)?;
                 // An order has at most 200 tickets, so the index fits in a `u8`.
                 let tickets = (0..).zip(&exported.order.tickets);
-                rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &showing, &hall, nth, ticket)));
+                rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &details, &hall, nth, ticket)));
             }
         }
     }
@@ -276,20 +276,20 @@ fn build_rows(app: &App, orders: &[ExportedOrder], per: RowUnit) -> Result<Vec<R
 }
 
 /// Returns the first columns of both tables, from `order` to `buyer_email`.
-fn leading_cells(order: &Order, showing: &PerformanceDetails) -> Row {
+fn leading_cells(order: &Order, details: &PerformanceDetails) -> Row {
     vec![
         Cell::text(order.id.to_string()),
-        Cell::Timestamp(order.placed_at_ms, showing.zone.clone()),
+        Cell::Timestamp(order.placed_at_ms, details.zone.clone()),
         Cell::text(OrderView::new(order).status),
         Cell::text(order.performance.to_string()),
-        Cell::LocalTime(showing.performance.schedule.starts_at_ms, showing.zone.clone()),
+        Cell::LocalTime(details.performance.schedule.starts_at_ms, details.zone.clone()),
         Cell::text(&order.buyer.name),
         Cell::text(&order.buyer.email),
     ]
 }
 
 /// Returns the booking number, event title, channel and payment method.
-fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
+fn sale_cells(order: &Order, details: &PerformanceDetails) -> [Cell; 4] {
     let (channel, method) = if order.is_paid_at_counter() {
         let channel = if let Some(Actor::Reseller(_name)) = order.sold_by() {
             "reseller"
@@ -309,7 +309,7 @@ fn sale_cells(order: &Order, showing: &PerformanceDetails) -> [Cell; 4] {
     };
     let method = if order.total > 0 && order.amount_due() == 0 { "exchange_credit" } else { method };
     let number = BookingNumber::from(order.id).to_string();
-    [number.as_str(), showing.event.facts.title.as_str(), channel, method].map(Cell::text)
+    [number.as_str(), details.event.facts.title.as_str(), channel, method].map(Cell::text)
 }
 
 /// Returns the refunded amount, and the unpaid part of an invoice or bank transfer.
@@ -318,10 +318,10 @@ fn balance_cells(order: &Order) -> [Cell; 2] {
     [view.refunded, view.amount_due.unwrap_or(0)].map(|amount| Cell::Money(amount, order.currency))
 }
 
-fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
+fn order_row(exported: &ExportedOrder, details: &PerformanceDetails) -> Row {
     let order = &exported.order;
-    let mut row = leading_cells(order, showing);
-    row.extend(sale_cells(order, showing));
+    let mut row = leading_cells(order, details);
+    row.extend(sale_cells(order, details));
     row.extend(balance_cells(order));
     row.extend([
         Cell::Money(order.total, order.currency),
@@ -341,7 +341,7 @@ fn order_row(exported: &ExportedOrder, showing: &PerformanceDetails) -> Row {
 
 fn ticket_row(
     exported: &ExportedOrder,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     hall: &HallMap,
     nth: u8,
     ticket: &Ticket,
@@ -353,9 +353,9 @@ fn ticket_row(
         Some(Some((_ticket, at_ms))) => ("admitted", *at_ms),
         Some(None) => ("not_admitted", None),
     };
-    let derived = OrderView::new(order).ticket(nth.into(), &showing.performance, hall, None);
+    let derived = OrderView::new(order).ticket(nth.into(), &details.performance, hall, None);
     let category = hall.map.categories.get(usize::from(ticket.place.category));
-    let mut cells = leading_cells(order, showing);
+    let mut cells = leading_cells(order, details);
     cells.extend([
         Cell::text(id.to_string()),
         Cell::text(derived.status),
@@ -371,9 +371,9 @@ fn ticket_row(
         Cell::text(order.currency.code()),
         category.map_or(Cell::Empty, |category| Cell::text(&category.name)),
         Cell::text(attendance),
-        admitted_at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, showing.zone.clone())),
+        admitted_at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, details.zone.clone())),
     ]);
-    cells.extend(sale_cells(order, showing));
+    cells.extend(sale_cells(order, details));
     // The order's amounts appear only once, so that a column's sum is correct.
     cells.extend(if nth == 0 { balance_cells(order) } else { [Cell::Empty, Cell::Empty] });
     cells.extend(amount_cells(order, Some(nth.into())));

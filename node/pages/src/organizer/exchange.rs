@@ -44,10 +44,10 @@ pub(super) async fn show_exchange(
     Query(query): Query<ReviewQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
+    let (stored, details) = desk.load_order(id)?;
     use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = query.hold else {
-        return flow(&desk, &proved.order).show(&ExchangeChoices::parse(&uri, &[]), None);
+        return flow(&desk, &stored.order).show(&ExchangeChoices::parse(&uri, &[]), None);
     };
     let Some((hold_id, hold)) = find_open_hold(&desk, id, &named)? else {
         return Ok(redirect_to(&desk.order_path(id)));
@@ -59,7 +59,7 @@ pub(super) async fn show_exchange(
         hold: hold_id,
         review: ExchangeReview::new(&desk.visit, &hold, true)?.ok_or_else(Problem::hold_expired)?,
         payment_link: (hold.amount_due() > 0).then(|| desk.visit.absolute_url(&path)),
-        until: desk.say.format_time(hold.expires_at_ms, &showing.zone),
+        until: desk.say.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };
     desk.visit.render(&page)
@@ -75,10 +75,10 @@ pub(super) async fn submit_exchange(
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, _showing) = desk.load_order(id)?;
+    let (stored, _details) = desk.load_order(id)?;
     use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = find_field(&posted.form, "hold") else {
-        let steps = flow(&desk, &proved.order);
+        let steps = flow(&desk, &stored.order);
         return Box::pin(steps.submit(&uri, &headers, &posted)).await;
     };
     let (selling, back) = (&desk.visit.app.selling, desk.order_path(id));

@@ -148,14 +148,14 @@ pub(super) async fn undo_scan(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
+    let (stored, details) = desk.load_order(id)?;
     // As in the API, the door's records belong to the venue's organizer.
-    desk.load_venue(showing.venue.id)?;
+    desk.load_venue(details.venue.id)?;
     let ticket = posted.form.get("ticket").parse::<TicketId>().ok().filter(|ticket| ticket.order() == id);
     let scan = posted.form.get("scan").parse::<u128>().ok();
     let (ticket, scan) = ticket.zip(scan).ok_or_else(|| Problem::not_found("ticket"))?;
     let by = desk.grant.account.to_string();
-    let undo = ScanUndo { ticket, performance: proved.order.performance, key: Some(scan), by };
+    let undo = ScanUndo { ticket, performance: stored.order.performance, key: Some(scan), by };
     door::undo_scan(&desk.visit.app.replica, None, undo).await?;
     Ok(redirect_to(&desk.order_path(id)))
 }
@@ -167,14 +167,14 @@ pub(super) async fn show_order(
     storefront: StorefrontUrl,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
-    let order = &proved.order;
+    let (stored, details) = desk.load_order(id)?;
+    let order = &stored.order;
     let (say, view, door) = (&desk.say, OrderView::new(order), desk.visit.app.selling.door_status(order)?);
     let money = |amount| say.format_money(amount, order.currency);
-    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
-    let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
-    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let at = |at_ms: u64| say.format_time(at_ms, &showing.zone);
+    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
+    let (hall_name, venue) = (distinct_hall_name(&details), format_venue(&details));
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let at = |at_ms: u64| say.format_time(at_ms, &details.zone);
     let (note, attendance) = read_ledger(&desk.visit.app.replica, |ledger| {
         let mut attendance: Vec<TicketAttendance> = Vec::with_capacity(order.tickets.len());
         for (index, _ticket) in (0..).zip(&order.tickets) {
@@ -185,8 +185,8 @@ pub(super) async fn show_order(
     let names = load_account_names(&desk.visit, acting_accounts(order, &attendance).into_iter()).await;
     let letters = email_delivery::emails_for_order(&desk.visit.app.replica, order).await;
     let tickets = order.tickets.iter().enumerate().map(|(index, ticket)| {
-        let words = say.format_ticket_line(&hall, &showing.performance.sale, &ticket.place);
-        let status = view.ticket(index, &showing.performance, &hall, Some(&door)).status;
+        let words = say.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
+        let status = view.ticket(index, &details.performance, &hall, Some(&door)).status;
         TicketRow {
             place: words.place,
             kind: words.kind,
@@ -227,10 +227,10 @@ pub(super) async fn show_order(
     let can_edit = desk.grant.has(Permission::EditOrders);
     let page = OrderPage {
         frame: desk.order_page_layout(),
-        trail: desk.order_breadcrumbs(&showing, &when),
+        trail: desk.order_breadcrumbs(&details, &when),
         here: desk.order_path(id),
         number: BookingNumber::from(id).to_string(),
-        title: showing.event.facts.title.clone(),
+        title: details.event.facts.title.clone(),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         status: order_badge(say, order),
         placed: at(order.placed_at_ms),
@@ -251,13 +251,13 @@ pub(super) async fn show_order(
         balances: open_balances(&desk, order),
         documents: DocumentsSection::load(&desk.visit, order, desk.order_path(id))?,
         documents_href: (!desk.is_support_agent())
-            .then(|| format!("/organizer/venues/{}/documents", showing.venue.id)),
+            .then(|| format!("/organizer/venues/{}/documents", details.venue.id)),
         door_note: note.text,
         history: history.entries().into_iter().map(|entry| (at(entry.at_ms), entry)).collect(),
         can_undo_scans: !desk.is_support_agent()
             && can_edit
-            && desk.is_allowed(Permission::EditOrders, Resource::Venue(showing.venue.id)),
-        receipt: proved.receipt.as_ref().map(|receipt| receipt.index.to_string()),
+            && desk.is_allowed(Permission::EditOrders, Resource::Venue(details.venue.id)),
+        receipt: stored.receipt.as_ref().map(|receipt| receipt.index.to_string()),
         refund_href: (can_refund(order) && desk.grant.has(Permission::Refund))
             .then(|| format!("{}/refund", desk.order_path(id))),
         buyer_href: (can_edit && order.status == OrderStatus::Booked)

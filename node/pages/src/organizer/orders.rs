@@ -106,7 +106,7 @@ pub(super) async fn list_performance_orders(
     page: Pagination,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let details = desk.load_performance(id)?;
     if let Some(order) = resolve_order_number(&desk, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
@@ -114,10 +114,10 @@ pub(super) async fn list_performance_orders(
     let selling = &desk.visit.app.selling;
     let found = selling.orders_of_performance(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let say = &desk.say;
-    let event = &showing.event;
+    let event = &details.event;
     let here = format!("/organizer/performances/{id}");
-    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let trail = Breadcrumb::performance_trail(say, &showing, &when);
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let trail = Breadcrumb::performance_trail(say, &details, &when);
     let lead = format!("{}, {}", event.facts.title, when.text);
     let page = build_page(&desk, &found, trail, lead, format!("{here}/orders"), q, false);
     desk.visit.render(&page)

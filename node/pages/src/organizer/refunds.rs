@@ -88,19 +88,19 @@ pub(super) async fn show_refund_form(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
+    let (stored, details) = desk.load_order(id)?;
     let mut filled = FormState::from_fields(FormValues::from_query(&uri));
     let fields = &mut filled.fields;
     if !fields.contains("what") {
-        let all = cancellable_tickets(&proved.order);
+        let all = cancellable_tickets(&stored.order);
         for index in &all {
-            fields.push("ticket", ticket_id(&proved.order, *index).to_string());
+            fields.push("ticket", ticket_id(&stored.order, *index).to_string());
         }
         fields.push("what", if all.is_empty() { "amount" } else { "all" });
     }
     let is_review = fields.contains("review");
-    let selection = if is_review { parse_refund_form(&desk, &proved.order, &mut filled) } else { None };
-    let page = build_page(&desk, &proved.order, &showing, &filled, selection.as_ref())?;
+    let selection = if is_review { parse_refund_form(&desk, &stored.order, &mut filled) } else { None };
+    let page = build_page(&desk, &stored.order, &details, &filled, selection.as_ref())?;
     if filled.faulty.is_empty() { desk.visit.render(&page) } else { desk.show_rejected_form(&filled, &page) }
 }
 
@@ -111,8 +111,8 @@ pub(super) async fn issue_refund(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
-    let order = &proved.order;
+    let (stored, details) = desk.load_order(id)?;
+    let order = &stored.order;
     if desk.visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&desk.order_path(id)));
     }
@@ -121,11 +121,11 @@ pub(super) async fn issue_refund(
         filled.fields.push("ticket", ticket);
     }
     let Some(selection) = parse_refund_form(&desk, order, &mut filled) else {
-        return desk.show_rejected_form(&filled, &build_page(&desk, order, &showing, &filled, None)?);
+        return desk.show_rejected_form(&filled, &build_page(&desk, order, &details, &filled, None)?);
     };
     // If the amount changed after the review, show the review again.
     if filled.fields.get("expected").parse() != Ok(refund_amount(&desk, order, &selection)) {
-        let page = build_page(&desk, order, &showing, &filled, Some(&selection))?;
+        let page = build_page(&desk, order, &details, &filled, Some(&selection))?;
         return desk.visit.render_with_status(StatusCode::CONFLICT, &page);
     }
     let (context, key, reason) =
@@ -149,7 +149,7 @@ pub(super) async fn issue_refund(
     };
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&desk.order_path(id))),
-        None => desk.show_rejected_form(&filled, &build_page(&desk, order, &showing, &filled, None)?),
+        None => desk.show_rejected_form(&filled, &build_page(&desk, order, &details, &filled, None)?),
     }
 }
 
@@ -276,20 +276,20 @@ fn build_review(
 fn build_page(
     desk: &OrganizerContext,
     order: &Order,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     filled: &FormState,
     selection: Option<&RefundSelection>,
 ) -> Result<RefundPage, Problem> {
     let FormState { fields, faulty, .. } = filled;
     let say = &desk.say;
-    let hall = desk.visit.app.selling.seat_map(&showing.performance)?;
+    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
     let named = fields.get_all("ticket");
     let used = read_ledger(&desk.visit.app.replica, |ledger| ledger.used_tickets(order))?;
     let tickets: Vec<TicketCheckbox> = cancellable_tickets(order)
         .into_iter()
         .map(|index| {
             let (id, ticket) = (ticket_id(order, index).to_string(), &order.tickets[index]);
-            let words = say.format_ticket_line(&hall, &showing.performance.sale, &ticket.place);
+            let words = say.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
             TicketCheckbox {
                 is_chosen: named.contains(&id),
                 is_used: used.contains(&index),
@@ -300,9 +300,9 @@ fn build_page(
         })
         .collect();
     let review = selection.map(|selection| build_review(desk, order, &tickets, selection));
-    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let here = desk.order_path(order.id);
-    let mut trail = desk.order_breadcrumbs(showing, &when);
+    let mut trail = desk.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(here.clone(), say.t("org-order")));
     let names = ["what", "ticket", "amount", "reason"];
     let faults = names.into_iter().filter_map(|name| Some((name, faulty.message_for(name, say)?)));

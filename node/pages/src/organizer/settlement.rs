@@ -96,11 +96,11 @@ pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenB
         let key = if order.awaits_transfer() { "bank-transfer-awaited" } else { "bank-transfer-ended" };
         let mut open =
             balance("bank_transfer", key, order.total, order.placed_at_ms, &[DebtAction::InvoicePaid(None)]);
-        if let (Some(due), Some(showing)) =
+        if let (Some(due), Some(details)) =
             (order.transfer_due(), desk.visit.app.selling.performance_details(order.performance))
         {
             open.description =
-                say.with("bank-transfer-due", "due", &say.format_time(due.due_at_ms, &showing.zone).text);
+                say.with("bank-transfer-due", "due", &say.format_time(due.due_at_ms, &details.zone).text);
         }
         balances.push(open);
     }
@@ -114,9 +114,9 @@ pub(super) async fn show_settlement_form(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
+    let (stored, details) = desk.load_order(id)?;
     let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&desk.order_path(id))) };
-    let page = build_page(&desk, &proved.order, &showing, action, &FormState::default());
+    let page = build_page(&desk, &stored.order, &details, action, &FormState::default());
     if page.balance.is_some() { desk.visit.render(&page) } else { Ok(redirect_to(&desk.order_path(id))) }
 }
 
@@ -128,8 +128,8 @@ pub(super) async fn submit_settlement(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
-    let order = &proved.order;
+    let (stored, details) = desk.load_order(id)?;
+    let order = &stored.order;
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
     let mut filled = FormState::from_submission(&posted);
     if let Some(action) = parse_form(order, chosen, &mut filled) {
@@ -140,7 +140,7 @@ pub(super) async fn submit_settlement(
             return Ok(redirect_to(&desk.order_path(id)));
         }
     }
-    desk.show_rejected_form(&filled, &build_page(&desk, order, &showing, chosen, &filled))
+    desk.show_rejected_form(&filled, &build_page(&desk, order, &details, chosen, &filled))
 }
 
 fn settlement_path(desk: &OrganizerContext, order: OrderId, action: DebtAction) -> String {
@@ -196,7 +196,7 @@ fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> 
 fn build_page(
     desk: &OrganizerContext,
     order: &Order,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     action: DebtAction,
     filled: &FormState,
 ) -> SettlementPage {
@@ -216,8 +216,8 @@ fn build_page(
     };
     let groups = vec![FieldGroup::new(String::new(), fields)];
     let form = FormView::new(say, settlement_path(desk, order.id, action), groups, filled);
-    let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let mut trail = desk.order_breadcrumbs(showing, &when);
+    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let mut trail = desk.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(desk.order_path(order.id), say.t("org-order")));
     SettlementPage {
         frame: desk.order_page_layout(),

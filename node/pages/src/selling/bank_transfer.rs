@@ -33,14 +33,14 @@ impl BankTransferChoice {
     /// Returns `None` if the performance does not offer bank transfers, or starts too soon.
     pub(super) fn new(
         visit: &PageContext,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
         is_allowed: bool,
         is_chosen: bool,
     ) -> Option<Self> {
-        let (performance, now_ms, texts) = (&showing.performance, visit.app.now_ms(), visit.texts());
+        let (performance, now_ms, texts) = (&details.performance, visit.app.now_ms(), visit.texts());
         let due_at_ms =
             performance.rules().pay_later.as_ref()?.due_at_ms(now_ms, performance.schedule.starts_at_ms)?;
-        let due = texts.format_time(due_at_ms, &showing.zone, now_ms);
+        let due = texts.format_time(due_at_ms, &details.zone, now_ms);
         Some(Self { hint: texts.with("bank-transfer-choose-words", "due", due.text), is_allowed, is_chosen })
     }
 }
@@ -51,11 +51,11 @@ impl BankTransferSection {
         visit: &PageContext,
         order: &Order,
         role: OrderRole,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
     ) -> Option<Self> {
         let (due, texts) = (order.transfer_due()?, visit.texts());
         let amount = texts.money(order.total, order.currency);
-        let due_at = texts.format_time(due.due_at_ms, &showing.zone, visit.app.now_ms());
+        let due_at = texts.format_time(due.due_at_ms, &details.zone, visit.app.now_ms());
         Some(Self {
             request: texts.with2("bank-transfer-request", "amount", amount, "due", due_at.text),
             instructions: due.instructions.to_owned(),

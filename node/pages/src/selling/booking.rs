@@ -211,7 +211,7 @@ pub(crate) async fn show_booking(
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         return Ok(response);
     }
-    let (proved, standing) = match load_visible_order(&visit, id) {
+    let (stored, role) = match load_visible_order(&visit, id) {
         Ok(found) => found,
         Err(problem) => return show_completion(&visit, id)?.ok_or(problem),
     };
@@ -223,8 +223,8 @@ pub(crate) async fn show_booking(
         (true, true) => NavigationSource::Back,
         (true, false) => NavigationSource::Usual,
     };
-    let mut page = build_page(&visit, &proved, standing, None, arrival)?;
-    let has_cancelled = proved.order.tickets.iter().any(|ticket| ticket.status == TicketStatus::Cancelled);
+    let mut page = build_page(&visit, &stored, role, None, arrival)?;
+    let has_cancelled = stored.order.tickets.iter().any(|ticket| ticket.status == TicketStatus::Cancelled);
     let texts = visit.texts();
     page.result = match notice.as_str() {
         "canceled" if has_cancelled => {
@@ -236,7 +236,7 @@ pub(crate) async fn show_booking(
         _other => None,
     };
     let mut response = visit.render(&page)?;
-    let cookie = remembered_bookings::remember(&visit, &proved.order);
+    let cookie = remembered_bookings::remember(&visit, &stored.order);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
 }
@@ -247,8 +247,8 @@ pub(crate) fn show_booking_with_problem(
     id: OrderId,
     problem: &Problem,
 ) -> Result<Response, Problem> {
-    let (proved, standing) = load_visible_order(visit, id)?;
-    let page = build_page(visit, &proved, standing, Some(problem), NavigationSource::Usual)?;
+    let (stored, role) = load_visible_order(visit, id)?;
+    let page = build_page(visit, &stored, role, Some(problem), NavigationSource::Usual)?;
     visit.render_with_status(problem.status(), &page)
 }
 
@@ -262,28 +262,28 @@ pub(crate) fn load_visible_order(
 
 fn build_page(
     visit: &PageContext,
-    proved: &OrderWithReceipt,
-    standing: OrderRole,
+    stored: &OrderWithReceipt,
+    role: OrderRole,
     problem: Option<&Problem>,
     arrival: NavigationSource,
 ) -> Result<BookingPage, Problem> {
-    let (order, view) = (&proved.order, OrderView::new(&proved.order));
+    let (order, view) = (&stored.order, OrderView::new(&stored.order));
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
-    let showing =
+    let details =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
-    let hall = selling.seat_map(&showing.performance)?;
-    let is_guest = order.buyer.account.is_none() && standing == OrderRole::Buyer;
-    let hall_name = distinct_hall_name(&showing);
-    let venue = format_venue(&showing);
-    let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
+    let hall = selling.seat_map(&details.performance)?;
+    let is_guest = order.buyer.account.is_none() && role == OrderRole::Buyer;
+    let hall_name = distinct_hall_name(&details);
+    let venue = format_venue(&details);
+    let when = |at_ms| texts.format_time(at_ms, &details.zone, now_ms);
     // Tell buyers who ordered before the performance was rescheduled.
-    let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
-    let is_off = showing.performance.status == PerformanceStatus::Cancelled;
+    let moved_from_ms = details.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+    let is_off = details.performance.status == PerformanceStatus::Cancelled;
     let door = selling.door_status(order)?;
-    let can_cancel = cancellable_tickets(order, standing, &door, now_ms).is_ok();
+    let can_cancel = cancellable_tickets(order, role, &door, now_ms).is_ok();
     let here = format!("/bookings/{}", order.id);
-    let tickets = ticket_views(visit, order, &door, &showing, &hall);
+    let tickets = ticket_views(visit, order, &door, &details, &hall);
     let hold_is_open = can_retry_payment(visit, order)?;
     let payment_notice = build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back);
     Ok(BookingPage {
@@ -293,43 +293,43 @@ fn build_page(
         number: BookingNumber::from(order.id).to_string(),
         headline: texts.t(headline_key(order)),
         status: order_status_badge(texts, order),
-        title: title_with_formats(texts, &showing),
-        when: when(showing.performance.schedule.starts_at_ms),
+        title: title_with_formats(texts, &details),
+        when: when(details.performance.schedule.starts_at_ms),
         moved: moved_from_ms
             .filter(|_from| !is_off)
-            .map(|from_ms| build_reschedule_notice(visit, order, standing, can_cancel, when(from_ms).text))
+            .map(|from_ms| build_reschedule_notice(visit, order, role, can_cancel, when(from_ms).text))
             .transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        street: showing.venue.facts.address.clone(),
-        map_link: directions_url(&showing.venue.facts),
-        doors: format_door_time(texts, &showing).filter(|_doors| !is_off),
-        cancellation_reason: is_off.then(|| showing.performance.cancelled_because.clone()),
+        street: details.venue.facts.address.clone(),
+        map_link: directions_url(&details.venue.facts),
+        doors: format_door_time(texts, &details).filter(|_doors| !is_off),
+        cancellation_reason: is_off.then(|| details.performance.cancelled_because.clone()),
         result: None,
-        confirmation: Confirmation::new(visit, order, standing).filter(|_thanks| !is_off),
+        confirmation: Confirmation::new(visit, order, role).filter(|_thanks| !is_off),
         problem: problem.map(ProblemView::new),
         hold: order.hold.to_string(),
         hold_is_open,
         notices: payment_notice.into_iter().chain(build_balance_notices(texts, order)).collect(),
-        bank_transfer: BankTransferSection::for_order(visit, order, standing, &showing),
+        bank_transfer: BankTransferSection::for_order(visit, order, role, &details),
         goes_on: arrival == NavigationSource::Onward,
         seller: order.choice.seller.clone(),
-        brand: selling.seller_presentation(&showing.event).brand,
+        brand: selling.seller_presentation(&details.event).brand,
         is_pending: needs_auto_refresh(order),
         payment: view.payment_status,
         guest_link: is_guest.then(|| format!("{here}?key={}", guest_tokens::encode(order.secret))),
         has_valid: tickets.iter().any(|ticket| ticket.qr.is_some()),
         keep_until_ms: if tickets.iter().any(|ticket| ticket.qr.is_some()) {
-            showing.performance.schedule.ticket_expiry_ms()
+            details.performance.schedule.ticket_expiry_ms()
         } else {
             0
         },
         has_offer: tickets.iter().any(TicketView::has_pending_transfer),
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
-        can_exchange: standing == OrderRole::Buyer
+        can_exchange: role == OrderRole::Buyer
             && !exchangeable_tickets(visit, order, Party::Buyer)?.is_empty(),
         exchanges: ExchangeLink::for_booking(visit, order),
-        consent: consent::build_notice(visit, order, standing, &showing),
+        consent: consent::build_notice(visit, order, role, &details),
         documents: DocumentsSection::load(visit, order, here.clone())?,
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
@@ -350,7 +350,7 @@ fn build_page(
 fn build_reschedule_notice(
     visit: &PageContext,
     order: &Order,
-    standing: OrderRole,
+    role: OrderRole,
     can_cancel: bool,
     before: String,
 ) -> Result<RescheduleNotice, Problem> {
@@ -365,10 +365,10 @@ fn build_reschedule_notice(
         terms.and_then(|terms| terms.last_rescheduling()).map_or(u64::MAX, |moved| moved.bought_before_ms);
     let has_own = order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none());
     let has_said = order.valid_tickets().any(|(_index, ticket)| ticket.comes_ms == moved_ms);
-    let is_buyer = standing == OrderRole::Buyer;
+    let is_buyer = role == OrderRole::Buyer;
     let can_say = is_buyer && !has_said && has_own;
     let is_noted = visit.app.replica.group().level() >= levels::HOLDER_NOTIFICATIONS;
-    let zone = visit.app.selling.performance_details_or_draft(order.performance).map(|showing| showing.zone);
+    let zone = visit.app.selling.performance_details_or_draft(order.performance).map(|details| details.zone);
     let when = |at_ms| texts.format_time(at_ms, zone.as_ref().unwrap_or(&TimeZone::UTC), now_ms);
     Ok(RescheduleNotice {
         words: format!("{moved} {}", format_order_refund_terms(texts, order, when, now_ms)),
@@ -499,16 +499,16 @@ fn ticket_views(
     visit: &PageContext,
     order: &Order,
     door: &DoorStatus,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     hall: &HallMap,
 ) -> Vec<TicketView> {
-    let (texts, selling, asker) = (visit.texts(), &visit.app.selling, visit.credentials());
+    let (texts, selling, credentials) = (visit.texts(), &visit.app.selling, visit.credentials());
     let view = OrderView::new(order);
     let views = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
         let id = order.id.ticket(index);
-        let code = selling.ticket_code(order, index, &showing.performance, &asker);
-        let words = format_line_item(texts, hall, &showing.performance.sale, &ticket.place);
-        let hand = selling.ticket_role(order, index, &asker);
+        let code = selling.ticket_code(order, index, &details.performance, &credentials);
+        let words = format_line_item(texts, hall, &details.performance.sale, &ticket.place);
+        let role = selling.ticket_role(order, index, &credentials);
         let base = format!("/bookings/{}/tickets/{index}", order.id);
         let passing = TransferControls::new(visit, order, (index, ticket), door, &base);
         let position = usize::from(index);
@@ -523,12 +523,12 @@ fn ticket_views(
         let shows_offer = passing.as_ref().is_some_and(|passing| passing.offered.is_some());
         TicketView {
             id: id.to_string(),
-            status: view.ticket(position, &showing.performance, hall, Some(door)).status,
+            status: view.ticket(position, &details.performance, hall, Some(door)).status,
             place: seat_details(texts, hall, ticket.place.place),
             kind: words.kind,
             price: texts.money(ticket.place.price, order.currency),
             qr: code.map(|code| render_qr_svg(&code)),
-            whose: describe_recipient(texts, ticket, hand).filter(|_whose| !shows_offer),
+            whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
             restriction,
             passing,
         }

@@ -71,13 +71,13 @@ pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Resul
     let remembered = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
     let mut all: Vec<BookingCard> = Vec::new();
     if let Some(account) = account {
-        all.extend(found.orders.iter().flat_map(|proved| cards_for_order(&visit, &proved.order, account)));
+        all.extend(found.orders.iter().flat_map(|stored| cards_for_order(&visit, &stored.order, account)));
     }
     for (order, _receipt) in &remembered.orders {
         let is_in_account = account.is_some() && order.buyer.account == account;
         if visit.remembered.grants_access(order) && !is_in_account {
-            let showing = app.selling.performance_details_or_draft(order.performance);
-            all.extend(showing.map(|showing| BookingCard::from_order(&visit, order, &showing)));
+            let details = app.selling.performance_details_or_draft(order.performance);
+            all.extend(details.map(|details| BookingCard::from_order(&visit, order, &details)));
         }
     }
     let since_ms = app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
@@ -98,28 +98,28 @@ pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Resul
 
 /// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.
 fn cards_for_order(visit: &PageContext, order: &Order, account: AccountId) -> Vec<BookingCard> {
-    let Some(showing) = visit.app.selling.performance_details_or_draft(order.performance) else {
+    let Some(details) = visit.app.selling.performance_details_or_draft(order.performance) else {
         return Vec::new();
     };
     let bought =
-        (order.buyer.account == Some(account)).then(|| BookingCard::from_order(visit, order, &showing));
+        (order.buyer.account == Some(account)).then(|| BookingCard::from_order(visit, order, &details));
     let given = tickets_transferred_to(order, account)
-        .filter_map(|index| BookingCard::from_transfer(visit, order, index, &showing));
+        .filter_map(|index| BookingCard::from_transfer(visit, order, index, &details));
     bought.into_iter().chain(given).collect()
 }
 
 impl BookingCard {
-    fn from_order(visit: &PageContext, order: &Order, showing: &PerformanceDetails) -> Self {
+    fn from_order(visit: &PageContext, order: &Order, details: &PerformanceDetails) -> Self {
         let texts = visit.texts();
         Self {
             href: format!("/bookings/{}", order.id),
-            title: showing.event.facts.title.clone(),
-            when: format_start_time(visit, showing),
-            venue: format_venue(showing),
+            title: details.event.facts.title.clone(),
+            when: format_start_time(visit, details),
+            venue: format_venue(details),
             tickets: texts.count("tickets", OrderView::new(order).ticket_count),
             status: order_status_badge(texts, order),
             total: texts.money(OrderView::new(order).current_total, order.currency),
-            starts_at_ms: showing.performance.schedule.starts_at_ms,
+            starts_at_ms: details.performance.schedule.starts_at_ms,
             is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,
         }
     }
@@ -128,7 +128,7 @@ impl BookingCard {
         visit: &PageContext,
         order: &Order,
         index: u8,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
     ) -> Option<Self> {
         let texts = visit.texts();
         let ticket = order.tickets.get(usize::from(index))?;
@@ -137,9 +137,9 @@ impl BookingCard {
         let from = &ticket.gift.as_ref()?.from.name;
         Some(Self {
             href: format!("/tickets/{}", order.id.ticket(index)),
-            title: showing.event.facts.title.clone(),
-            when: format_start_time(visit, showing),
-            venue: format_venue(showing),
+            title: details.event.facts.title.clone(),
+            when: format_start_time(visit, details),
+            venue: format_venue(details),
             tickets: if from.is_empty() {
                 texts.t("given-to-you").into_owned()
             } else {
@@ -147,12 +147,12 @@ impl BookingCard {
             },
             status: ticket_status_badge(texts, order, usize::from(index), &door),
             total: String::new(),
-            starts_at_ms: showing.performance.schedule.starts_at_ms,
+            starts_at_ms: details.performance.schedule.starts_at_ms,
             is_live: ticket.status != TicketStatus::Cancelled,
         })
     }
 }
 
-fn format_start_time(visit: &PageContext, showing: &PerformanceDetails) -> FormattedTime {
-    visit.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, visit.app.now_ms())
+fn format_start_time(visit: &PageContext, details: &PerformanceDetails) -> FormattedTime {
+    visit.texts().format_time(details.performance.schedule.starts_at_ms, &details.zone, visit.app.now_ms())
 }

@@ -124,15 +124,15 @@ fn build_page(
     chosen: TicketSelection<'_>,
     problem: Option<&Problem>,
 ) -> Result<CancelPage, Problem> {
-    let (ref order, standing) =
+    let (ref order, role) =
         use_cases::authorize_order(&visit.context(), id, ActingAs::Either, &[Permission::Refund])?;
     let selling = &visit.app.selling;
-    let showing =
+    let details =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
-    let hall = selling.seat_map(&showing.performance)?;
+    let hall = selling.seat_map(&details.performance)?;
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
-    let (door, party) = (selling.door_status(order)?, standing.cancelling_party());
-    let cancellable = cancellable_tickets(order, standing, &door, now_ms)?;
+    let (door, party) = (selling.door_status(order)?, role.cancelling_party());
+    let cancellable = cancellable_tickets(order, role, &door, now_ms)?;
     let (mut lines, mut excluded, mut indices) = (Vec::new(), Vec::new(), Vec::new());
     for (index, ticket) in order.valid_tickets() {
         // An order has at most 200 tickets, so the index fits in a `u8`.
@@ -140,9 +140,9 @@ fn build_page(
         if matches!(chosen, TicketSelection::Named(named) if !named.contains(&ticket_id)) {
             continue;
         }
-        let words = format_line_item(texts, &hall, &showing.performance.sale, &ticket.place);
+        let words = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
         if !cancellable.contains(&index) {
-            let prohibition = check_cancellation(order, standing, &door, index).err();
+            let prohibition = check_cancellation(order, role, &door, index).err();
             let reason = prohibition.and_then(|prohibition| describe_restriction(texts, prohibition));
             excluded.extend(reason.map(|reason| ExcludedTicket { place: words.place, reason }));
             continue;
@@ -188,7 +188,7 @@ fn build_page(
     };
     Ok(CancelPage {
         frame: visit.layout(NavItem::Bookings),
-        title: showing.event.facts.title.clone(),
+        title: details.event.facts.title.clone(),
         back: format!("/bookings/{id}"),
         action: format!("/bookings/{id}/cancel"),
         problem: problem.map(ProblemView::new),
@@ -197,7 +197,7 @@ fn build_page(
         policy: format_order_refund_terms(
             texts,
             order,
-            |at_ms| texts.format_time(at_ms, &showing.zone, now_ms),
+            |at_ms| texts.format_time(at_ms, &details.zone, now_ms),
             now_ms,
         ),
         excluded,

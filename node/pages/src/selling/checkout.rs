@@ -191,18 +191,18 @@ fn find_performance(visit: &PageContext, hold: &Hold) -> Result<Arc<Performance>
 
 /// Shows the page for an expired hold, with a link back to its performance.
 fn show_hold_expired(visit: &PageContext, performance: PerformanceId) -> Result<Response, Problem> {
-    let showing = visit.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
+    let details = visit.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
     let page = HoldExpiredPage {
         frame: visit.layout(NavItem::Events),
         performance,
-        event_href: format!("/events/{}", showing.event.id),
-        title: showing.event.facts.title.clone(),
+        event_href: format!("/events/{}", details.event.id),
+        title: details.event.facts.title.clone(),
         when: visit.texts().format_time(
-            showing.performance.schedule.starts_at_ms,
-            &showing.zone,
+            details.performance.schedule.starts_at_ms,
+            &details.zone,
             visit.app.now_ms(),
         ),
-        venue: format_venue(&showing),
+        venue: format_venue(&details),
     };
     visit.render_with_status(StatusCode::GONE, &page)
 }
@@ -229,10 +229,10 @@ async fn build_page(
 ) -> Result<CheckoutPage, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
-    let showing =
+    let details =
         selling.performance_details(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
-    let hall = selling.seat_map(&showing.performance)?;
-    let sale = &showing.performance.sale;
+    let hall = selling.seat_map(&details.performance)?;
+    let sale = &details.performance.sale;
     let account = visit.load_account().await?;
     let is_verified = account.as_ref().is_some_and(|account| account.address.is_proved);
     let account = account.map(|account| AccountView {
@@ -241,21 +241,21 @@ async fn build_page(
     });
     // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
     let deadline_ms = if hold.expires_at_ms > now_ms + sale.pace.hold_ms + sale.pace.extension_ms {
-        offer_deadline_ms(hold, showing.performance.schedule.starts_at_ms, now_ms)
+        offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms)
     } else {
         hold.expires_at_ms
     };
     let left_ms = deadline_ms.saturating_sub(now_ms);
-    let hall_name = distinct_hall_name(&showing);
-    let venue = format_venue(&showing);
+    let hall_name = distinct_hall_name(&details);
+    let venue = format_venue(&details);
     let total = texts.money(hold.amount_due(), sale.currency);
     let seats = held_seats(hold, &hall, &sale.concessions);
     let (payment_account, seller) = selling.connected_seller(hold.performance).unzip();
-    let brand = selling.seller_presentation(&showing.event).brand;
+    let brand = selling.seller_presentation(&details.event).brand;
     // Without a connected account, the operator is the seller.
     let selling_brand = brand.as_ref().filter(|_brand| payment_account.is_some());
     let terms_href = selling_brand.map_or_else(|| "/terms".to_owned(), Brand::path);
-    let questions = showing.performance.rules().questions.iter();
+    let questions = details.performance.rules().questions.iter();
     let questions = questions.map(|question| QuestionView::new(question, form, &feedback)).collect();
     Ok(CheckoutPage {
         frame: visit.layout(NavItem::Events),
@@ -263,21 +263,21 @@ async fn build_page(
         performance: hold.performance,
         seats: serde_json::json!(seats).to_string(),
         order_button: texts.with(
-            order_button_key(&showing.venue.facts.country, texts.language()),
+            order_button_key(&details.venue.facts.country, texts.language()),
             "amount",
             &total,
         ),
-        title: title_with_formats(texts, &showing),
-        when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
+        title: title_with_formats(texts, &details),
+        when: texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         exchange: ExchangeReview::new(visit, hold, false)?,
-        choices: ChoicesView::new(visit, hold, &showing.performance, &hall, form, &feedback)?,
+        choices: ChoicesView::new(visit, hold, &details.performance, &hall, form, &feedback)?,
         summary: OrderSummary::new(texts, hold_lines(hold), hold.total(), sale.currency),
         expected_total: hold.total(),
         is_free: hold.amount_due() == 0,
         left_ms,
         left_words: format_countdown(left_ms),
-        until: format_hold_deadline(texts, deadline_ms, &showing, now_ms),
+        until: format_hold_deadline(texts, deadline_ms, &details, now_ms),
         can_extend: !hold.extended && sale.pace.extension_ms > 0,
         extension_words: texts.duration(sale.pace.extension_ms),
         account,
@@ -288,18 +288,18 @@ async fn build_page(
         questions,
         billing_address: form.field("billing_address").to_owned(),
         billing_fault: feedback.fault_at("billing_address"),
-        consent_label: super::consent::checkbox_label(visit, &showing),
+        consent_label: super::consent::checkbox_label(visit, &details),
         has_consent: form.marketing_consent == "yes",
         form: visit.app.outbox.payment_form(
             selling.gateway_name(),
             Money { amount: hold.amount_due(), currency: sale.currency },
         ),
-        bank_transfer: BankTransferChoice::new(visit, &showing, is_verified, form.is_paid_later()),
+        bank_transfer: BankTransferChoice::new(visit, &details, is_verified, form.is_paid_later()),
         payment_account,
         seller: seller.unwrap_or_else(|| selling.seller_name()),
         terms_href,
         brand,
-        policy: cancellation_policy_text(texts, &showing, now_ms),
+        policy: cancellation_policy_text(texts, &details, now_ms),
         needs_review: feedback.needs_review,
         problem: feedback.notice,
         request: random_token(),
@@ -327,19 +327,19 @@ fn order_button_key(country: &str, language: Language) -> &'static str {
 fn format_hold_deadline(
     texts: Texts,
     at_ms: u64,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     now_ms: u64,
 ) -> FormattedTime {
-    let when = texts.format_time(at_ms, &showing.zone, now_ms);
+    let when = texts.format_time(at_ms, &details.zone, now_ms);
     FormattedTime { text: format!("{} {}", when.time, when.zone), ..when }
 }
 
 /// Formats the cancellation policy shown before purchase.
-fn cancellation_policy_text(texts: Texts, showing: &PerformanceDetails, now_ms: u64) -> String {
-    let performance = &showing.performance;
+fn cancellation_policy_text(texts: Texts, details: &PerformanceDetails, now_ms: u64) -> String {
+    let performance = &details.performance;
     let policy = performance.sale.refund;
     let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
-    let until = texts.format_time(until_ms, &showing.zone, now_ms);
+    let until = texts.format_time(until_ms, &details.zone, now_ms);
     format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
 }
 

@@ -18,9 +18,9 @@ pub(super) struct ConsentNotice {
 }
 
 /// Returns the label of the checkbox, or `None` if the group's feature level cannot store consent.
-pub(super) fn checkbox_label(visit: &PageContext, showing: &PerformanceDetails) -> Option<String> {
+pub(super) fn checkbox_label(visit: &PageContext, details: &PerformanceDetails) -> Option<String> {
     let is_offered = visit.app.replica.group().level() >= levels::ORGANIZATIONS;
-    is_offered.then(|| visit.texts().with("consent-checkbox", "organization", sender_name(visit, showing)))
+    is_offered.then(|| visit.texts().with("consent-checkbox", "organization", sender_name(visit, details)))
 }
 
 /// Returns `None` if the visitor is not the buyer, or the order stores no choice.
@@ -28,18 +28,18 @@ pub(super) fn build_notice(
     visit: &PageContext,
     order: &Order,
     role: OrderRole,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
 ) -> Option<ConsentNotice> {
     let choice = order.choice.marketing.filter(|_choice| role == OrderRole::Buyer)?;
     let key = if choice.is_granted { "consent-notice-granted" } else { "consent-notice-withdrawn" };
-    let text = visit.texts().with(key, "organization", sender_name(visit, showing));
+    let text = visit.texts().with(key, "organization", sender_name(visit, details));
     Some(ConsentNotice { text, can_withdraw: choice.is_granted })
 }
 
-fn sender_name(visit: &PageContext, showing: &PerformanceDetails) -> String {
-    let name = visit.app.selling.marketing_sender(showing.performance.id);
+fn sender_name(visit: &PageContext, details: &PerformanceDetails) -> String {
+    let name = visit.app.selling.marketing_sender(details.performance.id);
     if name.is_empty() {
-        visit.texts().with("consent-organizer-of", "event", &showing.event.facts.title)
+        visit.texts().with("consent-organizer-of", "event", &details.event.facts.title)
     } else {
         name
     }

@@ -90,18 +90,18 @@ impl TicketGroup {
         seats: impl Iterator<Item = &'s PricedSeat>,
     ) -> Result<Self, Problem> {
         let (selling, texts) = (&visit.app.selling, visit.texts());
-        let showing = selling.performance_details_or_draft(performance);
-        let showing = showing.ok_or_else(|| Problem::not_found("performance"))?;
-        let hall = selling.seat_map(&showing.performance)?;
+        let details = selling.performance_details_or_draft(performance);
+        let details = details.ok_or_else(|| Problem::not_found("performance"))?;
+        let hall = selling.seat_map(&details.performance)?;
         Ok(Self {
             heading: texts.t(heading).into_owned(),
             when: texts.format_time(
-                showing.performance.schedule.starts_at_ms,
-                &showing.zone,
+                details.performance.schedule.starts_at_ms,
+                &details.zone,
                 visit.app.now_ms(),
             ),
             tickets: seats
-                .map(|seat| format_line_item(texts, &hall, &showing.performance.sale, seat))
+                .map(|seat| format_line_item(texts, &hall, &details.performance.sale, seat))
                 .collect(),
         })
     }

@@ -204,22 +204,22 @@ fn build_page(
 ) -> Result<PerformancePage, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
-    let showing = selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
-    let hall = selling.seat_map(&showing.performance)?;
-    let Performance { schedule, sale, .. } = &*showing.performance;
-    let table = showing.performance.price_table(now_ms, &[]);
-    let geometry_version = marquee_http::selling::seats::geometry_version_for(&showing.performance, &table);
-    let table = code.price_table(&showing.performance, now_ms).unwrap_or(table);
-    let on_sale_from_ms = code.on_sale_from_ms(&showing.performance);
+    let details = selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
+    let hall = selling.seat_map(&details.performance)?;
+    let Performance { schedule, sale, .. } = &*details.performance;
+    let table = details.performance.price_table(now_ms, &[]);
+    let geometry_version = marquee_http::selling::seats::geometry_version_for(&details.performance, &table);
+    let table = code.price_table(&details.performance, now_ms).unwrap_or(table);
+    let on_sale_from_ms = code.on_sale_from_ms(&details.performance);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
     let limit = match u32::from(sale.ticket_limit) {
         0 => selling.max_seats_per_hold(),
         limit => limit.min(selling.max_seats_per_hold()),
     };
     let is_suspended = suspension::is_suspended(&visit.app.replica.catalog_cache().read(), id);
-    let closed = sales_closed_notice(texts, &showing, now_ms, on_sale_from_ms, is_suspended);
+    let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, is_suspended);
     let is_soon = !is_suspended
-        && showing.performance.status == PerformanceStatus::Scheduled
+        && details.performance.status == PerformanceStatus::Scheduled
         && now_ms < on_sale_from_ms;
     let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
     let is_sold_out =
@@ -249,23 +249,23 @@ fn build_page(
     Ok(PerformancePage {
         frame,
         id: id.to_string(),
-        title: title_with_formats(texts, &showing),
-        event_href: format!("/events/{}", showing.event.id),
-        when: texts.format_time(schedule.starts_at_ms, &showing.zone, now_ms),
-        venue: format_venue(&showing),
-        hall: distinct_hall_name(&showing),
+        title: title_with_formats(texts, &details),
+        event_href: format!("/events/{}", details.event.id),
+        when: texts.format_time(schedule.starts_at_ms, &details.zone, now_ms),
+        venue: format_venue(&details),
+        hall: distinct_hall_name(&details),
         geometry_version,
         exchange: None,
         problem: problem.map(ProblemView::new),
-        link: code.view(visit, &showing.performance, &hall, &table, is_soon),
+        link: code.view(visit, &details.performance, &hall, &table, is_soon),
         closed,
         has_waiting_room,
         returns,
         party_max,
         is_box_office_only,
         legend: build_price_legend(texts, &hall, &table),
-        price_notice: price_notice(texts, &showing.performance, &showing.zone, now_ms),
-        order_fees: order_fee_notice(texts, &showing.performance),
+        price_notice: price_notice(texts, &details.performance, &details.zone, now_ms),
+        order_fees: order_fee_notice(texts, &details.performance),
         has_seats: !hall.map.seats.is_empty(),
         has_areas: !hall.map.areas.is_empty(),
         is_sold_out,
@@ -275,7 +275,7 @@ fn build_page(
         hold_words: texts.duration(sale.pace.hold_ms),
         places: best_available_options(texts, &hall, &table),
         concessions: code
-            .concessions(&showing.performance, &table)
+            .concessions(&details.performance, &table)
             .into_iter()
             .map(|key| SelectOption { key: key.clone(), name: texts.word("concession", key) })
             .collect(),
@@ -285,12 +285,12 @@ fn build_page(
 
 fn sales_closed_notice(
     texts: Texts,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     now_ms: u64,
     on_sale_from_ms: u64,
     is_suspended: bool,
 ) -> Option<SalesClosedNotice> {
-    let Performance { status, schedule, cancelled_because, .. } = &*showing.performance;
+    let Performance { status, schedule, cancelled_because, .. } = &*details.performance;
     match status {
         PerformanceStatus::Cancelled => Some(SalesClosedNotice {
             title: texts.t("problem-performance-cancelled"),
@@ -307,7 +307,7 @@ fn sales_closed_notice(
             words: texts.t("problem-sales-suspended-words").into_owned(),
         }),
         PerformanceStatus::Scheduled if now_ms < on_sale_from_ms => {
-            let from = texts.format_time(on_sale_from_ms, &showing.zone, now_ms);
+            let from = texts.format_time(on_sale_from_ms, &details.zone, now_ms);
             Some(SalesClosedNotice {
                 title: texts.t("problem-not-on-sale-yet"),
                 words: texts.with("sale-begins", "when", from.text),

@@ -109,7 +109,7 @@ struct TicketDetails {
 struct LoadedTicket {
     order: Order,
     index: u8,
-    showing: PerformanceDetails,
+    details: PerformanceDetails,
 }
 
 impl LoadedTicket {
@@ -117,20 +117,20 @@ impl LoadedTicket {
     fn load(visit: &PageContext, id: TicketId) -> Result<Option<Self>, Problem> {
         let selling = &visit.app.selling;
         let Some(index) = id.index() else { return Ok(None) };
-        let Some(proved) = selling.order_with_receipt(id.order())? else { return Ok(None) };
-        let order = proved.order;
+        let Some(stored) = selling.order_with_receipt(id.order())? else { return Ok(None) };
+        let order = stored.order;
         if usize::from(index) >= order.tickets.len() {
             return Ok(None);
         }
-        Ok(selling.performance_details_or_draft(order.performance).map(|showing| Self {
+        Ok(selling.performance_details_or_draft(order.performance).map(|details| Self {
             order,
             index,
-            showing,
+            details,
         }))
     }
 
-    fn caller_access(&self, visit: &PageContext, asker: &CallerCredentials) -> Option<TicketRole> {
-        visit.app.selling.ticket_role(&self.order, self.index, asker)
+    fn caller_access(&self, visit: &PageContext, credentials: &CallerCredentials) -> Option<TicketRole> {
+        visit.app.selling.ticket_role(&self.order, self.index, credentials)
     }
 
     fn ticket(&self) -> &Ticket {
@@ -138,25 +138,25 @@ impl LoadedTicket {
     }
 
     fn details(&self, visit: &PageContext, hall: &HallMap) -> TicketDetails {
-        let (order, ticket, showing) = (&self.order, self.ticket(), &self.showing);
+        let (order, ticket, details) = (&self.order, self.ticket(), &self.details);
         let texts = visit.texts();
-        let (hall_name, venue) = (distinct_hall_name(showing), format_venue(showing));
+        let (hall_name, venue) = (distinct_hall_name(details), format_venue(details));
         let giver = match (&ticket.offered, &ticket.gift) {
             (None, Some(gift)) => &gift.from,
             (Some(_), _) | (None, None) => order.holder(ticket),
         };
-        let when = |at_ms| texts.format_time(at_ms, &showing.zone, visit.app.now_ms());
-        let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+        let when = |at_ms| texts.format_time(at_ms, &details.zone, visit.app.now_ms());
+        let moved_from_ms = details.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
         TicketDetails {
-            title: title_with_formats(texts, showing),
-            when: when(showing.performance.schedule.starts_at_ms),
+            title: title_with_formats(texts, details),
+            when: when(details.performance.schedule.starts_at_ms),
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-            street: showing.venue.facts.address.clone(),
-            map_link: directions_url(&showing.venue.facts),
-            doors: format_door_time(texts, showing),
+            street: details.venue.facts.address.clone(),
+            map_link: directions_url(&details.venue.facts),
+            doors: format_door_time(texts, details),
             place: seat_details(texts, hall, ticket.place.place),
-            kind: format_line_item(texts, hall, &showing.performance.sale, &ticket.place).kind,
+            kind: format_line_item(texts, hall, &details.performance.sale, &ticket.place).kind,
             giver: match giver.name.as_str() {
                 "" => texts.t("somebody").into_owned(),
                 name => name.to_owned(),
@@ -172,12 +172,12 @@ pub(crate) async fn show_ticket(
     Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
 ) -> Result<Response, Problem> {
     let loaded = LoadedTicket::load(&visit, id)?;
-    let asker = visit.credentials();
-    let hand = loaded.as_ref().and_then(|loaded| loaded.caller_access(&visit, &asker));
+    let credentials = visit.credentials();
+    let role = loaded.as_ref().and_then(|loaded| loaded.caller_access(&visit, &credentials));
     if !key.is_empty() {
-        return move_token_to_cookie(&visit, id, loaded.as_ref(), hand, &key);
+        return move_token_to_cookie(&visit, id, loaded.as_ref(), role, &key);
     }
-    match (loaded, hand) {
+    match (loaded, role) {
         (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().gift.is_some() => {
             visit.render(&build_ticket_page(&visit, &loaded, None)?)
         }
@@ -188,9 +188,9 @@ pub(crate) async fn show_ticket(
         (Some(_), Some(TicketRole::Holder | TicketRole::Of(_))) => {
             Ok(redirect_to(&format!("/bookings/{}", id.order())))
         }
-        (_, None) if asker.ticket_token.is_some() => show_expired_link(&visit),
+        (_, None) if credentials.ticket_token.is_some() => show_expired_link(&visit),
         // The ticket may belong to an account that is not signed in on this browser.
-        (_, None) if asker.account.is_none() => Err(Problem::new(kinds::UNAUTHENTICATED)),
+        (_, None) if credentials.account.is_none() => Err(Problem::new(kinds::UNAUTHENTICATED)),
         (_, None) => Err(Problem::not_found("ticket")),
         (None, Some(_)) => Err(Problem::not_found("ticket")),
     }
@@ -202,7 +202,7 @@ fn move_token_to_cookie(
     visit: &PageContext,
     id: TicketId,
     loaded: Option<&LoadedTicket>,
-    hand: Option<TicketRole>,
+    role: Option<TicketRole>,
     key: &str,
 ) -> Result<Response, Problem> {
     let ticket_token = guest_tokens::decode(key);
@@ -215,7 +215,7 @@ fn move_token_to_cookie(
             response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
             Ok(response)
         }
-        None if hand.is_some() => Ok(redirect_to(&format!("/tickets/{id}"))),
+        None if role.is_some() => Ok(redirect_to(&format!("/tickets/{id}"))),
         None => show_expired_link(visit),
     }
 }
@@ -229,13 +229,13 @@ fn build_ticket_page(
     loaded: &LoadedTicket,
     problem: Option<&Problem>,
 ) -> Result<TicketPage, Problem> {
-    let LoadedTicket { order, index, showing } = loaded;
+    let LoadedTicket { order, index, details } = loaded;
     let (selling, ticket) = (&visit.app.selling, loaded.ticket());
-    let hall = selling.seat_map(&showing.performance)?;
+    let hall = selling.seat_map(&details.performance)?;
     let id = order.id.ticket(*index);
     let here = format!("/tickets/{id}");
     let guest = ticket.gift.as_ref().filter(|gift| gift.holder.account.is_none());
-    let code = selling.ticket_code(order, *index, &showing.performance, &visit.credentials());
+    let code = selling.ticket_code(order, *index, &details.performance, &visit.credentials());
     let (texts, door, position) = (visit.texts(), selling.door_status(order)?, usize::from(*index));
     let restriction = match (door.is_blocked(order, position), door.is_blocked_by_staff) {
         (true, true) => Some(texts.t("ticket-blocked-by-staff")),
@@ -243,7 +243,7 @@ fn build_ticket_page(
         (false, _) => door.is_used(position).then(|| texts.t("ticket-was-used")),
     };
     Ok(TicketPage {
-        brand: visit.app.selling.seller_presentation(&showing.event).brand,
+        brand: visit.app.selling.seller_presentation(&details.event).brand,
         frame: visit.layout(NavItem::Bookings),
         id: id.to_string(),
         shown: loaded.details(visit, &hall),
@@ -251,7 +251,7 @@ fn build_ticket_page(
         restriction,
         problem: problem.map(ProblemView::new),
         keep_until_ms: match code {
-            Some(_) => showing.performance.schedule.ticket_expiry_ms(),
+            Some(_) => details.performance.schedule.ticket_expiry_ms(),
             None => 0,
         },
         wallets: wallets::wallet_buttons(visit),
@@ -285,7 +285,7 @@ async fn build_accept_page(
     problem: Option<&Problem>,
     wrote: AcceptTransferForm,
 ) -> Result<AcceptTransferPage, Problem> {
-    let hall = visit.app.selling.seat_map(&loaded.showing.performance)?;
+    let hall = visit.app.selling.seat_map(&loaded.details.performance)?;
     let account = match visit.caller.caller().account_id() {
         // This may query another node, because the account and the ticket can be stored on different ones.
         Some(account) => Some(visit.app.selling.default_buyer(account, None).await?),
@@ -392,9 +392,10 @@ pub(crate) async fn download_pdf(
     Id(id): Id<TicketId>,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let asker = visit.credentials();
-    let (order, index, _hand) = use_cases::load_authorized_ticket(&visit.app, id, &asker)?;
-    ticket_pdf::tickets_pdf_response(&visit.app, &order, Some(index), &asker, &query, visit.texts()).await
+    let credentials = visit.credentials();
+    let (order, index, _role) = use_cases::load_authorized_ticket(&visit.app, id, &credentials)?;
+    ticket_pdf::tickets_pdf_response(&visit.app, &order, Some(index), &credentials, &query, visit.texts())
+        .await
 }
 
 /// Serves the ticket's calendar entry to its holder.
@@ -403,8 +404,8 @@ pub(crate) async fn download_calendar_entry(
     front: StorefrontUrl,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    let (order, index, hand) = use_cases::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
-    if hand != TicketRole::Holder {
+    let (order, index, role) = use_cases::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
+    if role != TicketRole::Holder {
         return Err(Problem::not_found("ticket"));
     }
     let ticket = (usize::from(index), &order.tickets[usize::from(index)]);

@@ -40,8 +40,8 @@ impl TransferControls {
         door: &DoorStatus,
         base: &str,
     ) -> Option<Self> {
-        let hand = visit.app.selling.ticket_role(order, index, &visit.credentials())?;
-        if hand != TicketRole::Holder || ticket.status != TicketStatus::Valid {
+        let role = visit.app.selling.ticket_role(order, index, &visit.credentials())?;
+        if role != TicketRole::Holder || ticket.status != TicketStatus::Valid {
             return None;
         }
         let offered = ticket.offered.as_ref().and_then(|to| {
@@ -81,8 +81,8 @@ pub(crate) async fn offer_ticket(
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.
-pub(crate) fn describe_recipient(texts: Texts, ticket: &Ticket, hand: Option<TicketRole>) -> Option<String> {
-    let sees_addresses = hand.is_some_and(TicketRole::may_see_email_addresses);
+pub(crate) fn describe_recipient(texts: Texts, ticket: &Ticket, role: Option<TicketRole>) -> Option<String> {
+    let sees_addresses = role.is_some_and(TicketRole::may_see_email_addresses);
     let shown = |name: &str, email: &str| {
         if sees_addresses && !email.is_empty() { format!("{name} ({email})") } else { name.to_owned() }
     };

@@ -53,11 +53,11 @@ async fn add_to_wallet(
     wallet: &str,
 ) -> Result<Response, Problem> {
     let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
-    let (asker, language) = (visit.credentials(), visit.texts().language());
+    let (credentials, language) = (visit.credentials(), visit.texts().language());
     match wallet {
-        "apple" => wallets::apple_pass_response(&visit.app, ticket, &asker, language).await,
+        "apple" => wallets::apple_pass_response(&visit.app, ticket, &credentials, language).await,
         "google" => {
-            Ok(redirect_to(&use_cases::create_google_link(&visit.app, ticket, &asker, language).await?))
+            Ok(redirect_to(&use_cases::create_google_link(&visit.app, ticket, &credentials, language).await?))
         }
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }

@@ -305,35 +305,35 @@ struct JournalReceiptBody {
 /// The performance, venue and seat map needed to render an order.
 pub struct OrderRenderer<'a> {
     app: &'a App,
-    showing: PerformanceDetails,
+    details: PerformanceDetails,
     map: std::sync::Arc<HallMap>,
 }
 
 impl<'a> OrderRenderer<'a> {
     pub(crate) fn for_performance(app: &'a App, performance: PerformanceId) -> Result<Self, Problem> {
         // A performance that has orders is never removed from the catalog.
-        let showing = app
+        let details = app
             .selling
             .performance_details_or_draft(performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
-        let map = app.selling.seat_map(&showing.performance)?;
-        Ok(Self { app, showing, map })
+        let map = app.selling.seat_map(&details.performance)?;
+        Ok(Self { app, details, map })
     }
 
     /// Renders the order for the caller. Set `with_token` only for the guest who has just placed it.
     pub(crate) fn render_order(
         &self,
-        proved: &OrderWithReceipt,
-        asker: &CallerCredentials,
+        stored: &OrderWithReceipt,
+        credentials: &CallerCredentials,
         with_token: bool,
     ) -> Result<OrderBody, Problem> {
-        let OrderWithReceipt { order, receipt } = proved;
+        let OrderWithReceipt { order, receipt } = stored;
         let view = OrderView::new(order);
         let money = |amount| MoneyBody::new(amount, order.currency);
-        let PerformanceDetails { performance, event, venue, zone, .. } = &self.showing;
+        let PerformanceDetails { performance, event, venue, zone, .. } = &self.details;
         let starts_at_ms = performance.schedule.starts_at_ms;
         let (selling, now_ms) = (&self.app.selling, self.app.now_ms());
-        let is_for_seller = selling.may_manage_order(order, asker);
+        let is_for_seller = selling.may_manage_order(order, credentials);
         let door = selling.door_status(order)?;
         let cancellable = order.cancellable_by_buyer(&door.used, now_ms);
         let refund = refund_quote(order, &cancellable, CancellingParty::Buyer, now_ms);
@@ -349,7 +349,8 @@ impl<'a> OrderRenderer<'a> {
         let cancellable_tickets = cancellable.iter().map(|index| order.id.ticket(*index as u8)).collect();
         let exchangeable = order.exchangeable_by_buyer(performance.rules(), &door.used, now_ms);
         let tickets = (0..).zip(&order.tickets);
-        let tickets = tickets.map(|(index, ticket)| self.render_ticket(&view, index, ticket, &door, asker));
+        let tickets =
+            tickets.map(|(index, ticket)| self.render_ticket(&view, index, ticket, &door, credentials));
         let platform_fee = view.platform_fee.filter(|_fee| is_for_seller);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
             PriceBreakdown::new(order.pricing.as_deref(), order.currency);
@@ -406,17 +407,21 @@ impl<'a> OrderRenderer<'a> {
         index: u8,
         ticket: &Ticket,
         door: &DoorStatus,
-        asker: &CallerCredentials,
+        credentials: &CallerCredentials,
     ) -> TicketBody {
         let (order, place) = (view.order, &ticket.place);
-        let performance = &self.showing.performance;
+        let performance = &self.details.performance;
         let derived = view.ticket(index.into(), performance, &self.map, Some(door));
-        let hand = self.app.selling.ticket_role(order, index, asker);
+        let role = self.app.selling.ticket_role(order, index, credentials);
         TicketBody {
             id: order.id.ticket(index),
             // The API reports an exchanged ticket as canceled.
             status: derived.exchanged_for.map_or(derived.status, |_later| ticket_status_name(ticket.status)),
-            used: self.app.selling.may_manage_order(order, asker).then(|| door.is_used(usize::from(index))),
+            used: self
+                .app
+                .selling
+                .may_manage_order(order, credentials)
+                .then(|| door.is_used(usize::from(index))),
             exchanged_for: derived.exchanged_for,
             section: derived.section.to_owned(),
             row: derived.row.map(str::to_owned),
@@ -425,20 +430,20 @@ impl<'a> OrderRenderer<'a> {
             price_category: self.map.category(place.category).to_owned(),
             concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),
-            code: self.app.selling.ticket_code(order, index, performance, asker),
+            code: self.app.selling.ticket_code(order, index, performance, credentials),
             given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
             holder: ticket.gift.as_ref().map(|gift| TicketHolderBody {
                 name: gift.holder.name.clone(),
-                email: hand
+                email: role
                     .is_some_and(TicketRole::may_see_email_addresses)
                     .then(|| gift.holder.email.clone()),
             }),
-            offer: hand.and_then(|hand| render_pending_transfer(order, index, ticket, hand)),
+            offer: role.and_then(|role| render_pending_transfer(order, index, ticket, role)),
         }
     }
 
-    pub(crate) const fn showing(&self) -> &PerformanceDetails {
-        &self.showing
+    pub(crate) const fn details(&self) -> &PerformanceDetails {
+        &self.details
     }
 }
 
@@ -448,14 +453,14 @@ fn render_pending_transfer(
     order: &Order,
     index: u8,
     ticket: &Ticket,
-    hand: TicketRole,
+    role: TicketRole,
 ) -> Option<PendingTransferBody> {
-    let to = ticket.offered.as_ref().filter(|_to| hand != TicketRole::Of(OrderRole::Buyer))?;
+    let to = ticket.offered.as_ref().filter(|_to| role != TicketRole::Of(OrderRole::Buyer))?;
     let token =
-        transfer_token(order, index).filter(|_token| hand == TicketRole::Holder).map(guest_tokens::encode);
+        transfer_token(order, index).filter(|_token| role == TicketRole::Holder).map(guest_tokens::encode);
     Some(PendingTransferBody {
         name: to.name.clone(),
-        email: hand.may_see_email_addresses().then(|| to.email.clone()),
+        email: role.may_see_email_addresses().then(|| to.email.clone()),
         link: token.as_ref().map(|token| ticket_link(order.id.ticket(index), token)),
         token,
     })

@@ -244,8 +244,8 @@ async fn hold_and_book(
     idempotency: IdempotencyKey,
     Json(body): Json<DirectPurchaseForm>,
 ) -> Result<Response, Problem> {
-    let shop = SeatResolver::for_published(&app, body.performance_id)?;
-    if shop.performance.event != event {
+    let resolver = SeatResolver::for_published(&app, body.performance_id)?;
+    if resolver.performance.event != event {
         return Err(Problem::not_found("performance"));
     }
     let mut input = OrderInput::new(storefront.bookings_url());
@@ -256,7 +256,7 @@ async fn hold_and_book(
         merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?
             .boxed();
     let DirectPurchaseForm { performance_id: performance, seats, best_available, areas, .. } = body;
-    let selection = shop.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
+    let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
     let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
     let hold = HoldRequest { performance, holder: context.hold_owner(secret), selection, secret, options };
     let id = use_cases::buy(&context, key, hold, pass_from(&app, &headers, performance), input).await?;
@@ -301,12 +301,16 @@ async fn list_my_bookings(
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OrderBody>>, Problem> {
     let signed = caller.account()?;
-    let asker = CallerCredentials::from_claims(signed);
+    let credentials = CallerCredentials::from_claims(signed);
     let before = page.decode_cursor::<OrderId>()?;
     let found =
         app.selling.list_account_orders(signed.account, OrderFilter::Bought, before, page.limit).await?;
-    let show = |proved: &OrderWithReceipt| {
-        OrderRenderer::for_performance(&app, proved.order.performance)?.render_order(proved, &asker, false)
+    let show = |stored: &OrderWithReceipt| {
+        OrderRenderer::for_performance(&app, stored.order.performance)?.render_order(
+            stored,
+            &credentials,
+            false,
+        )
     };
     let items = found.orders.iter().map(show).collect::<Result<_, Problem>>()?;
     Ok(axum::Json(PagedList::of_orders(items, &found)))
@@ -389,9 +393,9 @@ async fn download_tickets_pdf(
     context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let (asker, texts) = (context.credentials(), Texts::for_language(context.language));
-    let (proved, _role) = load_authorized_order(&app, id, &asker)?;
-    ticket_pdf::tickets_pdf_response(&app, &proved.order, None, &asker, &query, texts).await
+    let (credentials, texts) = (context.credentials(), Texts::for_language(context.language));
+    let (stored, _role) = load_authorized_order(&app, id, &credentials)?;
+    ticket_pdf::tickets_pdf_response(&app, &stored.order, None, &credentials, &query, texts).await
 }
 
 /// Waits for the payment to settle or the wait to time out, then returns the 201 response for the order.
@@ -403,21 +407,24 @@ async fn await_payment_and_respond(
 ) -> Result<Response, Problem> {
     let longest = MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2);
     let settled = app.selling.await_payment(id, prefer.wait_duration(DEFAULT_PAYMENT_WAIT, longest)).await?;
-    let proved = settled.ok_or_else(|| Problem::not_found("order"))?;
+    let stored = settled.ok_or_else(|| Problem::not_found("order"))?;
     let signed_in = context.claims.as_ref().map(CallerCredentials::from_claims);
     // The exchange of a guest's order stays a guest's order, even if the caller is signed in.
-    let signed_in = signed_in.filter(|asker| {
-        proved.order.replacement().is_none() || app.selling.order_role(&proved.order, asker).is_some()
+    let signed_in = signed_in.filter(|credentials| {
+        stored.order.replacement().is_none() || app.selling.order_role(&stored.order, credentials).is_some()
     });
     // Staff can book the hold of their exchange without signing in, so that reveals neither token nor ticket codes.
-    let is_guest = signed_in.is_none() && proved.order.retired_secret().is_none();
-    let asker = signed_in.unwrap_or(CallerCredentials {
+    let is_guest = signed_in.is_none() && stored.order.retired_secret().is_none();
+    let credentials = signed_in.unwrap_or(CallerCredentials {
         account: None,
-        token: is_guest.then_some(proved.order.secret),
+        token: is_guest.then_some(stored.order.secret),
         ticket_token: None,
     });
-    let body = OrderRenderer::for_performance(app, proved.order.performance)?
-        .render_order(&proved, &asker, is_guest)?;
+    let body = OrderRenderer::for_performance(app, stored.order.performance)?.render_order(
+        &stored,
+        &credentials,
+        is_guest,
+    )?;
     created_response(format!("/v1/bookings/{id}"), &body)
 }
 
@@ -426,7 +433,7 @@ fn order_response(
     id: OrderId,
     context: &RequestContext,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let (proved, _role) = load_authorized_order(app, id, &context.credentials())?;
-    let renderer = OrderRenderer::for_performance(app, proved.order.performance)?;
-    Ok(axum::Json(renderer.render_order(&proved, &context.credentials(), false)?))
+    let (stored, _role) = load_authorized_order(app, id, &context.credentials())?;
+    let renderer = OrderRenderer::for_performance(app, stored.order.performance)?;
+    Ok(axum::Json(renderer.render_order(&stored, &context.credentials(), false)?))
 }

@@ -44,11 +44,11 @@ pub fn apple_provider(app: &App) -> Option<&AppleWalletClient> {
 pub async fn apple_pass_response(
     app: &App,
     ticket: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
     language: Language,
 ) -> Result<Response, Problem> {
     let apple = apple_provider(app).ok_or_else(wallet_not_offered)?;
-    let (_performance, id, pass) = use_cases::build_pass(app, ticket, asker, language).await?;
+    let (_performance, id, pass) = use_cases::build_pass(app, ticket, credentials, language).await?;
     pkpass_response(app, apple, &id, &pass)
 }
 

@@ -58,15 +58,15 @@ pub fn authorize_order(
 pub fn load_authorized_order(
     node: &dyn NodeServices,
     id: OrderId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
     let unknown = || Problem::not_found("order");
-    let proved = node.selling().order_with_receipt(id)?.ok_or_else(unknown)?;
-    let Some(standing) = node.selling().order_role(&proved.order, asker) else {
-        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
+    let stored = node.selling().order_with_receipt(id)?.ok_or_else(unknown)?;
+    let Some(role) = node.selling().order_role(&stored.order, credentials) else {
+        tracing::info!(order = %id, account = ?credentials.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
         return Err(unknown());
     };
-    Ok((proved, standing))
+    Ok((stored, role))
 }
 
 /// Loads a ticket's order, the ticket's index in it, and the caller's relation to the ticket.
@@ -76,7 +76,7 @@ pub fn load_authorized_order(
 pub fn load_authorized_ticket(
     node: &dyn NodeServices,
     id: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<(Order, u8, TicketRole), Problem> {
     let unknown = || Problem::not_found("ticket");
     let index = id.index().ok_or_else(unknown)?;
@@ -84,11 +84,11 @@ pub fn load_authorized_ticket(
     if usize::from(index) >= order.tickets.len() {
         return Err(unknown());
     }
-    let Some(hand) = node.selling().ticket_role(&order, index, asker) else {
-        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
+    let Some(role) = node.selling().ticket_role(&order, index, credentials) else {
+        tracing::info!(ticket = %id, account = ?credentials.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
         return Err(unknown());
     };
-    Ok((order, index, hand))
+    Ok((order, index, role))
 }
 
 /// Checks that the caller has a permission for the performance, and returns the prefix of its seat ids.

@@ -33,11 +33,11 @@ pub async fn issue_document(
 pub async fn order_documents(
     node: &dyn NodeServices,
     id: OrderId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<Vec<Document>, Problem> {
-    let (found, _role) = load_authorized_order(node, id, asker)?;
+    let (found, _role) = load_authorized_order(node, id, credentials)?;
     let mut documents = node.selling().order_documents(id).await?;
-    retain_readable(node, &found.order, asker, &mut documents);
+    retain_readable(node, &found.order, credentials, &mut documents);
     Ok(documents)
 }
 
@@ -88,9 +88,10 @@ pub async fn authorize_document_list(
 pub fn retain_readable(
     node: &dyn NodeServices,
     order: &Order,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
     documents: &mut Vec<Document>,
 ) {
-    documents
-        .retain(|document| !document.names_former_buyer || node.selling().may_manage_order(order, asker));
+    documents.retain(|document| {
+        !document.names_former_buyer || node.selling().may_manage_order(order, credentials)
+    });
 }

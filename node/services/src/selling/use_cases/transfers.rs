@@ -93,12 +93,12 @@ pub async fn complete_transfer_from(
 pub fn authorize_transfer(
     node: &dyn NodeServices,
     id: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
 ) -> Result<(), Problem> {
-    let (_order, _index, hand) = load_authorized_ticket(node, id, asker)?;
-    if hand.may_transfer() {
+    let (_order, _index, role) = load_authorized_ticket(node, id, credentials)?;
+    if role.may_transfer() {
         return Ok(());
     }
-    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
+    tracing::info!(ticket = %id, account = ?credentials.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
     Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
 }

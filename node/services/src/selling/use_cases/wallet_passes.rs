@@ -18,11 +18,11 @@ use crate::{NodeServices, Problem, kinds};
 pub async fn create_google_link(
     node: &dyn NodeServices,
     ticket: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
     language: Language,
 ) -> Result<String, Problem> {
     let google = node.wallets().google.as_ref().ok_or_else(|| Problem::new(kinds::WALLET_NOT_OFFERED))?;
-    let (performance, id, pass) = build_pass(node, ticket, asker, language).await?;
+    let (performance, id, pass) = build_pass(node, ticket, credentials, language).await?;
     let now = timestamp_from_ms(node.replica().clock_ms());
     let failed = |error: WalletError| {
         tracing::warn!(%ticket, %error, "failed to upload a pass to Google Wallet");
@@ -46,14 +46,14 @@ pub async fn create_google_link(
 pub async fn build_pass(
     node: &dyn NodeServices,
     ticket: TicketId,
-    asker: &CallerCredentials,
+    credentials: &CallerCredentials,
     language: Language,
 ) -> Result<(PerformanceId, PassId, Pass), Problem> {
     let unknown = || Problem::not_found("ticket");
     let found = node.replica().context().orders(node.replica().id(), &[ticket.order()]).await?.pop();
     let ((order, _receipt), index) = found.zip(ticket.index()).ok_or_else(unknown)?;
     let performance = node.selling().performance(order.performance).ok_or_else(unknown)?;
-    node.selling().ticket_code(&order, index, &performance, asker).ok_or_else(unknown)?;
+    node.selling().ticket_code(&order, index, &performance, credentials).ok_or_else(unknown)?;
     let id = PassId {
         ticket,
         serial: order.tickets[usize::from(index)].serial,
