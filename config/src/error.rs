@@ -6,7 +6,10 @@ use std::ops::Range;
 
 use serde::de::DeserializeOwned;
 use serde_path_to_error::{Path, Segment};
+use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+
+use crate::{ExtendedSettings, Settings, extended};
 
 /// Error returned when the configuration cannot be loaded.
 #[derive(Debug, thiserror::Error)]
@@ -98,10 +101,18 @@ impl<'a> TomlDocument<'a> {
     }
 
     /// Deserializes the settings.
-    pub(crate) fn parse_settings<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
-        // The syntax was already checked, so only deserialization can fail.
-        let reader = toml::Deserializer::parse(self.text)
-            .map_err(|error| self.error_at(error.span(), "", error.message()))?;
+    pub(crate) fn parse_settings(&self) -> Result<(Settings, ExtendedSettings), ConfigError> {
+        let (mut base, mut extended) = (self.root.clone(), DeTable::new());
+        for key in extended::KEYS {
+            if let Some(value) = remove_value(&mut base, key) {
+                extended.insert(Spanned::new(value.span(), Cow::Borrowed(*key)), value);
+            }
+        }
+        Ok((self.deserialize(base)?, self.deserialize(extended)?))
+    }
+
+    fn deserialize<T: DeserializeOwned>(&self, table: DeTable<'a>) -> Result<T, ConfigError> {
+        let reader = toml::Deserializer::from(Spanned::new(0..0, table));
         serde_path_to_error::deserialize(reader).map_err(|error| {
             let inner = error.inner();
             // For an invalid array element, `toml` reports the span of the whole array. The path is more
@@ -125,7 +136,7 @@ impl<'a> TomlDocument<'a> {
             line,
             column,
             key: key.to_owned(),
-            detail: reword_unknown_field(message),
+            detail: reword_unknown_field(key, message),
         }
     }
 
@@ -168,6 +179,13 @@ impl<'a> TomlDocument<'a> {
         }
         found
     }
+}
+
+/// Removes and returns the value at a dotted key.
+fn remove_value<'a>(table: &mut DeTable<'a>, key: &str) -> Option<Spanned<DeValue<'a>>> {
+    let Some((name, rest)) = key.split_once('.') else { return table.remove(key) };
+    let DeValue::Table(inner) = table.get_mut(name)?.get_mut() else { return None };
+    remove_value(inner, rest)
 }
 
 /// Returns the key of the setting at byte `offset`.
@@ -218,9 +236,15 @@ fn format_key_path(path: &Path) -> String {
 }
 
 /// Rewords serde's "unknown field" error for someone editing a configuration file.
-fn reword_unknown_field(message: &str) -> String {
+fn reword_unknown_field(key: &str, message: &str) -> String {
     let Some(rest) = message.strip_prefix("unknown field `") else { return message.to_owned() };
     let Some((_, known)) = rest.split_once("`, expected ") else { return message.to_owned() };
-    let known = known.trim_start_matches("one of ").replace('`', "").replace(" or ", ", ");
+    let mut known = known.trim_start_matches("one of ").replace('`', "").replace(" or ", ", ");
+    let table = key.rsplit_once('.').map(|(table, _name)| table);
+    for (parent, name) in extended::KEYS.iter().filter_map(|key| key.rsplit_once('.')) {
+        if Some(parent) == table {
+            known.extend([", ", name]);
+        }
+    }
     format!("unknown setting; expected one of: {known}")
 }

@@ -30,6 +30,7 @@
 //! file take effect after a restart.
 
 mod compat;
+mod extended;
 mod settings;
 mod sharing;
 
@@ -70,6 +71,7 @@ pub use archive::ArchiveSettings;
 pub use byte_size::{ByteSize, NotAByteSize};
 pub use dns::{Dns, DomainName, NotADomainName};
 pub use error::{ConfigError, LoadError};
+pub use extended::ExtendedSettings;
 pub use http::{
     Acme, Http, ListenAddress, Network, NotAListenAddress, NotANetwork, NotAPublicUrl, PublicUrl, Tls,
 };

@@ -301,6 +301,10 @@ impl GroupManager {
             replica.clone(),
             app.settings.cluster.retention,
         ));
+        workers.spawn_for_leader(marquee_services::organizations::applications::run_application_worker(
+            replica.clone(),
+            app.settings.cluster.mail.is_enabled(),
+        ));
         if let Some(sender) = resources.sender.clone() {
             workers.spawn_for_leader(delivery::run_webhook_worker(replica.clone(), sender, bells.reported));
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_config::CatalogQuotas;
+use marquee_config::{CatalogQuotas, ExtendedSettings};
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::record::is_extension;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
@@ -90,6 +90,7 @@ pub struct NodeContext {
     price_rule: OnceLock<PriceValidator>,
     secret_files: OnceLock<SecretFiles>,
     catalog_quotas: OnceLock<CatalogQuotas>,
+    extended_settings: OnceLock<ExtendedSettings>,
 }
 
 /// The result of [`NodeContext::reachable_orders`]. Both lists are sorted newest first.
@@ -132,6 +133,7 @@ impl NodeContext {
             price_rule: OnceLock::new(),
             secret_files: OnceLock::new(),
             catalog_quotas: OnceLock::new(),
+            extended_settings: OnceLock::new(),
         })
     }
 
@@ -158,6 +160,18 @@ impl NodeContext {
     /// The reason, if the gateway would reject it.
     pub fn check_price(&self, minor: i64, currency: &str) -> Result<(), String> {
         self.price_rule.get().map_or(Ok(()), |rule| rule(minor, currency))
+    }
+
+    /// Sets the extended settings. Only the first call has an effect.
+    pub fn set_extended_settings(&self, settings: ExtendedSettings) {
+        self.extended_settings.get_or_init(|| settings);
+    }
+
+    /// Returns the extended settings, or their defaults until they are set.
+    #[must_use]
+    pub fn extended_settings(&self) -> &ExtendedSettings {
+        static DEFAULTS: OnceLock<ExtendedSettings> = OnceLock::new();
+        self.extended_settings.get().unwrap_or_else(|| DEFAULTS.get_or_init(ExtendedSettings::default))
     }
 
     /// Sets the configured quotas of organizers. Until then, the defaults apply.

@@ -1,17 +1,21 @@
-//! `/operator/organizations`: operators approve, decline and suspend organizations, and set their fees.
+//! `/operator/organizations`: operators approve, decline and suspend organizations, set their fees, freezes and
+//! quotas, and take events down.
 
 use std::sync::Arc;
 
 use askama::Template;
 use axum::response::Response;
 use futures_util::future::join_all;
+use marquee_config::ByteSize;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::{App, Problem, routes};
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{EventId, OrganizationId};
 use marquee_search::fold::fold;
-use marquee_services::organizations::{fee_for, record_or_implicit, use_cases};
+use marquee_services::organizations::{fee_for, moderation, payouts, record_or_implicit, use_cases};
 use marquee_state::accounts::Role;
-use marquee_state::organizations::{Edit, MemberRole, Organization, OrganizationStatus, PlatformFee};
+use marquee_state::organizations::{
+    Edit, MemberRole, OperatorControls, Organization, OrganizationStatus, PlatformFee,
+};
 use serde::Deserialize;
 
 use crate::support::conversations::format_utc_time;
@@ -47,6 +51,14 @@ struct OrganizationRow {
     has_own_fee: bool,
     fee_percent: String,
     fee_fixed: u32,
+    /// The message key that names the account on which the organization sells.
+    payouts: &'static str,
+    controls: OperatorControls,
+    catalog_kib: u64,
+    /// The organization's own quota with its unit, or empty.
+    quota: String,
+    /// The id and title of each event that is taken down.
+    taken_down: Vec<(EventId, String)>,
 }
 
 /// The search of the list.
@@ -56,7 +68,8 @@ pub(crate) struct SearchQuery {
     q: String,
 }
 
-/// A change to one organization. `action` is a status, `fee` or `default-fee`.
+/// A change to one organization. `action` is a status, `fee`, `default-fee` or `controls`. With `take-down` or
+/// `restore`, `id` names an event.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct ChangeForm {
@@ -64,6 +77,10 @@ pub(crate) struct ChangeForm {
     action: String,
     percent: String,
     fixed: String,
+    refunds_frozen: Option<String>,
+    exports_frozen: Option<String>,
+    may_use_operator_account: Option<String>,
+    quota: String,
 }
 
 /// Lists the organizations that match the search: pending ones first, oldest first.
@@ -94,21 +111,46 @@ pub(crate) async fn list_organizations(
     visit.render(&OrganizationsPage { frame: visit.layout(NavItem::Cluster), search: q, rows, next })
 }
 
-/// Sets an organization's status or fee, and shows the organization.
+/// Applies a change, and shows the organization or event.
 pub(crate) async fn change_organization(
     visit: PageContext,
     posted: PostedForm<ChangeForm>,
 ) -> Result<Response, Problem> {
     let form = &posted.form;
+    if let action @ ("take-down" | "restore") = form.action.as_str() {
+        let event: EventId = form.id.parse().map_err(|_no_id| Problem::not_found("event"))?;
+        moderation::set_takedown(&visit.context(), event, action == "take-down").await?;
+        return Ok(redirect_to(&format!("/organizer/events/{event}")));
+    }
     let id: OrganizationId = form.id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
+    let location = format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path);
+    if form.action == "controls" {
+        moderation::set_controls(&visit.context(), id, parse_controls(form)?).await?;
+        return Ok(redirect_to(&location));
+    }
     let edit = match (OrganizationStatus::from_name(&form.action), form.action.as_str()) {
         (Some(status), _) => Edit::Status(status),
         (None, "fee") => Edit::Fee(Some(parse_fee(&form.percent, &form.fixed)?)),
         (None, "default-fee") => Edit::Fee(None),
-        (None, _) => return Err(Problem::invalid("/action", "must be a status, fee or default-fee")),
+        (None, _) => {
+            return Err(Problem::invalid("/action", "must be a status, fee, default-fee or controls"));
+        }
     };
     use_cases::change(&visit.context(), None, id, edit).await?;
-    Ok(redirect_to(&format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path)))
+    Ok(redirect_to(&location))
+}
+
+fn parse_controls(form: &ChangeForm) -> Result<OperatorControls, Problem> {
+    let mut controls = OperatorControls::default();
+    controls.refunds_frozen = form.refunds_frozen.is_some();
+    controls.exports_frozen = form.exports_frozen.is_some();
+    controls.may_use_operator_account = form.may_use_operator_account.is_some();
+    if !form.quota.trim().is_empty() {
+        let size =
+            form.quota.parse::<ByteSize>().map_err(|error| Problem::invalid("/quota", &error.to_string()))?;
+        controls.catalog_bytes_max = Some(size.as_u64());
+    }
+    Ok(controls)
 }
 
 fn parse_fee(percent: &str, fixed: &str) -> Result<PlatformFee, Problem> {
@@ -160,6 +202,16 @@ async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRo
         OrganizationStatus::Declined => ("", vec![("active", "operator-approve")]),
     };
     let fee = fee_for(record, &visit.app.settings.cluster.organizations);
+    let payouts = if payouts::payout_account(&visit.app, record).is_some_and(|payout| payout.is_ready) {
+        "operator-connected"
+    } else if visit.app.selling.needs_connected_account(record.id) {
+        "operator-free-only"
+    } else {
+        "operator-not-connected"
+    };
+    let catalog = replica.catalog_cache().read();
+    let extension = catalog.organizations().extension(record.id);
+    let taken_down = extension.taken_down.iter().filter_map(|id| catalog.event_or_draft(*id));
     OrganizationRow {
         id: record.id.to_string(),
         name: if record.profile.name.is_empty() {
@@ -177,6 +229,15 @@ async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRo
         has_own_fee: record.fee.is_some(),
         fee_percent: format!("{}.{:02}", fee.basis_points / 100, fee.basis_points % 100),
         fee_fixed: fee.fixed,
+        payouts,
+        controls: extension.controls,
+        catalog_kib: catalog.stored_bytes(record.id.owner()).div_ceil(1_024),
+        quota: extension
+            .controls
+            .catalog_bytes_max
+            .map(|max| ByteSize::bytes(max).to_string())
+            .unwrap_or_default(),
+        taken_down: taken_down.map(|event| (event.id, event.facts.title.clone())).collect(),
     }
 }
 

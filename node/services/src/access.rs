@@ -1,9 +1,12 @@
 //! Authorization of a signed-in caller against this node's catalog copy.
 
 use marquee_cluster::replica::Replica;
+use marquee_ledger::{EventId, VenueId};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::{Claims, Role};
-use marquee_state::organizations::{self, Denial, Grant, Permission, Principal, Resource};
+use marquee_state::organizations::{
+    self, Capability, Denial, Grant, OrganizationId, Permission, Principal, Resource,
+};
 
 use crate::selling::unpaid_limit::ClientNetwork;
 use crate::{Problem, kinds};
@@ -23,6 +26,50 @@ pub fn authorize(
             tracing::info!(account = %claims.account, ?permission, ?resource, "access denied: {denial}");
         }
     })
+}
+
+/// Returns the problem for a denial by [`authorize`]. Unlike `Problem::from`, it names the organization's restriction.
+#[must_use]
+pub fn explain(replica: &Replica, denial: Denial, permission: Permission, resource: Resource) -> Problem {
+    let restriction = replica.catalog_cache().read().restriction(permission.capability(resource), resource);
+    restriction.filter(|_restriction| denial == Denial::Pending).map_or_else(|| denial.into(), Problem::from)
+}
+
+/// Checks a capability that an action needs beyond its permission. Operators are exempt.
+///
+/// # Errors
+/// `forbidden`, with the restriction.
+pub fn require_capability(
+    replica: &Replica,
+    claims: &Claims,
+    capability: Capability,
+    organization: OrganizationId,
+) -> Result<(), Problem> {
+    match replica.catalog_cache().read().restriction(capability, Resource::Organization(organization)) {
+        Some(restriction) if !claims.roles.contains(Role::Operator) => Err(restriction.into()),
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Returns the venue of a new promo code that names none. A member who is limited to venues cannot create a code for
+/// all venues, because the event may later play at others.
+///
+/// # Errors
+/// `invalid` if such a member must choose among several venues.
+pub fn default_code_venue(
+    replica: &Replica,
+    claims: &Claims,
+    event: EventId,
+) -> Result<Option<VenueId>, Problem> {
+    let grant = authorize(replica, claims, Permission::EditCatalog, Resource::Event(event))?;
+    let catalog = replica.catalog_cache().read();
+    if grant.is_within_venue_limit(&catalog, Resource::Organization(grant.organization)) {
+        return Ok(None);
+    }
+    let mut venues = catalog.performances_of(event).map(|performance| performance.venue);
+    let only = venues.next().filter(|first| venues.all(|other| other == *first));
+    only.map(Some)
+        .ok_or_else(|| Problem::invalid("/venue_id", "is required, because your access is limited to venues"))
 }
 
 /// Returns whether the caller has a permission for a resource. Logs nothing, so it suits lists and links.

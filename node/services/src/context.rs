@@ -14,7 +14,7 @@ use marquee_ledger::{AccountId, Order, OrganizationId, RequestKey};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
 use marquee_state::levels;
-use marquee_state::organizations::{Grant, Permission, Refusal, Resource};
+use marquee_state::organizations::{Capability, Grant, Permission, Refusal, Resource};
 use marquee_texts::Language;
 
 use crate::accounts::AccountService;
@@ -203,7 +203,17 @@ impl RequestContext {
     /// # Errors
     /// `unauthenticated` for guests; otherwise the reason for the denial.
     pub fn authorize(&self, permission: Permission, resource: Resource) -> Result<Grant, Problem> {
-        Ok(access::authorize(self.replica(), self.account()?, permission, resource)?)
+        access::authorize(self.replica(), self.account()?, permission, resource)
+            .map_err(|denial| access::explain(self.replica(), denial, permission, resource))
+    }
+
+    /// See [`access::require_capability`].
+    pub(crate) fn require_capability(
+        &self,
+        capability: Capability,
+        id: OrganizationId,
+    ) -> Result<(), Problem> {
+        access::require_capability(self.replica(), self.account()?, capability, id)
     }
 
     /// Like [`authorize`](Self::authorize), but logs nothing, so it suits lists and links.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use crate::messaging::quotas;
 use marquee_config::VisitorQuotas;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{AccountId, PerformanceId, RequestKey, TicketId};
+use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
@@ -30,6 +30,8 @@ const DEFAULT_FREE_SEATS: u32 = 200;
 const HALL_SHARE_DIVISOR: u32 = 50;
 /// By default, a network may book at most half of a hall for free, but never less than a school class.
 const MIN_FREE_SEAT_CAP: u32 = 30;
+/// Invitations per account and day to organizations that are not approved.
+const APPLICANT_INVITATIONS_MAX: u32 = 5;
 /// The timeout for checking whether a recipient is the caller's own verified e-mail address.
 const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of complimentary orders that one member or API key may e-mail per day.
@@ -75,6 +77,20 @@ impl<'a> Quotas<'a> {
         let (mut all, max) =
             (Self::none(node), node.settings().cluster.organizations.invitations_per_account);
         all.add(QuotaKind::AccountMessages, "invitations_per_account", &sender.0.to_be_bytes(), 1, max);
+        all
+    }
+
+    /// Like [`for_invitation`](Self::for_invitation), with a lower limit for an organization that is not approved.
+    pub(crate) fn for_invitation_to(
+        node: &'a dyn NodeServices,
+        organization: OrganizationId,
+        sender: AccountId,
+    ) -> Self {
+        let mut all = Self::for_invitation(node, sender);
+        if !node.replica().catalog_cache().read().organizations().status(organization).is_approved() {
+            let (kind, subject) = (QuotaKind::AccountMessages, sender.0.to_be_bytes());
+            all.add(kind, "invitations_per_applicant", &subject, 1, APPLICANT_INVITATIONS_MAX);
+        }
         all
     }
 

@@ -45,7 +45,7 @@ use std::process::ExitCode;
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use marquee_config::{ListenAddress, NotAListenAddress, Settings};
+use marquee_config::{ExtendedSettings, ListenAddress, NotAListenAddress, Settings};
 use marquee_formats::file_format::ImportFormat;
 use marquee_formats::import::Encoding;
 use marquee_outbound::trust;
@@ -434,6 +434,13 @@ impl DataDirArgs {
         Ok(settings)
     }
 
+    fn extended_settings(&self) -> Result<(Settings, ExtendedSettings), CliError> {
+        match &self.config {
+            Some(file) => load_extended_settings(file),
+            None => Ok((self.settings()?, ExtendedSettings::default())),
+        }
+    }
+
     /// Like `settings`, but the data directory need not exist.
     fn settings_for_new_dir(&self) -> Result<Settings, CliError> {
         if let Some(file) = &self.config {
@@ -453,11 +460,16 @@ fn parse_listen_address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
 /// Loads a configuration file and trusts its extra CA. An unusable CA file is only a warning here, because many
 /// commands use no TLS. A node refuses to start with it.
 fn load_settings(file: &std::path::Path) -> Result<Settings, CliError> {
-    let settings = Settings::load(file).map_err(|error| CliError::usage(format_error_chain(&error)))?;
+    Ok(load_extended_settings(file)?.0)
+}
+
+fn load_extended_settings(file: &std::path::Path) -> Result<(Settings, ExtendedSettings), CliError> {
+    let (settings, extended) =
+        Settings::load_extended(file).map_err(|error| CliError::usage(format_error_chain(&error)))?;
     if let Some(Err(error)) = settings.node.extra_ca_file.as_deref().map(trust::add_ca_file) {
         output::notice(&format!("warning: node.extra_ca_file: {error}"));
     }
-    Ok(settings)
+    Ok((settings, extended))
 }
 
 /// A command's error message and exit status.
@@ -561,7 +573,8 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
                 dry_run,
                 json,
             };
-            import::run(folder.settings()?, &wanted)
+            let (settings, extended) = folder.extended_settings()?;
+            import::run(settings, extended, &wanted)
         }
         Command::Backup {
             command: Some(BackupCommand::Verify { source, config, temp_dir, json }), ..

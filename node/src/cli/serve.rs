@@ -5,13 +5,15 @@ use std::process::ExitCode;
 
 use marquee_cluster::geo::public_url;
 use marquee_cluster::identity::ClusterMembership;
-use marquee_config::{ByteSize, Encryption, FailoverMode, GatewayKind, Settings, SettingsSource};
+use marquee_config::{
+    ByteSize, Encryption, ExtendedSettings, FailoverMode, GatewayKind, Settings, SettingsSource,
+};
 use marquee_replication::{QuarantinedFile, StoreOptions, quarantine_corrupt_state};
 use marquee_state::secret_files::SecretFiles;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::{CliError, allocator, build_runtime, load_settings, logging, output, signals};
+use super::{CliError, allocator, build_runtime, load_extended_settings, logging, output, signals};
 use crate::node::{Node, is_replicated_elsewhere, store_options};
 use crate::shutdown::leave_service;
 
@@ -20,7 +22,7 @@ use crate::shutdown::leave_service;
 const BOX_OFFICE_CACHE: ByteSize = ByteSize::mib(16);
 
 pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, CliError> {
-    let mut settings = load_settings(config)?;
+    let (mut settings, extended) = load_extended_settings(config)?;
     logging::start(&settings.logging)?;
     if check {
         super::doctor::warn_about_files(config, settings);
@@ -54,7 +56,9 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         let asked = signals::shutdown_signal()?;
         let listener = bind_http(&settings)?;
         let options = store_options(&settings)?;
-        let served = serve(settings.clone(), source, options.clone(), listener, asked, stop_with_input).await;
+        let served =
+            serve(settings.clone(), extended, source, options.clone(), listener, asked, stop_with_input)
+                .await;
         if served.is_err() && options.rot.is_set() {
             move_corrupt_state_aside(&settings, &options);
         }
@@ -71,6 +75,7 @@ pub(super) fn is_box_office(settings: &Settings) -> bool {
 
 async fn serve(
     settings: Settings,
+    extended: ExtendedSettings,
     source: Option<SettingsSource>,
     options: StoreOptions,
     listener: TcpListener,
@@ -78,7 +83,7 @@ async fn serve(
     stop_with_input: bool,
 ) -> Result<ExitCode, CliError> {
     let address = listener.local_addr()?;
-    let node = Node::open_with_options(settings, address, options).await?;
+    let node = Node::open_with_options(settings, Some(extended), address, options).await?;
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
     }

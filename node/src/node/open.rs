@@ -19,7 +19,7 @@ use marquee_cluster::public_cache::PublicCache;
 use marquee_cluster::replica::Clock;
 use marquee_cluster::timekeeper::{self, Timekeeper};
 use marquee_cluster::{confinement, join_protocol, rpc_server};
-use marquee_config::{GatewayKind, SecretSource, Settings};
+use marquee_config::{ExtendedSettings, GatewayKind, SecretSource, Settings};
 use marquee_http::NodeState;
 use marquee_http::catalog::layout_cache::HallLayoutCache;
 use marquee_http::cluster::conditions::HealthBoard;
@@ -66,28 +66,30 @@ const CATALOG_LOAD_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl Node {
     /// Opens a node on its configured data directory. `address` is used for its public URL if none is
-    /// configured.
+    /// configured. Extended settings have their defaults until [`NodeContext::set_extended_settings`] is called.
     ///
     /// # Errors
     /// If the keys or the storage are unusable. Nothing is left running.
     pub async fn open(settings: Settings, address: SocketAddr) -> Result<Self, OpenError> {
         let options = store_options(&settings)?;
-        Self::open_with_options(settings, address, options).await
+        Self::open_with_options(settings, None, address, options).await
     }
 
     /// Like [`open`](Self::open), but with explicit store options. The caller can keep a clone of them to
     /// check later whether the store detected corruption.
     pub(crate) async fn open_with_options(
         settings: Settings,
+        extended: Option<ExtendedSettings>,
         address: SocketAddr,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
-        Self::open_with_clock(settings, address, options, system_clock()).await
+        Self::open_with_clock(settings, extended, address, options, system_clock()).await
     }
 
     /// Like [`open_with_options`](Self::open_with_options), but timestamps log entries with another clock.
     pub(crate) async fn open_with_clock(
         settings: Settings,
+        extended: Option<ExtendedSettings>,
         address: SocketAddr,
         options: StoreOptions,
         time_source: Clock,
@@ -167,6 +169,9 @@ impl Node {
         let context =
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
         context.set_catalog_quotas(settings.cluster.catalog);
+        if let Some(extended) = extended {
+            context.set_extended_settings(extended);
+        }
         if settings.cluster.payments.gateway == GatewayKind::Stripe {
             context.set_price_validator(stripe::check_price);
             let missing = marquee_pages::selling::legal::missing_settings(&settings.cluster.seller);

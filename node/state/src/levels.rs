@@ -23,7 +23,7 @@
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
 //! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
 //! | 12 | 13 | Order lines with tax, fees and discounts. Promo codes. Exchanges and split payments. Waitlist offers. Bank transfers. Numbered documents and the accounting journal. |
-//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. |
+//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. |
 //!
 //! # Changing a stored type or a rule
 //!

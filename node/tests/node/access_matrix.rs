@@ -31,7 +31,8 @@ const fn expected_columns(permission: Permission) -> &'static [u8; 7] {
         Permission::Refund => b"xxxx-x-",
         Permission::EditOrders | Permission::ContactCustomers => b"xx-x-x-",
         Permission::SettleBalances => b"xxx--x-",
-        Permission::EditCatalog | Permission::ManageBoxOffice => b"xx---x-",
+        Permission::EditCatalog => b"xx---xx",
+        Permission::ManageBoxOffice => b"xx---x-",
         Permission::ManageWebhooks => b"xx-----",
         Permission::EditProfile | Permission::ViewAuditLog => b"xx----x",
         Permission::ManagePayouts => b"x-x---x",
@@ -76,6 +77,12 @@ fn is_allowed(kind: Kind, route: &Route, scope: Scope) -> Option<bool> {
             (!has(5)).then_some(false)
         }
         (Kind::LimitedToThisVenue, Scope::Event | Scope::Venue) => Some(has(5)),
+        (Kind::Pending, _)
+            if [routes::ORGANIZATION_ONBOARDING.index, routes::ORGANIZER_PAYOUTS_POST.index]
+                .contains(&route.index) =>
+        {
+            Some(false)
+        }
         (Kind::Pending, Scope::Unnamed | Scope::Organization) => Some(has(6)),
         (Kind::Pending, Scope::Event | Scope::Venue) => None,
         (Kind::LimitedToAnotherVenue, Scope::Venue) | (Kind::Foreign | Kind::Removed, _) => Some(false),

@@ -57,6 +57,7 @@ mod nearest_node;
 mod notifications;
 mod openapi_conformance;
 mod order_lines;
+mod organization_status;
 mod organizations;
 mod organizer;
 mod page_cache;

@@ -12,11 +12,23 @@ use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
 
-async fn call(show: &SalesFixture, bearer: &str, method: &str, path: &str, body: Value) -> TestResponse {
+pub(crate) async fn call(
+    show: &SalesFixture,
+    bearer: &str,
+    method: &str,
+    path: &str,
+    body: Value,
+) -> TestResponse {
     show.send(method, &format!("/v1/{path}"), &[("authorization", bearer)], &body).await
 }
 
-async fn call_ok(show: &SalesFixture, bearer: &str, method: &str, path: &str, body: Value) -> Value {
+pub(crate) async fn call_ok(
+    show: &SalesFixture,
+    bearer: &str,
+    method: &str,
+    path: &str,
+    body: Value,
+) -> Value {
     let response = call(show, bearer, method, path, body).await;
     assert!(response.status.is_success(), "{method} {path}: {response:?}");
     if response.body.is_empty() { Value::Null } else { response.json() }

@@ -414,7 +414,7 @@ impl<'k> ImportBuilder<'k> {
         if stored.facts != facts && !stored.known.is_none_or(may_edit) {
             let title = QuotedText(&stored.facts.title);
             let words = format!(
-                "the details of {title} stay unchanged: it also plays at venues that you cannot edit"
+                "the details of {title} stay unchanged: it may also play at venues that you cannot edit"
             );
             return self.add_note(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         }

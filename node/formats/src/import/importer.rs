@@ -6,9 +6,10 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_config::SalesDefaults;
 use marquee_ledger::PerformanceId;
-use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::images::ImageService;
+use marquee_services::catalog::{CatalogWriter, WriteError};
 use marquee_services::selling::SalesService;
+use marquee_state::organizations::Capability;
 
 use super::builder::ImportContext;
 use super::{
@@ -117,6 +118,9 @@ impl<'n> Importer<'n> {
         if options.draft {
             plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
         }
+        check_restrictions(self.writer, &plan, options.draft).map_err(|error| {
+            ImportFailure::Write(ImportError { what: "the file".to_owned(), error: Box::new(error) })
+        })?;
         let outcome = ImportOutcome {
             report: plan.preview(),
             changes: plan.changes(),
@@ -147,4 +151,14 @@ impl<'n> Importer<'n> {
         }
         Ok(outcome)
     }
+}
+
+/// Refuses a plan before its first write if the organization's status would stop it halfway.
+fn check_restrictions(writer: &CatalogWriter, plan: &Plan<'_>, as_drafts: bool) -> Result<(), WriteError> {
+    let Report { created, updated, .. } = plan.preview();
+    if created.venues + created.halls + updated.venues + updated.halls > 0 {
+        writer.require_venue_editing()?;
+    }
+    let writes_events = created.events + created.performances + updated.events + updated.performances > 0;
+    writer.require(if writes_events && !as_drafts { Capability::Publish } else { Capability::Prepare })
 }

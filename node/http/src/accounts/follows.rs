@@ -7,6 +7,7 @@ use marquee_ledger::EventId;
 use marquee_state::accounts::{Command, Follow, FollowTarget};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::levels;
+use marquee_state::organizations::{Capability, Resource};
 use marquee_texts::Language;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -112,7 +113,10 @@ async fn add_follow(
             FollowTarget::Event(id) if index.event(*id).is_none() => {
                 return Err(Problem::new(kinds::UNKNOWN_EVENT));
             }
-            FollowTarget::Venue(id) if index.venue(*id).is_none() => {
+            FollowTarget::Venue(id)
+                if index.venue(*id).is_none()
+                    || !index.allows(Capability::BePublic, Resource::Venue(*id)) =>
+            {
                 return Err(Problem::new(kinds::UNKNOWN_VENUE));
             }
             FollowTarget::Event(_) | FollowTarget::Venue(_) | FollowTarget::Performer(_) => {}

@@ -11,11 +11,13 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::EventForm;
 use marquee_ledger::EventId;
+use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::publishing::{change_publication, withdraw_publication};
+use marquee_services::organizations::moderation::set_takedown;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 use marquee_state::catalog::publication::{PreviewKey, PublicationAction};
 use marquee_state::catalog::{Event, validation};
-use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -36,6 +38,8 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_PREVIEW, routes!(renew_preview_link))
         .api_route(&routes::EVENT_PROMOTION_PUT, routes!(begin_promotion))
         .api_route(&routes::EVENT_PROMOTION_DELETE, routes!(end_promotion))
+        .api_route(&routes::EVENT_TAKEDOWN_PUT, routes!(take_event_down))
+        .api_route(&routes::EVENT_TAKEDOWN_DELETE, routes!(restore_event))
 }
 
 /// Returns the path and query of a draft's preview page, or `None` for a published event.
@@ -130,29 +134,30 @@ async fn create_draft(
 )]
 async fn publish_drafts(
     State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
     key: IdempotencyKey,
     Json(form): Json<PublicationForm>,
 ) -> Result<axum::Json<PagedList<EventBody>>, Problem> {
-    let writer = CatalogWriter::for_grant(&app.replica, &grant);
-    if !(1..=EVENT_BATCH_MAX).contains(&form.events.len()) {
+    // The response repeats an event for each mention, so duplicates count.
+    if form.events.len() > EVENT_BATCH_MAX {
         return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
     }
     let events: BTreeSet<_> = form.events.iter().copied().collect();
-    let act = match &form.at {
+    let action = match &form.at {
         None => PublicationAction::Publish(events),
-        Some(at) => PublicationAction::Schedule(
-            events,
-            Some(validate_form(|faults| {
-                faults.ok_or_record("/at", parse_future_timestamp(at, app.now_ms()))
-            })?),
-        ),
+        Some(at) => {
+            let at_ms = parse_timestamp(at).map_err(|detail| Problem::invalid("/at", &detail))?;
+            PublicationAction::Schedule(events, Some(at_ms))
+        }
     };
-    writer.write(key.key(), Action::Programme(act)).await?;
+    change_publication(&context, key.key(), grant.organization, action).await?;
     Ok(axum::Json(PagedList::new(load_event_bodies(&app, &form.events), None::<()>)))
 }
 
 /// Cancel a draft's scheduled publication
+///
+/// If an operator calls this for another seller's published event, it takes the event down.
 #[utoipa::path(
     delete, operation_id = "unschedule", path = routes::EVENT_PUBLICATION_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
@@ -160,11 +165,13 @@ async fn publish_drafts(
 )]
 async fn unschedule_publication(
     State(app): State<App>,
+    context: RequestContext,
     Id(id): Id<EventId>,
     Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &grant, &key, id, PublicationAction::Schedule([id].into(), None)).await
+    withdraw_publication(&context, key.key(), grant.organization, id).await?;
+    event_response(&app, id)
 }
 
 /// Replace a draft's preview link
@@ -177,12 +184,19 @@ async fn unschedule_publication(
 )]
 async fn renew_preview_link(
     State(app): State<App>,
+    context: RequestContext,
     Id(id): Id<EventId>,
     Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &grant, &key, id, PublicationAction::RenewPreview(id, PreviewKey::random()))
-        .await
+    change_publication(
+        &context,
+        key.key(),
+        grant.organization,
+        PublicationAction::RenewPreview(id, PreviewKey::random()),
+    )
+    .await?;
+    event_response(&app, id)
 }
 
 /// Promote an event
@@ -196,11 +210,13 @@ async fn renew_preview_link(
 )]
 async fn begin_promotion(
     State(app): State<App>,
+    context: RequestContext,
     Id(id): Id<EventId>,
     Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &grant, &key, id, PublicationAction::Promote(id, true)).await
+    change_publication(&context, key.key(), grant.organization, PublicationAction::Promote(id, true)).await?;
+    event_response(&app, id)
 }
 
 /// Stop promoting an event
@@ -211,21 +227,49 @@ async fn begin_promotion(
 )]
 async fn end_promotion(
     State(app): State<App>,
+    context: RequestContext,
     Id(id): Id<EventId>,
     Access(grant): Access,
     key: IdempotencyKey,
 ) -> Result<Response, Problem> {
-    submit_event_change(&app, &grant, &key, id, PublicationAction::Promote(id, false)).await
+    change_publication(&context, key.key(), grant.organization, PublicationAction::Promote(id, false))
+        .await?;
+    event_response(&app, id)
 }
 
-async fn submit_event_change(
-    app: &App,
-    grant: &Grant,
-    key: &IdempotencyKey,
-    id: EventId,
-    act: PublicationAction,
+/// Take an event down
+///
+/// Hides the event and stops its sales and announcements until an operator restores it. Its tickets stay valid.
+#[utoipa::path(
+    put, path = routes::EVENT_TAKEDOWN_PUT.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn take_event_down(
+    State(app): State<App>,
+    context: RequestContext,
+    Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
-    CatalogWriter::for_grant(&app.replica, grant).write(key.key(), Action::Programme(act)).await?;
+    set_takedown(&context, id, true).await?;
+    event_response(&app, id)
+}
+
+/// Restore an event that was taken down
+#[utoipa::path(
+    delete, path = routes::EVENT_TAKEDOWN_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's id")),
+    responses((status = 200, description = "The event", body = EventBody)),
+)]
+async fn restore_event(
+    State(app): State<App>,
+    context: RequestContext,
+    Id(id): Id<EventId>,
+) -> Result<Response, Problem> {
+    set_takedown(&context, id, false).await?;
+    event_response(&app, id)
+}
+
+fn event_response(app: &App, id: EventId) -> Result<Response, Problem> {
     let body = EventBody::load(app, id, None)?;
     Ok(updated_response(body.version, body))
 }
@@ -235,12 +279,10 @@ fn load_event_bodies(app: &App, ids: &[EventId]) -> Vec<EventBody> {
     ids.iter().filter_map(|id| EventBody::load(app, *id, None).ok()).collect()
 }
 
-/// Parses a future timestamp. The offset is required because an event has no time zone. Past times are
-/// rejected so that a mistyped year does not publish immediately.
-fn parse_future_timestamp(text: &str, now_ms: u64) -> Result<u64, String> {
+/// Parses a timestamp. The offset is required because an event has no time zone.
+fn parse_timestamp(text: &str) -> Result<u64, String> {
     if text.parse::<Timestamp>().is_err() {
         return Err("must be a timestamp with a UTC offset, such as 2026-12-01T10:00:00-05:00".to_owned());
     }
-    let at_ms = validation::parse_instant(text, &TimeZone::UTC)?;
-    if at_ms > now_ms { Ok(at_ms) } else { Err("must be in the future".to_owned()) }
+    validation::parse_instant(text, &TimeZone::UTC)
 }

@@ -54,12 +54,16 @@ impl Access {
         // Handlers get the percent-decoded id, so the guard must check that one.
         let id = form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default();
         let id: &str = &id;
-        if let Some(resource) = resource_in_path(app, permission, id) {
+        if let Some(mut resource) = resource_in_path(app, permission, id) {
+            if route.has(RouteFlag::Scheduling) {
+                resource = resource.for_scheduling(&app.replica.catalog_cache().read());
+            }
             match access::authorize(&app.replica, claims, permission, resource) {
                 Err(Denial::UnknownResource) => {}
                 Err(Denial::NotAMember)
                     if route.has(RouteFlag::OwnData) && !is_founder(app, claims, resource) => {}
-                decided => return Ok(Self(decided?)),
+                Err(denial) => return Err(access::explain(&app.replica, denial, permission, resource)),
+                Ok(grant) => return Ok(Self(grant)),
             }
         }
         let is_organizer = claims.roles.may_act_as(Role::Organizer);
@@ -150,7 +154,7 @@ impl App {
         permission: Permission,
         resource: Resource,
     ) -> Result<Grant, Problem> {
-        Ok(access::authorize(&self.replica, caller.account()?, permission, resource)?)
+        self.context(caller).authorize(permission, resource)
     }
 
     /// Checks that a caller who acts as an order's seller has a permission. Buyers and support staff pass.

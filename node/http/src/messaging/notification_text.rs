@@ -9,6 +9,7 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::waitlist_notice::WaitlistNotice;
 use marquee_state::messages::{MessageSubject, NotificationContent, RefundAlert};
+use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 
 use crate::App;
@@ -203,6 +204,14 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             lines: Vec::new(),
             path: Some("/bookings".to_owned()),
         },
+        MessageSubject::OrganizationDecision { organization, status: OrganizationStatus::Pending } => {
+            RenderedNotification {
+                kind: "organization",
+                title: texts.t("application-title").into_owned(),
+                lines: says("application-text"),
+                path: Some(format!("/operator/organizations?q={organization}")),
+            }
+        }
         MessageSubject::OrganizationDecision { status, .. } => RenderedNotification {
             kind: "organization",
             title: texts.word("decision-title", status.name()),

@@ -2,6 +2,7 @@
 
 mod api_keys;
 mod compat;
+mod controls;
 mod logo;
 pub mod payouts;
 pub mod team;
@@ -16,6 +17,7 @@ use axum::response::Response;
 use futures_util::future::try_join_all;
 use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_services::RequestContext;
+use marquee_services::organizations::payouts::payout_account;
 use marquee_services::organizations::{fee_for, use_cases};
 use marquee_services::selling::branding::Logo;
 use marquee_state::accounts::{Claims, Role};
@@ -25,6 +27,7 @@ use marquee_state::organizations::{
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use self::controls::ControlsBody;
 use crate::api::created::created_response;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
@@ -45,6 +48,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ORGANIZATION_STATUS_PUT, routes!(set_organization_status))
         .api_route(&routes::ORGANIZATION_FEE_PUT, routes!(set_organization_fee))
         .api_route(&routes::ORGANIZATION_FEE_DELETE, routes!(reset_organization_fee))
+        .merge(controls::router(app))
         .merge(logo::router(app))
         .merge(team::router(app))
         .merge(api_keys::router(app))
@@ -211,6 +215,16 @@ struct OrganizationBody {
     policy: PolicyBody,
     /// The fee that applies: the organization's own, or else the default.
     fee: FeeBody,
+    /// Whether online orders are charged on the organization's own gateway account.
+    is_connected: bool,
+    /// Whether paid online sales wait for a connected account.
+    needs_connected_account: bool,
+    /// The stored size of its venues, halls, events and performances.
+    catalog_bytes: u64,
+    /// The operator's settings.
+    controls: ControlsBody,
+    /// Ids of the events that an operator has taken down.
+    taken_down_events: Vec<String>,
     /// The venues that the organization shares with others.
     shares: Vec<ShareBody>,
 }
@@ -219,6 +233,8 @@ impl OrganizationBody {
     fn new(context: &RequestContext, record: &Organization) -> Self {
         let (profile, fee) =
             (record.profile.clone(), fee_for(record, &context.settings().cluster.organizations));
+        let catalog = context.replica().catalog_cache().read();
+        let extension = catalog.organizations().extension(record.id);
         let membership = record.memberships().find(|(id, _access)| Some(*id) == context.account_id());
         let share = |share: &VenueShare| ShareBody { venue_id: share.venue, organization_id: share.guest };
         Self {
@@ -240,6 +256,11 @@ impl OrganizationBody {
                 session_max_minutes: record.policy.session_max_ms.map(|ms| ms / 60_000),
             },
             fee: FeeBody { basis_points: fee.basis_points, fixed: fee.fixed },
+            is_connected: payout_account(context.node(), record).is_some_and(|payout| payout.is_ready),
+            needs_connected_account: context.selling().needs_connected_account(record.id),
+            catalog_bytes: catalog.stored_bytes(record.id.owner()),
+            controls: extension.controls.into(),
+            taken_down_events: extension.taken_down.iter().map(ToString::to_string).collect(),
             shares: record.shares.iter().map(share).collect(),
         }
     }
@@ -312,6 +333,7 @@ async fn list_organizations(
 /// Create an organization
 ///
 /// You become its owner. Unless sign-up is open, it waits for an operator's approval before it can sell.
+/// If the cluster sends e-mail, your e-mail address must be confirmed.
 #[utoipa::path(
     post, path = routes::ORGANIZATIONS_POST.path, tag = "organizing", request_body = OrganizationForm,
     responses((status = 201, description = "The organization", body = OrganizationBody)),
@@ -415,7 +437,8 @@ async fn unshare_venue(request: OrganizationRequest) -> Result<StatusCode, Probl
 
 /// Approve, decline, suspend or reinstate an organization
 ///
-/// Suspension stops new sales only. Refunds and admission continue. The owners are notified by e-mail.
+/// Suspension stops sales, publishing, announcements and invitations.
+/// Refunds and admission continue. The owners are notified by e-mail.
 #[utoipa::path(
     put, path = routes::ORGANIZATION_STATUS_PUT.path, tag = "organizing", request_body = OrganizationStatusForm,
     params(("id" = String, Path, description = "The organization")),

@@ -9,11 +9,13 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{MethodRouter, on};
 use axum::{Extension, Router};
+use marquee_services::access::require_capability;
+use marquee_state::organizations::Capability;
 use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::erased_handler::ErasedHandler;
-use super::{AccessRule, Auditing, BodyLimit, Route};
+use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, visibility};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::web::{csrf, large_bodies, staleness};
 use crate::{App, Problem};
@@ -124,6 +126,9 @@ fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>
         handler.route_layer(from_fn_with_state((app.clone(), route), crate::audit::record_request))
     };
     match route.who {
+        AccessRule::Anyone if route.has(RouteFlag::Moderated) => {
+            handler.route_layer(from_fn_with_state((app.clone(), route), visibility::hide_unless_public))
+        }
         AccessRule::Anyone | AccessRule::Holder => handler,
         AccessRule::SignedIn
         | AccessRule::Staff
@@ -173,6 +178,14 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {
             let access = Access::check(app, route, &caller, parts)?;
+            if matches!(route.policy().auditing, Auditing::List | Auditing::Export) {
+                require_capability(
+                    &app.replica,
+                    caller.account()?,
+                    Capability::Export,
+                    access.0.organization,
+                )?;
+            }
             parts.extensions.insert(access);
             Ok(())
         }

@@ -84,7 +84,7 @@ pub enum Auditing {
     Export,
 }
 
-/// Allows something that a route does not allow otherwise.
+/// A property that only some routes have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RouteFlag {
@@ -99,6 +99,11 @@ pub enum RouteFlag {
     OwnData,
     /// The form is on a [`Caching::Guests`] page, so a guest can submit it without a CSRF token.
     GuestForm,
+    /// The route displays the venue, hall, event or performance in its path. Before approval and during a takedown,
+    /// only members and operators get it.
+    Moderated,
+    /// The page adds performances to the event in its path, so members who are limited to venues may add the first.
+    Scheduling,
 }
 
 impl Caching {

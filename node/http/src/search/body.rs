@@ -290,7 +290,7 @@ impl SearchHitBody {
         let mut is_promoted = false;
         let (class, id, path) = match hit.key.class {
             EntityClass::Event => {
-                let event = catalog.event(EventId(id))?;
+                let event = catalog.listed_event(EventId(id))?;
                 venue = catalog.venue(VenueId(hit.key.at)).map(|venue| VenueReference::new(venue));
                 let shown =
                     hit.next_start.and_then(|start| find_performance_by_start(catalog, hit.key, start));
@@ -301,7 +301,7 @@ impl SearchHitBody {
                 ("event", event.id.to_string(), format!("/events/{}", event.id))
             }
             EntityClass::Venue => {
-                let found = catalog.venue(VenueId(id))?;
+                let found = catalog.listed_venue(VenueId(id))?;
                 venue = Some(VenueReference::new(found));
                 ("venue", found.id.to_string(), format!("/venues/{}", found.id))
             }

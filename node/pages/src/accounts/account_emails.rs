@@ -110,9 +110,18 @@ impl MessageComposer {
         })
     }
 
-    /// Composes the operator's decision about an organization, for its owners.
+    /// Composes the operator's decision about an organization for its owners, or a new application for operators.
     fn compose_decision(&self, texts: Texts, id: OrganizationId, status: OrganizationStatus) -> EmailContent {
         let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
+        if status == OrganizationStatus::Pending {
+            // The name is omitted, because nobody has reviewed it yet.
+            let page = format!("{}/operator/organizations?q={id}", self.0.public_url);
+            return EmailContent {
+                paragraphs: vec![texts.t("application-text").into_owned()],
+                action: Some((texts.t("application-review").into_owned(), page)),
+                ..EmailContent::with_title(texts, texts.t("application-title").into_owned())
+            };
+        }
         let page = format!("{}/organizer/setup", self.0.public_url);
         EmailContent {
             paragraphs: vec![texts.word("decision-text", status.name())],

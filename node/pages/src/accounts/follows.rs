@@ -13,6 +13,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_state::accounts::{Command, FollowTarget};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::query::ListedEvent;
+use marquee_state::organizations::{Capability, Resource};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
@@ -148,19 +149,23 @@ impl FollowedItemRow {
                 (known, catalog.next_performance(*id, now_ms))
             }
             FollowTarget::Venue(id) => {
-                let known = catalog.venue(*id).map(|venue| {
-                    (
-                        venue.facts.name.clone(),
-                        "venue",
-                        format!("/venues/{id}"),
-                        ImageView::venue_backdrop(venue),
-                    )
-                });
+                let known = catalog
+                    .venue(*id)
+                    .filter(|_venue| catalog.allows(Capability::BePublic, Resource::Venue(*id)))
+                    .map(|venue| {
+                        (
+                            venue.facts.name.clone(),
+                            "venue",
+                            format!("/venues/{id}"),
+                            ImageView::venue_backdrop(venue),
+                        )
+                    });
                 let mut ahead = catalog.upcoming_at_venue(*id, now_ms).take(SCAN_LIMIT);
                 (
                     known,
                     ahead.find(|shown| {
-                        shown.status == PerformanceStatus::Scheduled && catalog.event(shown.event).is_some()
+                        shown.status == PerformanceStatus::Scheduled
+                            && catalog.listed_event(shown.event).is_some()
                     }),
                 )
             }
@@ -177,7 +182,7 @@ impl FollowedItemRow {
             }
         };
         let next = next.and_then(|next| {
-            Some(ListedEvent { event: catalog.event(next.event)?.clone(), next: Some(next.clone()) })
+            Some(ListedEvent { event: catalog.listed_event(next.event)?.clone(), next: Some(next.clone()) })
         });
         let (name, kind, page) = match (known, what) {
             (Some((name, kind, href, picture)), _) => (name, kind, Some((href, picture))),

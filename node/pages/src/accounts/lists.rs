@@ -142,8 +142,9 @@ pub(crate) async fn edit_list(
 fn build_page(visit: &PageContext, here: NavItem, list: &EventList) -> ListsPage {
     let (frame, now_ms) = (visit.layout(here), visit.app.now_ms());
     let catalog = visit.app.replica.catalog_cache().read();
-    let card =
-        |id| catalog.event(id).map(|event| EventCard::from_event(&catalog, visit.texts(), event, now_ms));
+    let card = |id| {
+        catalog.listed_event(id).map(|event| EventCard::from_event(&catalog, visit.texts(), event, now_ms))
+    };
     ListsPage {
         frame,
         tabs: Vec::new(),

@@ -172,12 +172,12 @@ impl MessageComposer {
             .filter(|showing| showing.performance.status == PerformanceStatus::Cancelled)
             .ok_or_else(|| Problem::not_found("performance"))?;
         let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
+        let reason = Some(&showing.performance.cancelled_because).filter(|reason| !reason.is_empty());
         Ok(EmailContent {
-            paragraphs: vec![texts.with(
-                "letter-off-words",
-                "reason",
-                &showing.performance.cancelled_because,
-            )],
+            paragraphs: reason
+                .into_iter()
+                .map(|reason| texts.with("letter-off-words", "reason", reason))
+                .collect(),
             facts: vec![starts.into(), format_venue(&showing).into()],
             foot: texts.t("letter-waitlist-cancelled-foot").into_owned(),
             ..EmailContent::with_title(texts, texts.with("letter-off", "title", &showing.event.facts.title))

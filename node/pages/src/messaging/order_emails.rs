@@ -65,8 +65,8 @@ impl OrderEmailContext<'_> {
                 .chain(is_blocked.then(|| say("letter-blocked-words")))
         };
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
-        let reason =
-            is_off.then(|| texts.with("letter-off-words", "reason", &showing.performance.cancelled_because));
+        let reason = (is_off && !showing.performance.cancelled_because.is_empty())
+            .then(|| texts.with("letter-off-words", "reason", &showing.performance.cancelled_because));
         match notice {
             OrderNotice::Booked => vec![unless_blocked("letter-booked-words")],
             OrderNotice::Unfulfilled if order.is_paid_by_transfer() => {

@@ -10,7 +10,7 @@ use marquee_ledger::{OfficeId, VenueId, levels};
 use marquee_services::office::office_level;
 use marquee_services::organizations::record_or_implicit;
 use marquee_services::support::list_for_agent;
-use marquee_state::organizations::{OrganizationStatus, Permission, Resource};
+use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::ConversationStatus;
 
@@ -47,9 +47,16 @@ fn organization_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<Attent
     let say = &desk.say;
     let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
     let mut items = Vec::new();
-    if record.status != OrganizationStatus::Active {
-        let text = say.texts().word("decision-title", record.status.name());
-        items.push(AttentionItem::new("status", text, "/organizer/setup"));
+    for notice in super::setup::restrictions(desk) {
+        items.push(AttentionItem::new("status", notice.title, "/organizer/setup"));
+    }
+    {
+        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let taken_down = &catalog.organizations().extension(record.id).taken_down;
+        for event in taken_down.iter().filter_map(|id| catalog.event_or_draft(*id)) {
+            let text = say.with("takedown-notice", "title", &event.facts.title);
+            items.push(AttentionItem::new("takedown", text, &format!("/organizer/events/{}", event.id)));
+        }
     }
     if frame.may_open("/organizer/payouts")
         && record.payout_account.as_ref().is_some_and(|account| !account.is_ready)

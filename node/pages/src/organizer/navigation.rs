@@ -8,7 +8,9 @@ use marquee_http::extract::ORGANIZATION_COOKIE;
 use marquee_http::routing::find_route;
 use marquee_http::web::cookies;
 use marquee_http::webhooks::endpoints::allowed_destinations;
-use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
+use marquee_state::organizations::{
+    Authority, Grant, OrganizationId, OrganizationStatus, Permission, Resource,
+};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
@@ -39,7 +41,7 @@ const COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
 #[derive(Clone)]
 pub(crate) struct OrganizerNavigation {
     grant: Grant,
-    is_approved: bool,
+    status: OrganizationStatus,
     name: String,
     /// The id and name of each of the member's other organizations.
     others: Vec<(String, String)>,
@@ -76,7 +78,7 @@ impl OrganizerNavigation {
         let others = ids.into_iter().filter(|id| *id != grant.organization);
         let mut navigation = Self {
             grant: grant.clone(),
-            is_approved: catalog.organizations().status(grant.organization).is_approved(),
+            status: catalog.organizations().status(grant.organization),
             name: name_of(grant.organization),
             others: others.map(|id| (id.to_string(), name_of(id))).collect(),
             links: Vec::new(),
@@ -102,7 +104,7 @@ impl OrganizerNavigation {
     pub(crate) fn permits(&self, permission: Permission) -> bool {
         let Authority::Member(membership) = &self.grant.authority else { return self.grant.has(permission) };
         self.grant.has(permission)
-            && (self.is_approved || permission.is_part_of_setup())
+            && self.status.allows(permission.capability(Resource::AnyVenueOf(self.grant.organization)))
             && (membership.venues.is_empty() || !permission.is_organization_wide())
     }
 }

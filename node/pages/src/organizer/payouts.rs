@@ -23,6 +23,8 @@ struct PayoutsPage {
     status: &'static str,
     account: Option<String>,
     fee: String,
+    /// Whether paid online sales wait for a connected account.
+    is_required: bool,
     connect: Option<FormView>,
     /// The gateway's page. It is opened by a refresh, because `form-action` forbids a redirect to another origin.
     onboarding_url: Option<String>,
@@ -64,6 +66,7 @@ fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &Form
         PayoutStatus::Ready | PayoutStatus::Restricted => None,
     };
     PayoutsPage {
+        is_required: visit.app.selling.needs_connected_account(context.record.id),
         frame: visit.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(say)],
         heading: say.t("payouts-title"),

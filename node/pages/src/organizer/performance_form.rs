@@ -52,7 +52,7 @@ pub(super) async fn show_new_performance(
     Query(wanted): Query<HallQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let event = desk.load_event_to_schedule(id)?;
     let (stage, filled) = initial_form_state(&desk, id, &wanted);
     desk.visit.render(&build_new_page(&desk, &event, stage.as_ref(), &filled))
 }
@@ -64,7 +64,7 @@ pub(super) async fn create_performance(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let event = desk.load_event_to_schedule(id)?;
     let stage = SelectedHall::from_form(&desk, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
     desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);

@@ -9,10 +9,11 @@ use jiff::tz::TimeZone;
 use marquee_formats::datetime;
 use marquee_http::catalog::publishing::preview_path;
 use marquee_http::{Problem, routes};
-use marquee_ledger::EventId;
+use marquee_ledger::{EventId, OrganizationId};
+use marquee_services::catalog::publishing::change_publication;
 use marquee_state::catalog::Event;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
+use marquee_state::catalog::command::EVENT_BATCH_MAX;
 use marquee_state::catalog::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
 
 use super::super::catalog::preview::describe_publication;
@@ -57,6 +58,8 @@ pub(super) struct PublicationPanel {
     /// For a draft, its preview link and publication status.
     pub(super) draft: Option<(String, String)>,
     pub(super) is_promoted: bool,
+    pub(super) is_taken_down: bool,
+    pub(super) may_take_down: bool,
     pub(super) promotion_words: String,
 }
 
@@ -68,6 +71,12 @@ impl PublicationPanel {
             draft: preview_path(event)
                 .map(|path| (visit.absolute_url(&path), describe_publication(visit, &catalog, event))),
             is_promoted: event.showcase.is_promoted,
+            is_taken_down: catalog
+                .organizations()
+                .extension(OrganizationId::from_owner(event.stamp.owner))
+                .taken_down
+                .contains(&event.id),
+            may_take_down: desk.is_operator(),
             promotion_words: desk.say.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
         }
     }
@@ -86,9 +95,14 @@ pub(super) async fn submit_publishing_action(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let mut filled = FormState::from_submission(&posted);
-    let act = parse_action(&filled.fields, desk.say.now_ms());
-    let action = act.map_err(|(field, detail)| filled.faulty.add(field, detail)).ok().map(Action::Programme);
-    if desk.submit_action(&posted, &mut filled, action, first_pointer_segment).await?.is_none() {
+    let (context, key) = (desk.visit.context(), posted.idempotency_key());
+    let result = match parse_action(&filled.fields) {
+        Ok(action) => change_publication(&context, key, desk.grant.organization, action).await,
+        Err((field, detail)) => Err(Problem::invalid(&format!("/{field}"), &detail)),
+    };
+    let field_of =
+        |pointer: &str| first_pointer_segment(if pointer == "at" { "publish_at" } else { pointer });
+    if filled.record_result(result, field_of)?.is_none() {
         return desk.show_rejected_form(&filled, &build_page(&desk, &filled));
     }
     let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, filled.fields.get("act"));
@@ -100,7 +114,7 @@ fn selected_events(fields: &FormValues) -> BTreeSet<EventId> {
 }
 
 /// Parses the requested action, or returns the invalid field and its error.
-fn parse_action(fields: &FormValues, now_ms: u64) -> Result<PublicationAction, (&'static str, String)> {
+fn parse_action(fields: &FormValues) -> Result<PublicationAction, (&'static str, String)> {
     let events = selected_events(fields);
     let first = *events.first().ok_or_else(|| ("events", "choose at least one event".to_owned()))?;
     Ok(match fields.get("act").as_str() {
@@ -114,9 +128,6 @@ fn parse_action(fields: &FormValues, now_ms: u64) -> Result<PublicationAction, (
                 TimeZone::get(&fields.get("time_zone")).map_err(|error| ("time_zone", error.to_string()))?;
             let at_ms = datetime::parse_start_time_ms(&fields.get("publish_at"), &zone)
                 .map_err(|detail| ("publish_at", detail))?;
-            if at_ms <= now_ms {
-                return Err(("publish_at", "must be in the future".to_owned()));
-            }
             PublicationAction::Schedule(events, Some(at_ms))
         }
     })

@@ -6,9 +6,10 @@ use marquee_config::SignUpMode;
 use marquee_http::Problem;
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::organizations::record_or_implicit;
-use marquee_state::organizations::{Organization, OrganizationStatus, Permission};
+use marquee_state::organizations::{Capability, Organization, Permission, Resource, Restriction};
 
 use super::access::OrganizerContext;
+use crate::web::error_pages::ProblemText;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
@@ -16,8 +17,7 @@ use crate::web::visit::{NavItem, PageContext, PageLayout};
 struct SetupPage {
     frame: PageLayout,
     name: String,
-    /// The title and text that explain why the organization cannot sell.
-    restriction: Option<(String, String)>,
+    restrictions: Vec<ProblemText>,
     is_complete: bool,
     steps: Vec<SetupStep>,
 }
@@ -53,18 +53,34 @@ pub(super) fn is_complete(desk: &OrganizerContext) -> bool {
     desk.is_operator() || CatalogProgress::read(desk).is_published
 }
 
+/// Explains everything that restricts the organization as a whole.
+pub(super) fn restrictions(desk: &OrganizerContext) -> Vec<ProblemText> {
+    let (app, id) = (&desk.visit.app, desk.grant.organization);
+    let catalog = app.replica.catalog_cache().read();
+    let mut names: Vec<_> = [Capability::Sell, Capability::Refund, Capability::Export]
+        .into_iter()
+        .filter_map(|capability| catalog.restriction(capability, Resource::Organization(id)))
+        .map(Restriction::name)
+        .collect();
+    names.dedup();
+    if catalog.allows(Capability::ConnectPayouts, Resource::Organization(id))
+        && app.selling.needs_connected_account(id)
+    {
+        names.push("not-connected");
+    }
+    names.into_iter().map(|name| ProblemText::for_restriction(desk.visit.texts(), name)).collect()
+}
+
 /// Shows the checklist.
 pub(super) async fn show_checklist(visit: PageContext) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
-    let (texts, status) = (desk.visit.texts(), record.status.name());
-    let is_active = record.status == OrganizationStatus::Active;
+    let restrictions = restrictions(&desk);
     desk.visit.render(&SetupPage {
         frame: desk.visit.layout(NavItem::Organize),
         name: record.profile.name.clone(),
-        restriction: (!is_active)
-            .then(|| (texts.word("decision-title", status), texts.word("decision-text", status))),
-        is_complete: is_active && is_complete(&desk),
+        is_complete: restrictions.is_empty() && is_complete(&desk),
+        restrictions,
         steps: build_steps(&desk, &record),
     })
 }
@@ -73,7 +89,7 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
     let CatalogProgress { venue, has_hall, event, has_performance, is_published } =
         CatalogProgress::read(desk);
     let is_approved = record.status.is_approved();
-    let may_edit = is_approved && desk.grant.has(Permission::EditCatalog);
+    let may_edit = record.status.allows(Capability::Prepare) && desk.grant.has(Permission::EditCatalog);
     let link = |href: String, label: &'static str| may_edit.then_some((href, label));
     let step = |name, [title, text]: [&'static str; 2], is_done, link| SetupStep {
         name,
@@ -87,14 +103,13 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
     let mut steps = vec![step("organization", ["setup-organization", "setup-organization-text"], true, None)];
     let is_open = desk.visit.app.settings.cluster.organizations.sign_up == SignUpMode::Open;
     // An organizer's own organization never applied.
-    if !is_approved || (!is_open && record.member(record.id.owner()).is_none()) {
+    if !is_approved || (!is_open && record.is_signed_up()) {
         steps.push(step("approval", ["setup-approval", "sell-approval"], is_approved, None));
     }
     let has_payouts = record.payout_account.as_ref().is_some_and(|account| account.is_ready);
-    let payouts = desk
-        .grant
-        .has(Permission::ManagePayouts)
-        .then(|| ("/organizer/payouts".to_owned(), "setup-payouts-link"));
+    let payouts = (desk.grant.has(Permission::ManagePayouts)
+        && record.status.allows(Capability::ConnectPayouts))
+    .then(|| ("/organizer/payouts".to_owned(), "setup-payouts-link"));
     let new_venue = link("/organizer/venues/new".to_owned(), "org-venue-new");
     let new_hall = venue.and_then(|id| link(format!("/organizer/venues/{id}/halls/new"), "org-hall-new"));
     let new_event = link("/organizer/drafts".to_owned(), "org-event-new");
@@ -102,12 +117,14 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
         .filter(|_event| has_hall)
         .and_then(|id| link(format!("/organizer/events/{id}/performances/new"), "org-performance-new"));
     let publication = event
-        .filter(|_event| has_performance)
+        .filter(|_event| has_performance && record.status.allows(Capability::Publish))
         .and_then(|id| link(format!("/organizer/programme?events={id}"), "setup-publish"));
+    let needs_payouts = desk.visit.app.selling.needs_connected_account(record.id);
+    let payouts_text = if needs_payouts { "decision-text-not-connected" } else { "setup-payouts-text" };
     steps.extend([
         SetupStep {
-            is_optional: true,
-            ..step("payouts", ["setup-payouts", "setup-payouts-text"], has_payouts, payouts)
+            is_optional: !needs_payouts,
+            ..step("payouts", ["setup-payouts", payouts_text], has_payouts, payouts)
         },
         step("venue", ["org-step-venue", "org-step-venue-words"], venue.is_some() || has_hall, new_venue),
         step("hall", ["org-step-hall", "org-step-hall-words"], has_hall, new_hall),

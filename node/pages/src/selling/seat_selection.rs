@@ -17,7 +17,6 @@ use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection
 use marquee_ledger::promo_codes::normalize_code;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};
-use marquee_services::organizations::suspension;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::use_cases;
@@ -216,7 +215,7 @@ fn build_page(
         0 => selling.max_seats_per_hold(),
         limit => limit.min(selling.max_seats_per_hold()),
     };
-    let is_suspended = suspension::is_suspended(&visit.app.replica.catalog_cache().read(), id);
+    let is_suspended = selling.is_online_sale_stopped(id);
     let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, is_suspended);
     let is_soon = !is_suspended
         && details.performance.status == PerformanceStatus::Scheduled

@@ -27,6 +27,7 @@ pub(crate) struct ProblemView {
     is_search: bool,
     /// Replaces the text that is looked up by the problem code.
     translated_words: Option<String>,
+    restriction: Option<String>,
 }
 
 /// The translated title and text of a problem.
@@ -44,6 +45,7 @@ impl ProblemView {
             words: problem.message(),
             is_search: false,
             translated_words: None,
+            restriction: problem.extension("restriction").and_then(|name| name.as_str()).map(str::to_owned),
         }
     }
 
@@ -70,13 +72,23 @@ impl ProblemView {
     pub(crate) fn translate(&self, texts: Texts) -> ProblemText {
         let text = match self.is_search {
             true => translate_search_error(texts, &self.words),
-            false => ProblemText::new(texts, self.code, self.title, &self.words),
+            false => ProblemText::new(texts, self.code, self.title, &self.words)
+                .or_restriction(texts, self.restriction.as_deref()),
         };
         ProblemText { title: text.title, words: self.translated_words.clone().unwrap_or(text.words) }
     }
 }
 
 impl ProblemText {
+    /// Explains why an organization cannot do something. `name` is a restriction's name in the API.
+    pub(crate) fn for_restriction(texts: Texts, name: &str) -> Self {
+        Self { title: texts.word("decision-title", name), words: texts.word("decision-text", name) }
+    }
+
+    fn or_restriction(self, texts: Texts, name: Option<&str>) -> Self {
+        name.map_or(self, |name| Self::for_restriction(texts, name))
+    }
+
     fn new(texts: Texts, code: &str, title: &str, words: &str) -> Self {
         let Some(told) = texts.try_translate(&format!("problem-{code}")) else {
             // Problems without a translation are rare. Only operators, and organizers who write catalog
@@ -173,6 +185,7 @@ struct ProblemDocument {
     status: u16,
     detail: String,
     code: String,
+    restriction: Option<String>,
 }
 
 /// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
@@ -221,7 +234,8 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     if is_entrance && document.code == kinds::FORBIDDEN.code && is_customer() {
         return Redirect::to(routes::PAGE_SELL.path).into_response();
     }
-    let told = ProblemText::new(visit.texts(), &document.code, &document.title, &document.detail);
+    let told = ProblemText::new(visit.texts(), &document.code, &document.title, &document.detail)
+        .or_restriction(visit.texts(), document.restriction.as_deref());
     let is_ours = parts.status.is_server_error();
     let trace = marquee_cluster::trace::current().filter(|_trace| is_ours);
     let page = ErrorPage {

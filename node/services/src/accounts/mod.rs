@@ -652,6 +652,10 @@ impl<'a> AccountService<'a> {
     fn check_no_upcoming_events(&self, id: AccountId) -> Result<(), Error> {
         let now_ms = self.replica.now_ms();
         let index = self.replica.catalog_cache().read();
+        // An applicant has no buyers, and its drafts are deleted with the application.
+        if !index.organizations().status(organizations::OrganizationId::from_owner(id)).is_approved() {
+            return Ok(());
+        }
         let is_ahead = |shown: &Arc<Performance>| {
             let schedule = &shown.schedule;
             shown.status == PerformanceStatus::Scheduled

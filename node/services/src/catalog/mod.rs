@@ -6,6 +6,7 @@
 pub mod images;
 pub mod publishing;
 pub mod quotas;
+mod restrictions;
 pub mod reviews;
 
 #[doc(hidden)]
@@ -16,12 +17,10 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
-use marquee_state::catalog::cache::CatalogUsage;
 use marquee_state::catalog::command::{
     Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
 };
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
-use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
@@ -112,6 +111,7 @@ impl CatalogWriter {
     #[compile_once]
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
         let by = self.authorize(&action)?;
+        self.check_restrictions(&action)?;
         let mut faults = FieldFaults::default();
         validate_action(&mut action, &mut faults);
         if let Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } = &action {
@@ -120,6 +120,8 @@ impl CatalogWriter {
         self.check_kept_rules(&action, &mut faults);
         faults.finish().map_err(WriteError::Invalid)?;
         self.check_quotas(quotas::added_by(&action))?;
+        self.check_size(&action)?;
+        self.withhold_reason(&mut action);
         self.omit_empty_formats(&mut action);
         self.omit_empty_rules(&mut action);
         let action = self.complete_action(key, action).await?;
@@ -161,7 +163,7 @@ impl CatalogWriter {
     /// Checks the member's venue limit, and returns the command's actor. The state machine checks ownership.
     fn authorize(&self, action: &Action) -> Result<Actor, Refusal> {
         let catalog = self.replica.catalog_cache().read();
-        let organization = OrganizationId::from_owner(self.by.account);
+        let organization = self.organization();
         if let Some(grant) = &self.grant
             && !affected_resources(action, organization)
                 .into_iter()
@@ -176,15 +178,6 @@ impl CatalogWriter {
             if Resource::Event(*event).organization(&catalog) == Some(organization)
                 && is_hall_shared_with(&catalog, *hall, organization));
         Ok(Actor { operator: self.by.operator || is_guest, ..self.by })
-    }
-
-    /// Checks that the account may store this much more data. Operators are exempt.
-    fn check_quotas(&self, added: CatalogUsage) -> Result<(), WriteError> {
-        if self.by.operator {
-            return Ok(());
-        }
-        let used = self.replica.catalog_cache().read().usage(self.by.account);
-        Ok(quotas::check(self.replica.context().catalog_quotas(), used, added)?)
     }
 
     fn check_prices(&self, offer: &PerformanceOffer, faults: &mut FieldFaults) {
@@ -434,12 +427,10 @@ fn affected_resources(action: &Action, organization: OrganizationId) -> Vec<Reso
         | Action::DeletePerformance { performance, .. } => Resource::Performance(*performance),
         Action::UpdateEvent { event, .. }
         | Action::DeleteEvent { event, .. }
-        | Action::EditPictures { of: ImageOwner::Event(event), .. }
         | Action::Programme(
             PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _),
         ) => Resource::Event(*event),
-        Action::EditPictures { of: ImageOwner::Venue(venue), .. } => Resource::Venue(*venue),
-        Action::EditPictures { of: ImageOwner::Organization(id), .. } => Resource::Organization(*id),
+        Action::EditPictures { of, .. } => Resource::from(*of),
         Action::Programme(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
             return events.iter().copied().map(Resource::Event).collect();
         }

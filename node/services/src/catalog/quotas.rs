@@ -3,29 +3,96 @@
 //! Quotas are settings, so the state machine cannot check them. They are checked against this node's catalog
 //! copy before a command is proposed, and concurrent writes can exceed them slightly.
 
-use marquee_config::CatalogQuotas;
-use marquee_state::catalog::cache::CatalogUsage;
-use marquee_state::catalog::command::Action;
+use std::fmt;
+
+use marquee_config::{ByteSize, CatalogQuotas};
+use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage, stored_size};
+use marquee_state::catalog::command::{Action, PerformanceOffer};
+use marquee_state::catalog::entity::TermsOfSale;
+use marquee_state::catalog::images::ImageEdit;
 use marquee_state::catalog::publication::PublicationAction;
+
+use super::{CatalogWriter, WriteError};
+
+/// The quotas that also apply before approval.
+const APPLICANT_QUOTAS: CatalogQuotas = CatalogQuotas {
+    venues: 3,
+    halls: 10,
+    seats: 100_000,
+    events: 20,
+    performances: 200,
+    images: ByteSize::mib(20),
+};
+/// The approximate stored size of one price.
+const PRICE_BYTES: u64 = 8;
 
 /// The error for a write that would exceed a quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this exceeds the organizer's quota of {max} {unit} (setting cluster.catalog.{quota})")]
 pub struct QuotaExceeded {
     /// The quota's key in `[cluster.catalog]`.
     pub quota: &'static str,
     /// The configured limit.
     pub max: u64,
     unit: &'static str,
+    /// The origin of a limit that is not a setting.
+    origin: Option<&'static str>,
+}
+
+impl fmt::Display for QuotaExceeded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "this exceeds the organizer's quota of {} {} ", self.max, self.unit)?;
+        match self.origin {
+            Some(origin) => write!(f, "({origin})"),
+            None => write!(f, "(setting cluster.catalog.{})", self.quota),
+        }
+    }
+}
+
+impl CatalogWriter {
+    /// Checks that the account may store this many more objects. Operators are exempt.
+    pub(super) fn check_quotas(&self, added: CatalogUsage) -> Result<(), WriteError> {
+        if self.by.operator {
+            return Ok(());
+        }
+        let catalog = self.replica.catalog_cache().read();
+        let used = catalog.usage(self.by.account);
+        if !catalog.organizations().status(self.organization()).is_approved() {
+            check(APPLICANT_QUOTAS, used, added).map_err(|error| QuotaExceeded {
+                origin: Some("until the organization is approved"),
+                ..error
+            })?;
+        }
+        Ok(check(self.replica.context().catalog_quotas(), used, added)?)
+    }
+
+    /// Checks that an action does not grow the catalog beyond its quota in bytes. Operators are exempt.
+    pub(super) fn check_size(&self, action: &Action) -> Result<(), QuotaExceeded> {
+        let (catalog, settings) =
+            (self.replica.catalog_cache().read(), self.replica.context().extended_settings());
+        let (quota, configured) = match catalog.organizations().get(self.organization()) {
+            Some(record) if !record.status.is_approved() => {
+                ("applicant_size", settings.applicant_catalog_size)
+            }
+            Some(record) if record.is_signed_up() => ("signed_up_size", settings.signed_up_catalog_size),
+            Some(_) | None => ("size", settings.catalog_size),
+        };
+        let own = catalog.organizations().extension(self.organization()).controls.catalog_bytes_max;
+        let (max, added) = (own.unwrap_or(configured.as_u64()), bytes_added_by(&catalog, action));
+        if !self.by.operator && exceeds(max, catalog.stored_bytes(self.by.account), added) {
+            let origin = own.map(|_max| "set by the operator for this organization");
+            return Err(QuotaExceeded { quota, max, unit: "bytes of catalog data", origin });
+        }
+        Ok(())
+    }
+}
+
+const fn exceeds(max: u64, used: u64, added: u64) -> bool {
+    max > 0 && added > 0 && used.saturating_add(added) > max
 }
 
 /// Checks that `added` fits. Data that a write does not add is ignored, so that an organizer who is over one
 /// quota can still make other changes.
-pub(super) fn check(
-    quotas: CatalogQuotas,
-    used: CatalogUsage,
-    added: CatalogUsage,
-) -> Result<(), QuotaExceeded> {
+fn check(quotas: CatalogQuotas, used: CatalogUsage, added: CatalogUsage) -> Result<(), QuotaExceeded> {
     for (quota, unit, max, used, added) in [
         ("venues", "venues", quotas.venues, used.venues, added.venues),
         ("halls", "halls", quotas.halls, used.halls, added.halls),
@@ -34,8 +101,8 @@ pub(super) fn check(
         ("performances", "performances", quotas.performances, used.performances, added.performances),
         ("images", "bytes of images", quotas.images.as_u64(), used.image_bytes, added.image_bytes),
     ] {
-        if max > 0 && added > 0 && used.saturating_add(added) > max {
-            return Err(QuotaExceeded { quota, max, unit });
+        if exceeds(max, used, added) {
+            return Err(QuotaExceeded { quota, max, unit, origin: None });
         }
     }
     Ok(())
@@ -71,10 +138,49 @@ pub(super) fn added_by(action: &Action) -> CatalogUsage {
     }
 }
 
+/// Estimates how much an action grows the stored records. Short texts of which a record has only a few count as
+/// nothing, so that a full catalog can still be run.
+fn bytes_added_by(catalog: &CatalogIndex, action: &Action) -> u64 {
+    match action {
+        Action::CreateVenue { facts, .. } => stored_size(facts),
+        Action::CreateHall { seat_map, .. } | Action::PutSeatMap { seat_map, .. } => {
+            stored_size(&seat_map.categories)
+        }
+        Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) => {
+            stored_size(events)
+        }
+        Action::UpdateEvent { event, facts, .. } => {
+            let before = catalog.event_or_draft(*event).map_or(0, |known| stored_size(&known.facts));
+            stored_size(facts).saturating_sub(before)
+        }
+        Action::CreatePerformance { offer, .. } => stored_size(offer),
+        Action::UpdatePerformance { performance, offer, .. } => catalog
+            .performance_or_draft(*performance)
+            .map_or_else(|| stored_size(offer), |known| bytes_added_to_terms(&known.sale, offer)),
+        Action::EditPictures { edit: ImageEdit::Add(image), .. } => stored_size(image),
+        Action::EditPictures { .. }
+        | Action::UpdateVenue { .. }
+        | Action::DeleteVenue { .. }
+        | Action::RenameHall { .. }
+        | Action::DeleteHall { .. }
+        | Action::Programme(_)
+        | Action::DeleteEvent { .. }
+        | Action::Reschedule { .. }
+        | Action::CancelPerformance { .. }
+        | Action::DeletePerformance { .. }
+        | Action::Transfer(_) => 0,
+    }
+}
+
+fn bytes_added_to_terms(before: &TermsOfSale, offer: &PerformanceOffer) -> u64 {
+    let mut after = TermsOfSale { concessions: offer.concessions.clone(), ..before.clone() };
+    after.change_rules(before.rule_changes().iter().chain(&offer.rules), before.rules().tax);
+    let added_prices = offer.prices.len().saturating_sub(before.prices.len()) as u64;
+    (stored_size(&after) + added_prices * PRICE_BYTES).saturating_sub(stored_size(before))
+}
+
 #[cfg(test)]
 mod tests {
-    use marquee_config::ByteSize;
-
     use super::*;
 
     #[test]

@@ -17,6 +17,7 @@ use marquee_state::messages::{
     Announcement, AnnouncementContent, Command, MessageDraft, MessageId, MessageSubject, Recipient, Refusal,
     announcement_recipients,
 };
+use marquee_state::organizations::{Capability, Resource};
 
 use crate::messaging::email_delivery::MessageSignal;
 use crate::messaging::queueing::{MessageFanout, submit_message_command};
@@ -119,7 +120,7 @@ async fn queue_announcement(
     let mut written = BTreeSet::new();
     for performance in &announcement.announced.performances {
         let mut pages = OrderPager::new(*performance);
-        loop {
+        while !is_withheld(replica, announcement) {
             let recipients = match pages.next_recipients(replica).await {
                 Ok(Some(recipients)) => recipients,
                 Ok(None) => break,
@@ -141,6 +142,13 @@ async fn queue_announcement(
         Command::FinishAnnouncement { by: announcement.by, id: announcement.id, recipients },
     )
     .await
+}
+
+/// Returns whether the seller was restricted after it sent the announcement. An operator's announcement continues.
+fn is_withheld(replica: &Replica, announcement: &Announcement) -> bool {
+    let (catalog, event) = (replica.catalog_cache().read(), Resource::Event(announcement.announced.event));
+    event.organization(&catalog).is_some_and(|id| id.owner() == announcement.by)
+        && !catalog.allows(Capability::Announce, event)
 }
 
 fn build_message(

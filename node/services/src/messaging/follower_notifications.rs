@@ -136,7 +136,7 @@ impl NewPerformances {
             let is_sold = performance.status == PerformanceStatus::Scheduled
                 && performance.schedule.sold_until_ms() > now_ms;
             let (Some(event), Some(venue)) =
-                (catalog.event(performance.event), catalog.venue(performance.venue))
+                (catalog.listed_event(performance.event), catalog.venue(performance.venue))
             else {
                 continue;
             };

@@ -22,6 +22,7 @@ use marquee_state::messages::{
     Command, MessageAudience, MessageDraft, MessageId, MessageSubject, Recipient, Refusal, ScheduledMessage,
     ScheduledMessageSpec, buyer_recipient, recipients_for_tickets,
 };
+use marquee_state::organizations::{Capability, Resource};
 
 use crate::messaging::announcements::OrderPager;
 use crate::messaging::queueing::{MessageFanout, submit_message_command};
@@ -126,6 +127,9 @@ fn is_author_permitted(state: &Snapshot, message: &ScheduledMessage) -> Result<b
 
 /// Returns the performances for which a message is due, whether or not it has been sent.
 fn due_performances(catalog: &CatalogIndex, message: &ScheduledMessage, now_ms: u64) -> Vec<PerformanceId> {
+    if !catalog.allows(Capability::Announce, Resource::Event(message.timed.event)) {
+        return Vec::new();
+    }
     // Widen the window by one day for the time of day and by another for the time zone.
     let from_ms = add_days(now_ms, -i64::from(message.timed.days) - 3);
     let until_ms = add_days(now_ms, -i64::from(message.timed.days) + 2);

@@ -45,7 +45,7 @@ pub async fn submit_action(
 ) -> Result<Option<OfficeOutcome>, SalesError> {
     let is_suspended = suspension::performance_sold_by(&act)
         .is_some_and(|performance| suspension::is_suspended(&replica.catalog_cache().read(), performance));
-    if is_suspended {
+    if is_suspended || suspension::is_frozen_return(replica, &act)? {
         Box::pin(suspension::refuse_unless_retry(replica, key, office.partition())).await?;
     }
     let outcome = replica

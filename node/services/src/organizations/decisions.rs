@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;
@@ -28,28 +28,37 @@ impl OrganizationService<'_> {
     ) -> Result<Arc<Organization>, Error> {
         let before = self.replica.catalog_cache().read().organizations().status(id);
         let record = Box::pin(self.change(None, Some(by), id, Edit::Status(status))).await?;
-        if !sends_email || before == status {
-            return Ok(record);
-        }
-        for member in &record.members {
-            if member.membership.role == MemberRole::Owner
-                && let Err(failure) = Box::pin(self.notify_owner(&record, member.account)).await
-            {
-                tracing::warn!(
-                    organization = %id, owner = %member.account, %failure,
-                    "failed to notify an owner of the organization's new status; the e-mail is not retried"
-                );
-            }
+        if sends_email && before != status {
+            notify_owners(self.replica, &record).await;
         }
         Ok(record)
     }
+}
 
-    async fn notify_owner(&self, record: &Organization, owner: AccountId) -> Result<(), Failure> {
-        let Some((to, language)) = account_contact(self.replica, owner).await? else { return Ok(()) };
-        let (organization, version) = (record.id.0.to_be_bytes(), record.version.to_be_bytes());
-        let id = MessageId::from_cause(&to, &[b"organization decision", &organization, &version]);
-        let about = MessageSubject::OrganizationDecision { organization: record.id, status: record.status };
-        let draft = MessageDraft { id, to, account: Some(owner), language, about, performance: None };
-        queue_messages(self.replica, vec![draft]).await
+pub(super) async fn notify_owners(replica: &Replica, record: &Organization) {
+    for member in &record.members {
+        if member.membership.role == MemberRole::Owner
+            && let Err(failure) = Box::pin(notify(replica, record, record.version, member.account)).await
+        {
+            tracing::warn!(
+                organization = %record.id, owner = %member.account, %failure,
+                "failed to notify an owner of the organization's new status; the e-mail is not retried"
+            );
+        }
     }
+}
+
+/// E-mails an organization's status to an account, once for each `version`.
+pub(super) async fn notify(
+    replica: &Replica,
+    record: &Organization,
+    version: u64,
+    account: AccountId,
+) -> Result<(), Failure> {
+    let Some((to, language)) = account_contact(replica, account).await? else { return Ok(()) };
+    let (organization, version) = (record.id.0.to_be_bytes(), version.to_be_bytes());
+    let id = MessageId::from_cause(&to, &[b"organization decision", &organization, &version]);
+    let about = MessageSubject::OrganizationDecision { organization: record.id, status: record.status };
+    let draft = MessageDraft { id, to, account: Some(account), language, about, performance: None };
+    queue_messages(replica, vec![draft]).await
 }

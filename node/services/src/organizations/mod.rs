@@ -4,9 +4,11 @@
 //! the caller's role, and this module checks the input against the catalog, which spans several groups.
 
 pub mod api_keys;
+pub mod applications;
 mod audit_detail;
 mod decisions;
 pub mod invitations;
+pub mod moderation;
 pub mod payouts;
 pub mod suspension;
 pub mod use_cases;
@@ -18,7 +20,7 @@ use std::sync::Arc;
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_config::{OrganizationSettings, SignUpMode};
+use marquee_config::OrganizationSettings;
 use marquee_ledger::{AccountId, OrganizationId, RequestKey, VenueId};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
@@ -94,14 +96,18 @@ pub(crate) async fn submit(
         if let Some(detail) = detail {
             audit_notes::note_change(outcome.versions.first().map(|(id, _version)| *id), detail);
         }
-        let is_current = |catalog: &CatalogIndex| {
-            outcome.versions.iter().all(|(id, version)| {
-                catalog.organizations().get(*id).is_some_and(|record| record.version >= *version)
-            })
-        };
-        replica.context().await_catalog(&is_current).await;
+        await_outcome(replica, outcome).await;
     }
     Ok(result)
+}
+
+async fn await_outcome(replica: &Replica, outcome: &Outcome) {
+    let is_current = |catalog: &CatalogIndex| {
+        outcome.versions.iter().all(|(id, version)| {
+            catalog.organizations().get(*id).is_some_and(|record| record.version >= *version)
+        })
+    };
+    replica.context().await_catalog(&is_current).await;
 }
 
 /// Operations on organizations. For reads, the caller must already be authorized.
@@ -185,8 +191,7 @@ impl<'a> OrganizationService<'a> {
         if self.replica.catalog_cache().read().organizations().api_key(by.account).is_some() {
             return Err(Refusal::NotByApiKey.into());
         }
-        let is_active = self.settings.sign_up == SignUpMode::Open || by.roles.contains(Role::Operator);
-        let status = if is_active { OrganizationStatus::Active } else { OrganizationStatus::Pending };
+        let status = applications::initial_status(self.replica, self.settings.sign_up, by);
         let outcome =
             submit(self.replica, key, Command::Create { owner: by.account, status, profile }).await??;
         self.changed_record(&outcome)

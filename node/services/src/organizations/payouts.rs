@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use http::Uri;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, RequestKey};
-use marquee_state::organizations::{Edit, Organization, PayoutAccount, Permission};
+use marquee_state::organizations::{Capability, Edit, Organization, PayoutAccount, Permission};
 
 use super::use_cases::{confirm, load};
 use crate::outbox::Onboarding;
@@ -85,6 +85,7 @@ pub async fn start_onboarding(
     return_url: &str,
 ) -> Result<String, Problem> {
     let record = load(context, id, Permission::ManagePayouts).await?;
+    context.require_capability(Capability::ConnectPayouts, id)?;
     confirm(context, key).await?;
     let by = context.account()?;
     let (replica, gateway) = (context.replica(), context.selling().gateway_name());

@@ -1,29 +1,37 @@
-//! Stops the new sales of a suspended organization before they are proposed.
+//! Stops the new sales of a suspended organization or a taken-down event before they are proposed.
 //!
 //! The check reads this node's catalog copy. An offline box office therefore keeps selling until it reconnects.
 
-use marquee_cluster::replica::Replica;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::BranchCommand;
 use marquee_ledger::office::till::{DeskCommand, Operation, TillCommand};
 use marquee_ledger::{PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::organizations::{OrganizationId, OrganizationStatus};
+use marquee_state::organizations::{Capability, Resource};
 
 use crate::selling::SalesError;
 
-/// Returns whether the organization that sells a performance is suspended.
+/// Returns whether a performance is off sale because of its organization's status or a takedown.
 #[must_use]
 pub fn is_suspended(catalog: &CatalogIndex, performance: PerformanceId) -> bool {
-    let organizations = catalog.organizations();
-    organizations.has_suspended()
-        && catalog
-            .performance_or_draft(performance)
-            .and_then(|known| catalog.event_or_draft(known.event))
-            .is_some_and(|event| {
-                organizations.status(OrganizationId::from_owner(event.stamp.owner))
-                    == OrganizationStatus::Suspended
-            })
+    !catalog.allows(Capability::Sell, Resource::Performance(performance))
+}
+
+/// Returns whether a till would refund a gateway payment of an organization whose refunds are frozen.
+pub(crate) fn is_frozen_return(replica: &Replica, command: &OfficeCommand) -> Result<bool, Failure> {
+    let OfficeCommand::Till(
+        _,
+        TillCommand::Ring { operation: Operation::Trade(trade) | Operation::Exchange(trade), .. },
+    ) = command
+    else {
+        return Ok(false);
+    };
+    let Some(returned) = &trade.back else { return Ok(false) };
+    Ok(replica.snapshot()?.ledger()?.order(returned.order)?.is_some_and(|order| {
+        !order.is_paid_without_gateway()
+            && !replica.catalog_cache().read().allows(Capability::Refund, Resource::sale(&order))
+    }))
 }
 
 /// Returns the performance whose seats an office command sells or reserves.

@@ -7,7 +7,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::organizations::{
-    ApiKey, Edit, Invitation, Membership, Organization, Permission, ProfileField, Resource,
+    ApiKey, Capability, Edit, Invitation, Membership, Organization, Permission, ProfileField, Resource,
 };
 
 use super::api_keys::NewApiKey;
@@ -32,14 +32,17 @@ pub async fn load(
 /// Creates an organization that the caller owns.
 ///
 /// # Errors
-/// If the profile is invalid, or the caller has too many organizations.
+/// If the profile is invalid, or the caller has too many organizations or an unconfirmed e-mail address.
 #[compile_once]
 pub async fn create(
     context: &RequestContext,
     key: Option<RequestKey>,
     profile: Vec<ProfileField>,
 ) -> Result<Arc<Organization>, Problem> {
-    Ok(context.organizations().create(key, context.account()?, profile).await?)
+    super::applications::require_confirmed_email(context).await?;
+    let record = context.organizations().create(key, context.account()?, profile).await?;
+    super::moderation::exempt_if_operator(context, record.id).await?;
+    Ok(record)
 }
 
 /// Applies an edit, and returns the changed organization. Invitations, new API keys and new payout accounts have
@@ -61,7 +64,8 @@ pub async fn change(
         (_, Some(permission)) => authorize(context, id, permission)?,
     }
     match &edit {
-        Edit::Profile(_) | Edit::RevokeInvitation(_) | Edit::Share(_) | Edit::Unshare(_) | Edit::Fee(_) => {}
+        Edit::Profile(_) | Edit::RevokeInvitation(_) | Edit::Unshare(_) | Edit::Fee(_) => {}
+        Edit::Share(_) => context.require_capability(Capability::Publish, id)?,
         Edit::Policy(_)
         | Edit::SetMembership(..)
         | Edit::RemoveMember(_)
@@ -119,6 +123,7 @@ pub async fn invite(
     membership: Membership,
 ) -> Result<Option<String>, Problem> {
     authorize(context, id, Permission::ManageTeam)?;
+    context.require_capability(Capability::Invite, id)?;
     confirm(context, key).await?;
     let (by, service, language) = (context.account()?, context.organizations(), context.email_language());
     let url = language.is_empty().then(|| {
@@ -126,7 +131,7 @@ pub async fn invite(
     });
     let new = NewInvitation { id: invitation, email, membership, language };
     let invite = async { Ok(service.invite(key, by, id, new).await?) };
-    Quotas::for_invitation(context.node(), by.account).enforce(key, invite).await?;
+    Quotas::for_invitation_to(context.node(), id, by.account).enforce(key, invite).await?;
     Ok(url)
 }
 
@@ -155,6 +160,7 @@ pub async fn create_api_key(
     new: NewApiKey,
 ) -> Result<(ApiKey, String), Problem> {
     authorize(context, id, Permission::ManageTeam)?;
+    context.require_capability(Capability::Invite, id)?;
     confirm(context, key).await?;
     Ok(context.organizations().create_api_key(key, context.account()?, id, new).await?)
 }

@@ -30,6 +30,9 @@ const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 impl From<WriteError> for Problem {
     fn from(error: WriteError) -> Self {
+        if let Some(restriction) = error.restriction() {
+            return restriction.into();
+        }
         match error {
             WriteError::Invalid(faults) => Self::invalid_fields(faults),
             WriteError::HallTaken { by, detail } => Self::new(kinds::HALL_TAKEN)

@@ -8,7 +8,7 @@ use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::promo_codes::PromoRefusal;
 use marquee_payments::GatewayError;
 use marquee_state::accounts::tokens::TokenError;
-use marquee_state::organizations::Denial;
+use marquee_state::organizations::{Denial, Restriction};
 
 use crate::catalog::images::{self, AddImageError, InvalidImage};
 use crate::catalog::reviews;
@@ -35,6 +35,14 @@ impl From<Denial> for Problem {
             Denial::SessionTooOld => kinds::SESSION_TOO_OLD,
         };
         Self::new(kind).detail(denial.to_string())
+    }
+}
+
+impl From<Restriction> for Problem {
+    fn from(restriction: Restriction) -> Self {
+        Self::new(kinds::FORBIDDEN)
+            .detail(restriction.to_string())
+            .with_extension("restriction", restriction.name())
     }
 }
 

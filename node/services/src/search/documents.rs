@@ -24,7 +24,7 @@ pub fn event_documents(
     sold: SoldSeatsLookup<'_>,
     now_ms: u64,
 ) -> Vec<Document> {
-    let Some(event) = catalog.event(id) else { return Vec::new() };
+    let Some(event) = catalog.listed_event(id) else { return Vec::new() };
     let mut by_venue: BTreeMap<VenueId, Vec<&Performance>> = BTreeMap::new();
     // Only upcoming performances are indexed, so past seasons cost nothing.
     for performance in catalog.upcoming_for_event(id, now_ms) {
@@ -103,7 +103,7 @@ pub const fn accessibility_flag_for(aid: Aid) -> Accessibility {
 
 /// Returns a venue's document. Its popularity is its number of upcoming performances.
 pub fn venue_document(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Document> {
-    let venue = catalog.venue(id)?;
+    let venue = catalog.listed_venue(id)?;
     let key = DocumentKey::standalone(EntityClass::Venue, id.0);
     Some(Document {
         place: Some(venue_location(venue)),

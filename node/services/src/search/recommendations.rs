@@ -219,7 +219,7 @@ impl TasteProfile {
         from: SearchArea,
         is_free: &impl Fn(PerformanceId) -> bool,
     ) -> Option<(f32, Recommendation)> {
-        let event = Arc::clone(catalog.event(EventId(candidate.key.id))?);
+        let event = Arc::clone(catalog.listed_event(EventId(candidate.key.id))?);
         let start_ms = u64::try_from(candidate.next_start?.as_millisecond()).ok()?;
         let performance = catalog.upcoming_for_event(event.id, start_ms).find(|shown| {
             let is_there = shown.venue.0 == candidate.key.at && !self.booked.contains(&shown.id);

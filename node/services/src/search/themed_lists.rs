@@ -87,7 +87,7 @@ impl ThemedLists {
                 dates.iter().filter(|(shown, occasion)| fits(shown, *occasion) && seen.insert(shown.event));
             let listed = first.filter_map(|(shown, _occasion)| {
                 Some(ListedEvent {
-                    event: Arc::clone(catalog.event(shown.event)?),
+                    event: Arc::clone(catalog.listed_event(shown.event)?),
                     next: Some(Arc::clone(shown)),
                 })
             });

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use marquee_ledger::OrganizationId;
 use marquee_state::catalog::entity::Event;
 use marquee_state::catalog::presentation::CatalogImage;
-use marquee_state::organizations::{Organization, OrganizationProfile, OrganizationStatus};
+use marquee_state::organizations::{Capability, Organization, OrganizationProfile};
 
 use super::SalesService;
 use super::payouts::{merchant_name, ready_account};
@@ -51,13 +51,18 @@ impl SalesService {
     /// an organizer's own organization is named after the person by default.
     #[must_use]
     pub fn brand(&self, id: OrganizationId) -> Option<Brand> {
-        let brand = Brand(self.0.replica.catalog_cache().read().organizations().get(id).cloned()?);
+        let catalog = self.0.replica.catalog_cache().read();
+        let brand = Brand(catalog.organizations().get(id).cloned()?);
         let name_only =
             OrganizationProfile { name: brand.profile().name.clone(), ..OrganizationProfile::default() };
         let has_profile =
             *brand.profile() != name_only || ready_account(&brand.0, self.gateway_name()).is_some();
-        let is_public =
-            has_profile && brand.0.status != OrganizationStatus::Pending && !brand.name().is_empty();
+        // Below feature level 13, an application without members became suspended.
+        let is_unused = brand.0.members.is_empty() && catalog.usage(id.owner()).events == 0;
+        let is_public = has_profile
+            && brand.0.status.allows(Capability::BePublic)
+            && !is_unused
+            && !brand.name().is_empty();
         is_public.then_some(brand)
     }
 }

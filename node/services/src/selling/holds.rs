@@ -63,7 +63,7 @@ impl SalesService {
             {
                 return Err(Refusal::UnknownPerformance.into());
             }
-            if !suspension::is_suspended(&catalog, performance) {
+            if !self.is_online_sale_stopped(performance) {
                 return Ok(());
             }
         }
@@ -73,8 +73,8 @@ impl SalesService {
     /// Rejects an order for a suspended organization's hold. A retry passes, because its hold no longer exists.
     pub(super) fn check_hold_not_suspended(&self, hold: HoldId) -> Result<(), SalesError> {
         let catalog = self.0.replica.catalog_cache();
-        let has_suspended = catalog.read().organizations().has_suspended();
-        if has_suspended
+        let has_stopped_sales = catalog.read().organizations().has_stopped_sales();
+        if has_stopped_sales
             && self
                 .find_hold(hold)?
                 .is_some_and(|hold| suspension::is_suspended(&catalog.read(), hold.performance))

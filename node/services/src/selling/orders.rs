@@ -54,13 +54,16 @@ impl SalesService {
         self.complete_checkout(&mut request.payment, || {
             Ok(self.find_hold(hold)?.map(|found| found.performance))
         })?;
+        let explain = self.limit_to_free_orders(&mut request.payment, || {
+            Ok(self.find_hold(hold)?.map(|found| found.performance))
+        })?;
         let pending = self.0.replica.context().traces.begin_order(secret);
         let outcome = match self.submit(key, Command::PlaceOrder(request)).await {
             // A retry with a different idempotency key learns whether the first attempt created an order.
             Err(SalesError::Refused(Refusal::UnknownHold)) => {
                 return Err(self.missing_hold_refusal(hold, Some(secret), None)?.into());
             }
-            answered => answered?,
+            answered => answered.map_err(explain)?,
         };
         let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         pending.finish(order);
@@ -111,10 +114,11 @@ impl SalesService {
             Box::pin(self.choose_bank_transfer(&mut payment, &buyer)).await?;
         }
         self.complete_checkout(&mut payment, || Ok(Some(hold.performance)))?;
+        let explain = self.limit_to_free_orders(&mut payment, || Ok(Some(hold.performance)))?;
         let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
         let pending = self.0.replica.context().traces.begin_order(hold.secret);
         let command = Command::Buy { hold, buyer, payment }.with_pass(pass);
-        let outcome = self.submit_counted(asked.as_ref(), key, command).await?;
+        let outcome = self.submit_counted(asked.as_ref(), key, command).await.map_err(explain)?;
         let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         pending.finish(order);
         if let Some(asked) = &asked {

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::connected_charge::ConnectedCharge;
-use marquee_ledger::{HoldId, OrganizationId, PerformanceId};
+use marquee_ledger::pricing::PricingRefusal;
+use marquee_ledger::{HoldId, OrganizationId, PerformanceId, Refusal};
 use marquee_payments::stripe::amount_step;
 use marquee_state::organizations::Organization;
 
-use super::SalesService;
-use crate::organizations::fee_for;
+use super::{SalesError, SalesService};
+use crate::organizations::{fee_for, suspension};
 
 impl SalesService {
     /// Returns the connected account on which a new order for the performance is charged, and the name of its
@@ -19,6 +20,57 @@ impl SalesService {
     pub fn connected_seller(&self, performance: PerformanceId) -> Option<(String, String)> {
         let seller = seller_of(&self.0.replica, performance)??;
         Some((ready_account(&seller, self.gateway_name())?.to_owned(), merchant_name(&seller)))
+    }
+
+    /// Returns whether an organization must connect an account before it can take online payments.
+    #[must_use]
+    pub fn needs_connected_account(&self, id: OrganizationId) -> bool {
+        let catalog = self.0.replica.catalog_cache().read();
+        self.requires_connected_accounts()
+            && !catalog.organizations().extension(id).controls.may_use_operator_account
+            && catalog.organizations().get(id).is_some_and(|record| {
+                record.is_signed_up() && ready_account(record, self.gateway_name()).is_none()
+            })
+    }
+
+    /// Returns whether a performance is suspended, or has only paid tickets and a seller that cannot take payments.
+    #[must_use]
+    pub fn is_online_sale_stopped(&self, id: PerformanceId) -> bool {
+        let catalog = self.0.replica.catalog_cache().read();
+        suspension::is_suspended(&catalog, id)
+            || (self.is_free_only(id)
+                && catalog
+                    .performance(id)
+                    .is_some_and(|known| known.sale.prices.iter().all(|price| price.amount > 0)))
+    }
+
+    /// Makes the ledger reject a paid order if its seller cannot take payments. Only the ledger knows the final
+    /// total, and whether the request is a retry. Returns the function that translates that rejection.
+    pub(super) fn limit_to_free_orders(
+        &self,
+        payment: &mut PaymentChoice,
+        performance: impl FnOnce() -> Result<Option<PerformanceId>, Failure>,
+    ) -> Result<fn(SalesError) -> SalesError, Failure> {
+        if !self.requires_connected_accounts() || !performance()?.is_some_and(|id| self.is_free_only(id)) {
+            return Ok(|error| error);
+        }
+        payment.checkout.get_or_insert_default().expected_total = Some(0);
+        Ok(|error| {
+            let is_paid =
+                matches!(error, SalesError::Refused(Refusal::Pricing(PricingRefusal::TotalChanged(_))));
+            if is_paid { SalesError::Suspended } else { error }
+        })
+    }
+
+    fn requires_connected_accounts(&self) -> bool {
+        self.0.replica.context().extended_settings().require_connected_account
+    }
+
+    fn is_free_only(&self, performance: PerformanceId) -> bool {
+        self.requires_connected_accounts()
+            && seller_of(&self.0.replica, performance)
+                .flatten()
+                .is_some_and(|seller| self.needs_connected_account(seller.id))
     }
 
     /// Like [`choose_account`](Self::choose_account), for the performance of a hold.

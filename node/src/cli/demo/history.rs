@@ -67,7 +67,7 @@ async fn write(settings: &Settings, address: SocketAddr) -> Result<Result<(), Cl
     let shared = Arc::clone(&lag_ms);
     let clock: Clock = Arc::new(move || real_time_ms().saturating_sub(shared.load(Ordering::Acquire)));
     let options = store_options(settings)?;
-    let node = Box::pin(Node::open_with_clock(settings.clone(), address, options, clock)).await?;
+    let node = Box::pin(Node::open_with_clock(settings.clone(), None, address, options, clock)).await?;
     let populated = Box::pin(populate(&node, &lag_ms)).await;
     node.close().await?;
     Ok(populated)

@@ -13,6 +13,10 @@ use crate::cli::{CliError, parse_listen_address};
 pub(super) const CLUSTER_EXAMPLES: &str = r#"
 # The [cluster.…] settings must be the same on every node. `marquee join` passes them to new nodes.
 
+# Sellers who sign up themselves take payments only on their own gateway accounts, never on the operator's.
+[cluster.organizations]
+require_connected_account = true
+
 # Without this section, the node uses the sandbox gateway, which moves no money.
 #[cluster.payments]
 #gateway = "stripe"
@@ -248,7 +252,8 @@ mod tests {
     fn paths_are_quoted_and_the_examples_are_valid() {
         let own = render("--public-url https://example.com --config /a\"b\\c/node.toml");
         let examples = CLUSTER_EXAMPLES.replace("\n# ", "\n## ").replace("\n#", "\n");
-        let settings = Settings::parse(&format!("{own}{examples}"), "x").unwrap();
+        let (settings, extended) = Settings::parse_extended(&format!("{own}{examples}"), "x").unwrap();
+        assert!(extended.require_connected_account);
         assert_eq!(settings.storage.encryption, Encryption::KeyFile("/a\"b\\c/storage.key".into()));
         assert_eq!(settings.cluster.payments.gateway, GatewayKind::Stripe);
     }

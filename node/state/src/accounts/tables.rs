@@ -341,6 +341,21 @@ impl<'t> Snapshot<'t> {
         self.read_record(&self.names.accounts, id.0)
     }
 
+    /// Returns the accounts with the operator role. Scans all accounts.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn operators(&self) -> Result<Vec<AccountId>, FatalError> {
+        let mut operators = Vec::new();
+        if let Some(accounts) = self.open_table::<u128, RecordBytes>(&self.names.accounts)? {
+            for row in accounts.range::<u128>(..)? {
+                let account: Account = decode(row?.1.value())?;
+                operators.extend(account.roles.contains(super::Role::Operator).then_some(account.id));
+            }
+        }
+        Ok(operators)
+    }
+
     /// Returns the shards of the newest `accounts_max` accounts.
     ///
     /// # Errors

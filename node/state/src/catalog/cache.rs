@@ -14,6 +14,7 @@
 
 mod drafts;
 mod guard;
+mod listings;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +32,7 @@ use marquee_search::places::{Point, PostalCode};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 pub use self::guard::CatalogGuard;
-pub use self::usage::CatalogUsage;
+pub use self::usage::{CatalogUsage, stored_size};
 use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
 use super::images::ImageIndex;
@@ -124,6 +125,7 @@ impl CatalogCache {
         };
         for (change, extension) in changes {
             if let Change::Organization(record) = &change {
+                index.mark_listings_dirty(record, extension.as_deref());
                 index.organizations.set_extension(record.id, extension);
             }
             index.apply_change(change);
@@ -163,6 +165,7 @@ pub struct CatalogIndex {
     everybody: RatingSummary,
     pictures: ImageIndex,
     usage: BTreeMap<AccountId, CatalogUsage>,
+    stored_bytes: BTreeMap<AccountId, u64>,
     generation: u64,
     dirty: DirtyEntities,
 }
@@ -330,11 +333,11 @@ impl CatalogIndex {
         self.by_venue.range(ahead).filter_map(|(_, _, performance)| self.performance(*performance))
     }
 
-    /// Iterates over a performer's events, newest first. The name is matched ignoring case and accents.
+    /// Iterates over a performer's listed events, newest first. The name is matched ignoring case and accents.
     pub fn events_by_performer(&self, name: &str) -> impl Iterator<Item = &Arc<Event>> {
         let hash = name_hash(name);
         let events = self.by_performer.range((hash, EventId(0))..=(hash, EventId(u128::MAX)));
-        events.rev().filter_map(|(_, event)| self.event(*event))
+        events.rev().filter_map(|(_, event)| self.listed_event(*event))
     }
 
     /// Counts a venue's performances that start at or after `from_ms`, up to 1,000.

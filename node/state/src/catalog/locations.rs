@@ -11,6 +11,7 @@ use marquee_search::places::{
 use super::cache::{CatalogIndex, IndexedVenue};
 use super::entity::VenueDetails;
 use super::query::{LocationFilter, PostalCodeArea};
+use crate::organizations::{Capability, Resource};
 
 impl VenueDetails {
     /// Returns the postal address to look up in the geographic tables.
@@ -67,7 +68,9 @@ impl CatalogIndex {
 
     /// Returns one locality per country and region: that of the oldest venue for which `fits` is true.
     fn localities(&self, fits: impl Fn(&IndexedVenue) -> bool) -> Vec<Locality> {
-        let fitting = self.venues.values().rev().filter(|known| fits(known));
+        let fitting = self.venues.values().rev().filter(|known| {
+            fits(known) && self.allows(Capability::BePublic, Resource::Venue(known.venue.id))
+        });
         let firsts: BTreeMap<_, _> =
             fitting.map(|known| ((&known.venue.facts.country, &known.venue.facts.region), known)).collect();
         firsts

@@ -140,15 +140,12 @@ impl CatalogIndex {
                 if !search.matches_performance(performance) || search.has_earlier_match(performance) {
                     continue;
                 }
-                let Some(known) = self.events.get(&performance.event) else { continue };
+                let Some(event) = self.listed_event(performance.event) else { continue };
                 if items.len() == limit {
                     return Page { items, next: last.map(|after| EventCursor { from_ms, after }) };
                 }
                 last = Some(CursorPosition::Performance(start, id));
-                items.push(ListedEvent {
-                    event: Arc::clone(&known.event),
-                    next: Some(Arc::clone(performance)),
-                });
+                items.push(ListedEvent { event: Arc::clone(event), next: Some(Arc::clone(performance)) });
             }
         }
         if filter.requires_performance() {
@@ -159,7 +156,10 @@ impl CatalogIndex {
             Some(CursorPosition::Performance(..)) | None => Bound::Unbounded,
         };
         for (id, known) in self.events.range((Bound::Unbounded, older)).rev() {
-            if !search.matches_event(&known.event, &known.words) || search.first_match(*id).is_some() {
+            if !search.matches_event(&known.event, &known.words)
+                || search.first_match(*id).is_some()
+                || self.listed_event(*id).is_none()
+            {
                 continue;
             }
             if items.len() == limit {
@@ -217,6 +217,7 @@ impl CatalogIndex {
             .values()
             .filter(|known| query.matches(&known.words))
             .filter_map(|known| place.match_venue(known))
+            .filter(|found| self.listed_venue(found.venue.id).is_some())
             .collect();
         fitting.sort_by(|a, b| {
             let distance = |listed: &ListedVenue| listed.distance_km.unwrap_or(0.0);
@@ -339,8 +340,9 @@ struct EventSearch<'a> {
 impl<'a> EventSearch<'a> {
     fn new(index: &'a CatalogIndex, filter: &'a EventFilter, now_ms: u64) -> Self {
         let by_place = || {
-            let near = index.venues(&filter.place, &Query::default(), 0, usize::MAX).items;
-            near.into_iter().map(|listed| listed.venue.id).collect::<BTreeSet<_>>()
+            // This includes unlisted venues, where a guest's events may play.
+            let near = index.venues.values().filter_map(|known| filter.place.match_venue(known));
+            near.map(|listed| listed.venue.id).collect::<BTreeSet<_>>()
         };
         let venues = match filter.venue {
             Some(venue) if filter.place.is_unrestricted() => Some(BTreeSet::from([venue])),

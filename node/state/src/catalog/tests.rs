@@ -380,7 +380,7 @@ fn authorization_follows_roles_venue_limits_policies_and_shares() {
     for (status, policy, expected) in [
         (OrganizationStatus::Active, policy(true, None), Some(Denial::SecondFactor)),
         (OrganizationStatus::Active, policy(false, Some(9)), Some(Denial::SessionTooOld)),
-        (OrganizationStatus::Pending, policy(false, None), Some(Denial::Pending)),
+        (OrganizationStatus::Pending, policy(false, None), None),
         (OrganizationStatus::Declined, policy(false, None), Some(Denial::Pending)),
         (OrganizationStatus::Suspended, policy(false, Some(10)), None),
     ] {

@@ -195,7 +195,8 @@ pub enum MessageSubject {
     /// Notifies an account's owner of a change to its second factor. Requires feature level 11.
     #[stored(since = 11)]
     SecondFactor(SecondFactorNotice),
-    /// Notifies an owner that the operator approved, declined or suspended the organization.
+    /// Notifies an owner that the operator approved, declined or suspended the organization. With the status
+    /// `Pending`, notifies an operator of an application.
     #[stored(since = 11, fields = 2)]
     OrganizationDecision {
         /// The owner's organization.

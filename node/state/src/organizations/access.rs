@@ -6,6 +6,7 @@ use super::entity::{Membership, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
 use crate::catalog::cache::CatalogIndex;
+use crate::catalog::images::ImageOwner;
 
 /// An authenticated account or API key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,7 +45,8 @@ pub enum Resource {
     Venue(VenueId),
     /// A hall.
     Hall(HallId),
-    /// An event. A member who is limited to venues needs all the venues where it plays, except to view it.
+    /// An event. A member who is limited to venues needs all the venues where it plays, except to view it,
+    /// and cannot change an event without performances.
     Event(EventId),
     /// A performance. It belongs to its event's organization, also in a shared hall.
     Performance(PerformanceId),
@@ -172,8 +174,8 @@ pub enum Denial {
     /// The principal is limited to other venues.
     #[error("your access is limited to other venues")]
     Venue,
-    /// The organization has not been approved yet.
-    #[error("the organization has not been approved")]
+    /// The organization has not been approved, or another [`Restriction`](super::Restriction) applies.
+    #[error("the organization is not approved, or the operator has restricted it")]
     Pending,
     /// The policy requires a second factor, and the session has none.
     #[error("this requires two-factor authentication")]
@@ -215,13 +217,13 @@ pub fn authorize(
         return Ok(grant(Authority::Operator));
     }
     let membership = membership_of(catalog, principal, organization).ok_or(Denial::NotAMember)?;
-    if let Some(record) = catalog.organizations().get(organization) {
-        if record.api_keys.iter().all(|key| key.id != principal.account) {
-            record.policy.check(principal)?;
-        }
-        if !record.status.is_approved() && !permission.is_part_of_setup() {
-            return Err(Denial::Pending);
-        }
+    if let Some(record) = catalog.organizations().get(organization)
+        && record.api_keys.iter().all(|key| key.id != principal.account)
+    {
+        record.policy.check(principal)?;
+    }
+    if !catalog.allows(permission.capability(resource), resource) {
+        return Err(Denial::Pending);
     }
     if !membership.role.has(permission) {
         return Err(Denial::Role(membership.role));
@@ -243,6 +245,16 @@ fn membership_of(catalog: &CatalogIndex, principal: &Principal, id: Organization
         .memberships()
         .find(|(member, _access)| *member == principal.account)
         .map(|(_member, access)| access.clone())
+}
+
+impl From<ImageOwner> for Resource {
+    fn from(owner: ImageOwner) -> Self {
+        match owner {
+            ImageOwner::Event(id) => Self::Event(id),
+            ImageOwner::Venue(id) => Self::Venue(id),
+            ImageOwner::Organization(id) => Self::Organization(id),
+        }
+    }
 }
 
 impl Resource {
@@ -292,6 +304,23 @@ impl Resource {
         Some(OrganizationId::from_owner(owner))
     }
 
+    /// Returns the resource for the pages that add performances to an event. Any member may choose the first venue.
+    #[must_use]
+    pub fn for_scheduling(self, catalog: &CatalogIndex) -> Self {
+        let is_unscheduled = matches!(self, Self::Event(id) if catalog.performances_of(id).next().is_none());
+        self.organization(catalog).filter(|_id| is_unscheduled).map_or(self, Self::AnyVenueOf)
+    }
+
+    /// Returns the event that the resource is or belongs to.
+    #[must_use]
+    pub fn event(self, catalog: &CatalogIndex) -> Option<EventId> {
+        match self {
+            Self::Event(event) | Self::Sale { event, .. } => Some(event),
+            Self::Performance(id) => catalog.performance_or_draft(id).map(|performance| performance.event),
+            Self::Organization(_) | Self::AnyVenueOf(_) | Self::Venue(_) | Self::Hall(_) => None,
+        }
+    }
+
     fn is_covered_by(self, catalog: &CatalogIndex, membership: &Membership, permission: Permission) -> bool {
         if membership.venues.is_empty() {
             return true;
@@ -306,6 +335,8 @@ impl Resource {
             Self::Hall(id) => membership.covers(id.partition()),
             Self::Performance(id) => membership.covers(id.partition()),
             Self::Sale { venue, .. } => membership.covers(venue),
+            // Such an event may later play at any venue.
+            Self::Event(id) if catalog.performances_of(id).next().is_none() => permission.is_read_only(),
             Self::Event(id) => {
                 permission == Permission::View
                     || catalog

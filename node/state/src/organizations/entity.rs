@@ -62,6 +62,13 @@ impl Organization {
         }
     }
 
+    /// Returns whether the organization was created by sign-up, and is not an organizer account's own.
+    #[must_use]
+    pub fn is_signed_up(&self) -> bool {
+        let flag = AccountId::from_parts(0, 0, super::tables::COUNTER_FLAG).0;
+        self.id.0 & flag != 0 && self.member(self.id.owner()).is_none()
+    }
+
     /// Looks up a member by account. API keys are not members.
     #[must_use]
     pub fn member(&self, account: AccountId) -> Option<&Member> {
@@ -76,19 +83,19 @@ impl Organization {
     }
 }
 
-/// The operator's decision about an organization.
+/// The operator's decision about an organization. It determines each [`Capability`](super::Capability).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum OrganizationStatus {
-    /// Waits for approval, and can only set up its profile, team and payouts.
+    /// Waits for approval. Nothing of it is public.
     #[stored(since = 11)]
     Pending,
     /// May sell.
     #[stored(since = 11)]
     Active,
-    /// Makes no new sales. Everything else, including refunds and admission, continues.
+    /// Serves its existing buyers, but does not sell, publish or announce.
     #[stored(since = 11)]
     Suspended,
-    /// The operator declined the application. It has the same rights as a pending one, and can still be approved.
+    /// The operator declined the application. It can still be approved until it is deleted.
     #[stored(since = 11)]
     Declined,
 }

@@ -1,10 +1,11 @@
 //! The organizations part's commands and results from feature level 13 on; see `docs/compatibility.md`.
 
-use marquee_ledger::{AccountId, OrganizationId};
+use marquee_ledger::{AccountId, EventId, OrganizationId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::command::{Command, Edit, Outcome, Refusal};
+use super::extension::OperatorControls;
 use super::part::Organizations;
 use super::permissions::Permission;
 use crate::partition::Partition;
@@ -25,6 +26,9 @@ pub enum ExtendedCommand {
         /// The change.
         edit: Box<ExtendedEdit>,
     },
+    /// Deletes a declined organization. Its catalog must be deleted first, because an owner without a record is active.
+    #[stored(since = 13)]
+    DeleteApplication(OrganizationId),
 }
 
 impl ExtendedCommand {
@@ -35,6 +39,7 @@ impl ExtendedCommand {
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
             Self::Change { .. } => false,
+            Self::DeleteApplication(_) => true,
         }
     }
 
@@ -47,6 +52,7 @@ impl ExtendedCommand {
                 by: *by,
                 edit: Box::new(edit.fallback()?),
             }),
+            Self::DeleteApplication(_) => None,
         }
     }
 }
@@ -63,6 +69,12 @@ pub enum ExtendedEdit {
         /// The acting account.
         creator: AccountId,
     },
+    /// Replaces the operator's settings.
+    #[stored(since = 13)]
+    Controls(OperatorControls),
+    /// Takes one of the organization's events down, or restores it with `false`.
+    #[stored(since = 13, fields = 2)]
+    Takedown(EventId, bool),
 }
 
 impl ExtendedEdit {
@@ -71,12 +83,14 @@ impl ExtendedEdit {
     pub fn permission(&self) -> Option<Permission> {
         match self {
             Self::WithCreator { edit, .. } => edit.permission(),
+            Self::Controls(_) | Self::Takedown(..) => None,
         }
     }
 
     fn fallback(&self) -> Option<Edit> {
         match self {
             Self::WithCreator { edit, .. } => Some(Edit::clone(edit)),
+            Self::Controls(_) | Self::Takedown(..) => None,
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The fields that an organization has gained since [`Organization`] was released.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -11,11 +11,32 @@ use super::entity::Organization;
 /// More fields of an [`Organization`]. Both are stored and published together, and share its `version`. Every node has
 /// a copy, including confined box offices, so it contains no secrets or personal data.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 13, fields = 1)]
+#[stored(since = 13, fields = 4)]
 #[non_exhaustive]
 pub struct OrganizationExtension {
     /// The account that created each API key, by the key's id. Keys with an unknown creator have no entry.
     pub api_key_creators: BTreeMap<AccountId, AccountId>,
+    /// The operator's settings for this organization.
+    pub controls: OperatorControls,
+    /// The events that an operator has taken down.
+    pub taken_down: BTreeSet<EventId>,
+    /// The last change of an unapproved organization, in Unix milliseconds. `None` if it was before feature level 13.
+    pub application_changed_ms: Option<u64>,
+}
+
+/// The settings of one organization that only an operator changes. They outlast changes of status.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 13, fields = 4)]
+#[non_exhaustive]
+pub struct OperatorControls {
+    /// Whether members and API keys are barred from refunding.
+    pub refunds_frozen: bool,
+    /// Whether members and API keys are barred from exporting.
+    pub exports_frozen: bool,
+    /// Exempts the organization from `cluster.organizations.require_connected_account`.
+    pub may_use_operator_account: bool,
+    /// Replaces the configured quota on the catalog's size. 0 means no limit.
+    pub catalog_bytes_max: Option<u64>,
 }
 
 impl OrganizationExtension {

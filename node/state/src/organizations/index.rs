@@ -17,6 +17,7 @@ pub struct OrganizationIndex {
     /// The organizations of each member and API key.
     by_member: BTreeSet<(AccountId, OrganizationId)>,
     suspended: BTreeSet<OrganizationId>,
+    with_takedowns: BTreeSet<OrganizationId>,
 }
 
 impl OrganizationIndex {
@@ -57,10 +58,16 @@ impl OrganizationIndex {
         self.get(id).map_or(OrganizationStatus::Active, |organization| organization.status)
     }
 
-    /// Returns whether any organization is suspended. If none is, a sale needs no further check.
+    /// Returns whether any organization is suspended.
     #[must_use]
     pub fn has_suspended(&self) -> bool {
         !self.suspended.is_empty()
+    }
+
+    /// Returns whether any sale has been stopped. Otherwise, an existing hold can be ordered without a further check.
+    #[must_use]
+    pub fn has_stopped_sales(&self) -> bool {
+        self.has_suspended() || !self.with_takedowns.is_empty()
     }
 
     /// Adds or replaces a record.
@@ -79,6 +86,11 @@ impl OrganizationIndex {
         id: OrganizationId,
         extension: Option<Arc<OrganizationExtension>>,
     ) {
+        if extension.as_ref().is_some_and(|extension| !extension.taken_down.is_empty()) {
+            self.with_takedowns.insert(id);
+        } else {
+            self.with_takedowns.remove(&id);
+        }
         match extension {
             Some(extension) => self.extensions.insert(id, extension),
             None => self.extensions.remove(&id),

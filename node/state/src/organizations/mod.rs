@@ -5,6 +5,7 @@
 //! the organizer role owns an organization with the same id, whether or not a record of it is stored.
 
 mod access;
+mod capabilities;
 pub mod command;
 mod entity;
 mod extended;
@@ -16,17 +17,19 @@ mod profile;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod transitions;
 
 pub use access::{
     Authority, Denial, Grant, Principal, Resource, authorize, is_hall_shared_with, is_notified_about,
 };
+pub use capabilities::{Capability, Restriction};
 pub use command::{Command, Edit, Invitation, Outcome, Refusal};
 pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
 };
 pub use extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
-pub use extension::OrganizationExtension;
+pub use extension::{OperatorControls, OrganizationExtension};
 pub use index::OrganizationIndex;
 pub use marquee_ledger::OrganizationId;
 pub use part::Organizations;

@@ -12,7 +12,7 @@ use super::command::{
     API_KEYS_MAX, Command, Edit, INVITATION_LIFETIME_MS, INVITATIONS_MAX, Invitation, KEY_USE_INTERVAL_MS,
     MEMBERS_MAX, ORGANIZATIONS_PER_ACCOUNT_MAX, Outcome, Refusal, SHARES_MAX,
 };
-use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus};
+use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile};
 use super::extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::extension::OrganizationExtension;
 use super::permissions::{MemberRole, Permission};
@@ -186,6 +186,13 @@ impl ApplyContext<'_, '_> {
     /// `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
     fn apply_extended(mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
         match command {
+            ExtendedCommand::DeleteApplication(id) => {
+                if let Some(record) = self.tables.get(*id)? {
+                    ensure(record.status.is_deletable(), Refusal::AlreadyApproved)?;
+                    self.tables.delete(&record)?;
+                    self.changes.push(Arc::new(Organization { version: 0, ..record }));
+                }
+            }
             ExtendedCommand::Change { organization, implicit_name, by, edit } => {
                 let mut record = self.load(*organization, implicit_name.as_deref())?;
                 if let Some(by) = *by {
@@ -194,6 +201,9 @@ impl ApplyContext<'_, '_> {
                 let mut extension = self.tables.extension(*organization)?;
                 let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
                 match &**edit {
+                    ExtendedEdit::Controls(controls) => extension.controls = *controls,
+                    ExtendedEdit::Takedown(event, true) => _ = extension.taken_down.insert(*event),
+                    ExtendedEdit::Takedown(event, false) => _ = extension.taken_down.remove(event),
                     ExtendedEdit::WithCreator { edit, creator } => {
                         if !matches!(**edit, Edit::CreateApiKey { .. }) {
                             return Ok(Err(ExtendedRefusal::UnexpectedCreator));
@@ -288,9 +298,10 @@ impl ApplyContext<'_, '_> {
             }
             Edit::Unshare(share) => record.shares.retain(|known| known != share),
             Edit::Status(status) => {
-                let is_approved = record.status.is_approved();
-                ensure(is_approved || *status != OrganizationStatus::Suspended, Refusal::NotApproved)?;
-                ensure(!is_approved || status.is_approved(), Refusal::AlreadyApproved)?;
+                record.status.check_decision(*status)?;
+                if status.revokes_invitations(self.level) {
+                    invitations.clear();
+                }
                 record.status = *status;
             }
             Edit::Fee(fee) => record.fee = *fee,
@@ -343,7 +354,7 @@ impl ApplyContext<'_, '_> {
             let mut invitations = self.tables.invitations(record.id, self.now_ms)?;
             record.members.retain(|member| member.account != account);
             if record.members.is_empty() {
-                record.status = OrganizationStatus::Suspended;
+                record.status = record.status.without_members(self.level);
                 record.api_keys.clear();
                 record.shares.clear();
                 invitations.clear();
@@ -377,6 +388,11 @@ impl ApplyContext<'_, '_> {
         self.tables.put_invitations(record.id, &invitations)?;
         let before = self.tables.get(record.id)?;
         extension.prune(&record);
+        if self.level >= levels::EXTENSIONS {
+            let earlier_ms = extension.application_changed_ms.filter(|_ms| before.as_ref() == Some(&record));
+            extension.application_changed_ms =
+                (!record.status.is_approved()).then_some(earlier_ms.unwrap_or(self.now_ms));
+        }
         let is_changed = before.as_ref() != Some(&record) || self.tables.extension(record.id)? != extension;
         record.version += u64::from(is_changed);
         self.outcome.versions.push((record.id, record.version));

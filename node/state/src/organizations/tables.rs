@@ -29,7 +29,7 @@ type RecordBytes = &'static [u8];
 type PayoutKey = (&'static str, &'static str);
 
 /// Set in the counter of every id issued here. Accounts count up from zero, so they never get the same id.
-const COUNTER_FLAG: u64 = 1 << 39;
+pub(super) const COUNTER_FLAG: u64 = 1 << 39;
 
 pub(super) struct TableNames {
     records: String,
@@ -172,6 +172,16 @@ impl<'t> Tables<'t> {
         }
         self.records.insert(id, encode(record).as_slice())?;
         Ok(())
+    }
+
+    /// Deletes an organization. Its gateway accounts stay reserved.
+    pub(super) fn delete(&mut self, record: &Organization) -> Result<(), FatalError> {
+        for member in &record.members {
+            self.members.remove((member.account.0, record.id.0))?;
+        }
+        self.records.remove(record.id.0)?;
+        self.put_invitations(record.id, &[])?;
+        self.put_extension(record.id, &OrganizationExtension::default())
     }
 
     pub(super) fn organizations_of(&self, account: AccountId) -> Result<Vec<OrganizationId>, FatalError> {

@@ -1,24 +1,37 @@
 //! Serves `/pictures/{hash}/{width}.webp` and `.jpg`. The files are public and immutable, so any cache may
-//! store them.
+//! store them. Only members and operators get an applicant's or a taken-down event's images.
 
 use axum::extract::{Path, State};
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use marquee_services::catalog::images::Encoding;
 use marquee_services::catalog::images::RETRY_AFTER;
 use marquee_state::catalog::presentation::IMAGE_WIDTHS;
+use marquee_state::organizations::Resource;
 
-use crate::extract::{ETag, IfNoneMatch};
+use crate::extract::{DraftAccess, ETag, IfNoneMatch};
+use crate::routing::visibility;
 use crate::{App, Problem, kinds};
 
 pub(crate) async fn serve_image(
     State(app): State<App>,
     Path((hash, file)): Path<(String, String)>,
     has: IfNoneMatch,
+    mut parts: Parts,
 ) -> Result<Response, Problem> {
     let named = hash.parse().ok().filter(|hash| app.pictures.store.is_referenced(*hash));
     let (hash, (width, encoding)) =
         named.zip(parse_rendition_name(&file)).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
+    let is_public = {
+        let catalog = app.replica.catalog_cache().read();
+        let owners = || catalog.images().owners(hash).map(Resource::from);
+        let is_public = owners().any(|owner| visibility::is_public(&app, owner));
+        if !is_public && !owners().any(|owner| visibility::may_view(&app, &mut parts, owner)) {
+            return Err(Problem::new(kinds::UNKNOWN_PICTURE));
+        }
+        is_public
+    };
     let bytes = app.pictures.renditions.get_or_render(hash, width, encoding).await;
     let bytes = bytes.ok_or_else(|| Problem::new(kinds::PICTURE_UNAVAILABLE).retry_after(RETRY_AFTER))?;
     let media_type = match encoding {
@@ -31,7 +44,7 @@ pub(crate) async fn serve_image(
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=31536000, immutable"));
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
     headers.insert("cross-origin-resource-policy", HeaderValue::from_static("cross-origin"));
-    Ok(response)
+    Ok(DraftAccess(!is_public).prevent_caching(response))
 }
 
 /// Parses a file name such as `640.webp`. Only a few widths are allowed, so that clients cannot force

@@ -294,6 +294,10 @@ pub async fn create_codes(
     (key, secret): (Option<RequestKey>, [u8; 32]),
 ) -> Result<(PromoCode, Vec<String>), Problem> {
     authorize_event(app, caller, event)?;
+    let mut form = form;
+    if form.venue_id.is_none() {
+        form.venue_id = marquee_services::access::default_code_venue(&app.replica, caller.account()?, event)?;
+    }
     let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
     let mut definition = form.validate(app, event)?;
     let texts = match random_count {

@@ -45,11 +45,15 @@ pub(crate) async fn serve_sitemap_part(
     let events: Vec<(EventId, u64)> = {
         let catalog = app.replica.catalog_cache().read();
         let events = catalog.events_all().skip(part.saturating_mul(URLS_PER_PART)).take(URLS_PER_PART);
-        events.map(|event| (event.id, event.stamp.updated_ms)).collect()
+        let mut events = events.peekable();
+        if events.peek().is_none() && part > 0 {
+            return Err(nothing());
+        }
+        events
+            .filter_map(|event| catalog.listed_event(event.id))
+            .map(|event| (event.id, event.stamp.updated_ms))
+            .collect()
     };
-    if events.is_empty() && part > 0 {
-        return Err(nothing());
-    }
     let mut text = xml_header("urlset");
     if part == 0 {
         for page in ["/", "/help"] {

@@ -86,6 +86,7 @@ impl Album {
         master: MasterImage,
         mut caption: ImageMetadataEdit,
     ) -> Result<CatalogImage, AddImageError> {
+        self.writer.require_editing(self.of.into())?;
         self.validate_caption(&mut caption)?;
         // Other images may have been added during the upload.
         self.refresh(1).await;

@@ -1,6 +1,8 @@
 //! Running totals of the catalog data that each account owns, for quota checks.
 
+use marquee_ledger::record::encode_without_checksum;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
+use serde::Serialize;
 
 use super::CatalogIndex;
 use crate::catalog::command::Change;
@@ -23,6 +25,12 @@ pub struct CatalogUsage {
     pub image_bytes: u64,
 }
 
+/// Returns the number of bytes that a value counts toward [`CatalogIndex::stored_bytes`].
+#[must_use]
+pub fn stored_size<T: Serialize + ?Sized>(value: &T) -> u64 {
+    encode_without_checksum(value).len() as u64
+}
+
 /// An entity that counts toward its owner's usage.
 #[derive(Clone, Copy)]
 enum CountedEntity {
@@ -38,6 +46,13 @@ impl CatalogIndex {
     #[must_use]
     pub fn usage(&self, owner: AccountId) -> CatalogUsage {
         self.usage.get(&owner).copied().unwrap_or_default()
+    }
+
+    /// Returns the encoded size of an account's venues, halls, events and performances, which every node keeps in
+    /// memory. Seat maps and image files are not included.
+    #[must_use]
+    pub fn stored_bytes(&self, owner: AccountId) -> u64 {
+        self.stored_bytes.get(&owner).copied().unwrap_or_default()
     }
 
     /// Iterates over the owners of everything in the catalog.
@@ -58,6 +73,9 @@ impl CatalogIndex {
 
     fn update_usage(&mut self, entity: Option<CountedEntity>, combine: fn(u64, u64) -> u64) {
         let Some((owner, part)) = entity.and_then(|entity| self.usage_of_entity(entity)) else { return };
+        let size = entity.and_then(|entity| self.size_of_entity(entity)).unwrap_or_default();
+        let bytes = self.stored_bytes.entry(owner).or_default();
+        *bytes = combine(*bytes, size);
         let total = self.usage.entry(owner).or_default();
         *total = CatalogUsage {
             venues: combine(total.venues, part.venues),
@@ -67,6 +85,16 @@ impl CatalogIndex {
             performances: combine(total.performances, part.performances),
             image_bytes: combine(total.image_bytes, part.image_bytes),
         };
+    }
+
+    fn size_of_entity(&self, entity: CountedEntity) -> Option<u64> {
+        Some(match entity {
+            CountedEntity::Venue(id) => stored_size(&**self.venue(id)?),
+            CountedEntity::Hall(id) => stored_size(&**self.hall(id)?),
+            CountedEntity::Event(id) => stored_size(&**self.event_or_draft(id)?),
+            CountedEntity::Performance(id) => stored_size(&**self.performance_or_draft(id)?),
+            CountedEntity::Organization(_) => 0,
+        })
     }
 
     fn usage_of_entity(&self, entity: CountedEntity) -> Option<(AccountId, CatalogUsage)> {

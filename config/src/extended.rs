@@ -1,0 +1,42 @@
+//! The settings that the exhaustive [`Settings`](crate::Settings) lacks; see `docs/compatibility.md`.
+
+use serde::Deserialize;
+
+use crate::ByteSize;
+
+macro_rules! extended_settings {
+    ($($(#[$doc:meta])* $key:literal => $field:ident: $type:ty = $default:expr;)*) => {
+        /// More settings, from any table of the configuration file.
+        #[derive(Debug, Clone, PartialEq, Deserialize)]
+        #[serde(default)]
+        #[non_exhaustive]
+        pub struct ExtendedSettings {
+            $(
+                #[doc = concat!("`", $key, "`.")]
+                $(#[$doc])*
+                #[serde(rename = $key)]
+                pub $field: $type,
+            )*
+        }
+
+        impl Default for ExtendedSettings {
+            fn default() -> Self {
+                Self { $($field: $default),* }
+            }
+        }
+
+        /// The full dotted key of each extended setting.
+        pub(crate) const KEYS: &[&str] = &[$($key),*];
+    };
+}
+
+extended_settings! {
+    /// The quota on the catalog of an organizer account's own organization. 0 means no limit.
+    "cluster.catalog.size" => catalog_size: ByteSize = ByteSize::mib(1_024);
+    /// The same quota for an approved organization that was created by sign-up.
+    "cluster.catalog.signed_up_size" => signed_up_catalog_size: ByteSize = ByteSize::mib(32);
+    /// The same quota before approval.
+    "cluster.catalog.applicant_size" => applicant_catalog_size: ByteSize = ByteSize::kib(256);
+    /// Whether an organization that was created by sign-up needs a connected account for paid online sales.
+    "cluster.organizations.require_connected_account" => require_connected_account: bool = false;
+}

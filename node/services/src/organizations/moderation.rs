@@ -1,0 +1,76 @@
+//! The operator's measures for one organization: takedowns, freezes, its quota and its use of the operator's account.
+
+use marquee_cluster::audit_notes;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{EventId, OrganizationId};
+use marquee_state::accounts::Role;
+use marquee_state::organizations::{
+    ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, OperatorControls, Resource,
+};
+
+use super::{Error, await_outcome};
+use crate::{Problem, RequestContext, kinds};
+
+/// Hides an event and stops its sales and announcements, or restores it. Its tickets stay valid.
+///
+/// # Errors
+/// `forbidden` unless the caller is an operator; `unknown-event`.
+#[compile_once]
+pub async fn set_takedown(
+    context: &RequestContext,
+    event: EventId,
+    is_taken_down: bool,
+) -> Result<(), Problem> {
+    context.require(Role::Operator)?;
+    let id = Resource::Event(event).organization(&context.replica().catalog_cache().read());
+    let id = id.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
+    submit(context, id, ExtendedEdit::Takedown(event, is_taken_down)).await?;
+    audit_notes::note_change(Some(id), format!("event={event} taken_down={is_taken_down}"));
+    Ok(())
+}
+
+/// Replaces the operator's settings for an organization.
+///
+/// # Errors
+/// `forbidden` unless the caller is an operator; `unknown-organization`.
+#[compile_once]
+pub async fn set_controls(
+    context: &RequestContext,
+    id: OrganizationId,
+    controls: OperatorControls,
+) -> Result<(), Problem> {
+    context.require(Role::Operator)?;
+    submit(context, id, ExtendedEdit::Controls(controls)).await?;
+    let detail = format!(
+        "refunds_frozen={} exports_frozen={} may_use_operator_account={} catalog_bytes_max={}",
+        controls.refunds_frozen,
+        controls.exports_frozen,
+        controls.may_use_operator_account,
+        controls.catalog_bytes_max.map_or_else(|| "default".to_owned(), |bytes| bytes.to_string())
+    );
+    audit_notes::note_change(Some(id), detail);
+    Ok(())
+}
+
+/// Lets an operator's own new organization sell on the operator's account.
+pub(super) async fn exempt_if_operator(context: &RequestContext, id: OrganizationId) -> Result<(), Problem> {
+    let is_required = context.replica().context().extended_settings().require_connected_account;
+    if !is_required || !context.account()?.roles.contains(Role::Operator) {
+        return Ok(());
+    }
+    let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
+    controls.may_use_operator_account = true;
+    submit(context, id, ExtendedEdit::Controls(controls)).await
+}
+
+async fn submit(context: &RequestContext, id: OrganizationId, edit: ExtendedEdit) -> Result<(), Problem> {
+    let record = context.organizations().find(None, id).await?;
+    let implicit_name = (record.version == 0).then(|| record.profile.name.clone());
+    let command = ExtendedCommand::Change { organization: id, implicit_name, by: None, edit: Box::new(edit) };
+    match context.replica().submit_extended(None, command).await? {
+        Ok(ExtendedOutcome::Base(outcome)) => await_outcome(context.replica(), &outcome).await,
+        Err(ExtendedRefusal::Base(refusal)) => return Err(Error::Refused(refusal).into()),
+        other => return Err(Problem::unexpected(&other)),
+    }
+    Ok(())
+}
