@@ -3,6 +3,8 @@
 
 #![doc(hidden)]
 
+pub(crate) mod customer_use_cases;
+
 pub use crate::{
     AppState as Parts, NodeState as Shared, api::router, catalog::publishing as programme,
     web::group_servers, web::server, web::tls,
@@ -18,6 +20,13 @@ pub mod account_letters {
 
 pub(crate) mod accounts {
     pub use crate::accounts::{deserialize_password as typed, start_password_attempt as guess};
+
+    pub mod account_emails {
+        pub use crate::compat::customer_use_cases::{
+            email_language, queue_confirmation_email, queue_recovery_code_alert, queue_second_factor_notice,
+            queue_sign_in_alert,
+        };
+    }
 }
 
 pub mod analytics {

@@ -7,31 +7,25 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::queries::support::{ConversationSearchQuery, ConversationThread};
 use marquee_cluster::reports::order_search::Keywords;
-use marquee_ledger::command::Secret;
-use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
-use marquee_services::quotas::Quotas;
-use marquee_services::selling::permissions::CallerCredentials;
-use marquee_services::selling::use_cases::Contact;
+use marquee_ledger::{ConversationId, OrderId};
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
-use marquee_services::support::{self as service, AgentScope, NewSupportMessage};
-use marquee_state::accounts::EmailAddress;
-use marquee_state::sanitize::strip_invisible;
-use marquee_state::support::command::OpenConversation;
-use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
+use marquee_services::support::use_cases::{self, Side};
+pub use marquee_services::support::use_cases::{SupportRequest, validate_message};
+use marquee_services::{RequestContext, support as service};
 use marquee_state::support::{
-    Author, Conversation, ConversationStatus as Standing, QueueCursor, Requester, SupportMessage,
+    Author, Conversation, ConversationStatus as Standing, QueueCursor, SupportMessage,
 };
-use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::api::timestamps::format_timestamp;
-use super::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
+use super::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
 use super::problem::Problem;
 use super::routing::Routes;
-use super::selling::bookings;
 use super::{App, kinds, routes, selling::guest_tokens};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::start_conversation;
 #[doc(hidden)]
 pub use crate::compat::support::*;
 use crate::routing::erased_handler::routes;
@@ -133,17 +127,18 @@ impl ConversationBody {
     }
 
     /// Like `with_messages`. For agents, also looks up the requester's current identity.
-    async fn load(app: &App, thread: &ConversationThread, is_for_agent: bool) -> Self {
-        let mut body = Self::with_messages(thread, is_for_agent);
+    async fn load(context: &RequestContext, id: ConversationId) -> Result<Self, Problem> {
+        let (thread, agent) = use_cases::read(context, id, Side::Either).await?;
+        let mut body = Self::with_messages(&thread, agent.is_some());
         if let Some(requester) = &mut body.requester {
-            let identity = RequesterIdentity::load(&app.replica, &thread.conversation.requester).await;
+            let identity = RequesterIdentity::load(context.replica(), &thread.conversation.requester).await;
             requester.email = identity.email.to_string();
             requester.is_email_verified = Some(identity.is_email_verified);
         }
-        body
+        Ok(body)
     }
 
-    fn with_messages(said: &ConversationThread, is_for_helpers: bool) -> Self {
+    fn with_messages(thread: &ConversationThread, is_for_helpers: bool) -> Self {
         let message = |line: &SupportMessage| {
             let (by, account) = match line.by {
                 Author::Requester => ("requester", None),
@@ -159,8 +154,8 @@ impl ConversationBody {
                 at: format_timestamp(line.at_ms),
             }
         };
-        let messages = said.lines.iter().map(message).collect();
-        Self { messages: Some(messages), ..Self::new(&said.conversation, is_for_helpers) }
+        let messages = thread.lines.iter().map(message).collect();
+        Self { messages: Some(messages), ..Self::new(&thread.conversation, is_for_helpers) }
     }
 }
 
@@ -232,93 +227,6 @@ struct ConversationListQuery {
     _cursor: Option<String>,
 }
 
-/// An unvalidated support request.
-#[derive(Debug, Default)]
-pub struct SupportRequest {
-    /// Subject of the conversation.
-    pub subject: String,
-    /// The question.
-    pub message: String,
-    /// A booking or ticket number; may be empty.
-    pub order: String,
-    /// A guest's e-mail address.
-    pub email: Option<String>,
-    /// The requester's name.
-    pub name: Option<String>,
-}
-
-/// Validates a support request and opens a conversation for the caller.
-///
-/// # Errors
-/// `invalid` with a pointer to the field.
-pub async fn start_conversation(
-    app: &App,
-    (caller, ClientIp(address)): (&Caller, ClientIp),
-    (key, secret): (Option<RequestKey>, Secret),
-    language: Language,
-    question: SupportRequest,
-) -> Result<ConversationId, Problem> {
-    let subject =
-        bookings::validate_line(&question.subject, "/subject", SUBJECT_CHARS_MAX)?.trim().to_owned();
-    if subject.is_empty() {
-        return Err(Problem::invalid("/subject", "must contain a subject"));
-    }
-    let mut text = validate_message(&question.message)?;
-    if caller.account_id().is_none() {
-        // The requester gets an e-mail, so rate-limit guests to protect other people's inboxes.
-        app.limits.count_sign_up(address)?;
-    }
-    let (order, unanswered) = resolve_order_number(app, question.order.trim()).await?;
-    if let Some(number) = unanswered {
-        // The booking could not be looked up, so put its number in the message for the agent.
-        text = validate_message(&format!("{number}\n\n{text}"))?;
-    }
-    let buyer = Contact::new(question.email.clone(), question.name).into_caller(&app.context(caller)).await?;
-    let email: EmailAddress = buyer.email.parse().map_err(|error| Problem::internal(&error))?;
-    let language = language.tag().to_owned();
-    let requester = Requester { account: buyer.account, email, name: buyer.name, language };
-    let is_mailed = app.settings.cluster.mail.is_enabled();
-    let opening = OpenConversation { requester, secret, subject, order, event: None, text, is_mailed };
-    let open = async { service::open_conversation(&app.replica, key, opening).await.map_err(Problem::from) };
-    Quotas::for_email(app, app.limits.buyer_network(caller, address)).enforce(key, open).await
-}
-
-/// Resolves a booking or ticket number to an order id. If the venue's leader is unavailable, returns the
-/// parsed booking number instead.
-async fn resolve_order_number(
-    app: &App,
-    named: &str,
-) -> Result<(Option<OrderId>, Option<BookingNumber>), Problem> {
-    if named.is_empty() {
-        return Ok((None, None));
-    }
-    let found = match named.parse::<BookingNumber>() {
-        Ok(number) => match app.selling.find_by_booking_number(number).await {
-            Ok(found) => found,
-            Err(failure) => {
-                tracing::warn!(%number, %failure, "failed to look up the booking of a support request; opening the conversation without it");
-                return Ok((None, Some(number)));
-            }
-        },
-        Err(_longer) => service::parse_order_reference(named),
-    };
-    let unknown = || Problem::invalid("/order_id", "is not a known booking number; omit it if you have none");
-    Ok((Some(found.ok_or_else(unknown)?), None))
-}
-
-/// Normalizes a message for storage.
-///
-/// # Errors
-/// `invalid` if it is empty or too long.
-pub fn validate_message(message: &str) -> Result<String, Problem> {
-    let text = strip_invisible(message).trim().to_owned();
-    match text.chars().count() {
-        0 => Err(Problem::invalid("/message", "must contain a message")),
-        1..=TEXT_CHARS_MAX => Ok(text),
-        _more => Err(Problem::invalid("/message", &format!("at most {TEXT_CHARS_MAX} characters"))),
-    }
-}
-
 /// Open a support conversation
 ///
 /// Replies are sent to your e-mail address and are available from `GET /v1/support/{id}`. If the conversation
@@ -328,10 +236,7 @@ pub fn validate_message(message: &str) -> Result<String, Problem> {
     responses((status = 201, description = "The conversation", body = ConversationBody)),
 )]
 async fn open_conversation(
-    State(app): State<App>,
-    caller: Caller,
-    client: ClientIp,
-    headers: HeaderMap,
+    mut context: RequestContext,
     idempotency: IdempotencyKey,
     Json(form): Json<NewConversationForm>,
 ) -> Result<Response, Problem> {
@@ -344,13 +249,10 @@ async fn open_conversation(
         name,
     };
     let secret = guest_tokens::new_secret(&idempotency);
-    let language = Language::negotiate(&headers, None);
-    let id =
-        start_conversation(&app, (&caller, client), (idempotency.key(), secret), language, question).await?;
-    let asker = CallerCredentials { token: Some(secret), ..caller_credentials(&caller, &headers) };
-    let said = service::read_as_requester(&app.replica, id, &asker).await?;
-    let token = caller.account_id().is_none().then(|| guest_tokens::encode(secret));
-    let body = ConversationBody { token, ..ConversationBody::with_messages(&said, false) };
+    let id = use_cases::start_conversation(&context, idempotency.key(), secret, question).await?;
+    context.token = Some(secret);
+    let token = context.account_id().is_none().then(|| guest_tokens::encode(secret));
+    let body = ConversationBody { token, ..ConversationBody::load(&context, id).await? };
     let location = format!("/v1/support/{id}");
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], axum::Json(body)).into_response())
 }
@@ -438,13 +340,12 @@ async fn count_open_conversations(
     responses((status = 200, description = "The conversation", body = ConversationBody)),
 )]
 async fn read_conversation(
-    State(app): State<App>,
+    mut context: RequestContext,
     Id(id): Id<ConversationId>,
-    caller: Caller,
     headers: HeaderMap,
 ) -> Result<axum::Json<ConversationBody>, Problem> {
-    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
-    Ok(axum::Json(ConversationBody::load(&app, &said, helper.is_some()).await))
+    context.token = guest_tokens::from_header(&headers, guest_tokens::X_CONVERSATION_TOKEN);
+    Ok(axum::Json(ConversationBody::load(&context, id).await?))
 }
 
 /// Add a message to a conversation
@@ -459,27 +360,16 @@ async fn read_conversation(
     responses((status = 201, description = "The updated conversation", body = ConversationBody)),
 )]
 async fn add_message(
-    State(app): State<App>,
+    mut context: RequestContext,
     Id(id): Id<ConversationId>,
-    caller: Caller,
     headers: HeaderMap,
     idempotency: IdempotencyKey,
     Json(form): Json<MessageForm>,
 ) -> Result<Response, Problem> {
-    let text = validate_message(&form.message)?;
-    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
-    let by = match helper {
-        None if form.note => return Err(Problem::forbidden("only support agents can add internal notes")),
-        None => Author::Requester,
-        Some(account) if form.note => Author::Note(account),
-        Some(account) => Author::Agent(account),
-    };
-    let seen = form.seen.unwrap_or(said.conversation.lines);
-    let line = NewSupportMessage { by, text, seen, is_mailed: app.settings.cluster.mail.is_enabled() };
-    service::add_message(&app.replica, idempotency.key(), id, line).await?;
-    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
-    let body = ConversationBody::load(&app, &said, helper.is_some()).await;
-    Ok((StatusCode::CREATED, axum::Json(body)).into_response())
+    context.token = guest_tokens::from_header(&headers, guest_tokens::X_CONVERSATION_TOKEN);
+    let MessageForm { message, note, seen } = form;
+    use_cases::add_message(&context, idempotency.key(), id, Side::Either, &message, note, seen).await?;
+    Ok((StatusCode::CREATED, axum::Json(ConversationBody::load(&context, id).await?)).into_response())
 }
 
 /// Close, reopen or assign a conversation
@@ -493,63 +383,21 @@ async fn add_message(
     responses((status = 200, description = "The updated conversation", body = ConversationBody)),
 )]
 async fn update_conversation(
-    State(app): State<App>,
+    mut context: RequestContext,
     Id(id): Id<ConversationId>,
-    caller: Caller,
     headers: HeaderMap,
     Json(form): Json<ConversationPatch>,
 ) -> Result<axum::Json<ConversationBody>, Problem> {
     let state = form.state.as_deref().map(parse_state).transpose()?;
-    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
-    if helper.is_none() && (form.assignee.is_some() || state.is_some_and(|state| state != Standing::Closed)) {
-        return Err(Problem::forbidden(
-            "the requester can only close the conversation, or reopen it by adding a message",
-        ));
-    }
-    let assignee = match form.assignee.as_deref() {
+    context.token = guest_tokens::from_header(&headers, guest_tokens::X_CONVERSATION_TOKEN);
+    let is_assigned = match form.assignee.as_deref() {
         None => None,
-        Some("me") => Some(helper),
-        Some("nobody") => Some(None),
+        Some("me") => Some(true),
+        Some("nobody") => Some(false),
         Some(_other) => return Err(Problem::invalid("/assignee", "must be \"me\" or \"nobody\"")),
     };
-    if let Some(state) = state {
-        service::set_state(&app.replica, id, state, form.seen.unwrap_or(said.conversation.lines)).await?;
-    }
-    if let Some(to) = assignee {
-        service::assign(&app.replica, id, to).await?;
-    }
-    let (said, helper) = load_authorized_conversation(&app, id, &caller, &headers).await?;
-    Ok(axum::Json(ConversationBody::load(&app, &said, helper.is_some()).await))
-}
-
-/// Loads a conversation that the caller may read, plus the caller's account if they act as an agent. Nobody
-/// is an agent in their own conversation.
-async fn load_authorized_conversation(
-    app: &App,
-    id: ConversationId,
-    caller: &Caller,
-    headers: &HeaderMap,
-) -> Result<(ConversationThread, Option<AccountId>), Problem> {
-    match service::read_as_requester(&app.replica, id, &caller_credentials(caller, headers)).await {
-        Ok(said) => return Ok((said, None)),
-        Err(service::Error::Unknown) => {}
-        Err(failed) => return Err(failed.into()),
-    }
-    match caller.account() {
-        Ok(by) if AgentScope::from_claims(&app.replica, by).is_some() => {
-            Ok((service::read_as_agent(&app.replica, id, by).await?, Some(by.account)))
-        }
-        _others => Err(Problem::new(kinds::UNKNOWN_CONVERSATION)),
-    }
-}
-
-fn caller_credentials(caller: &Caller, headers: &HeaderMap) -> CallerCredentials {
-    let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
-    CallerCredentials {
-        account,
-        token: guest_tokens::from_header(headers, guest_tokens::X_CONVERSATION_TOKEN),
-        ticket_token: None,
-    }
+    use_cases::update(&context, id, Side::Either, state, is_assigned, form.seen).await?;
+    Ok(axum::Json(ConversationBody::load(&context, id).await?))
 }
 
 fn parse_state(word: &str) -> Result<Standing, Problem> {

@@ -58,6 +58,21 @@ pub trait NodeServices: Send + Sync {
     fn organizations(&self) -> OrganizationService<'_>;
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork>;
+    /// Counts a sign-up, or another guest request that sends an e-mail or hashes a password.
+    ///
+    /// # Errors
+    /// `rate-limited`.
+    fn count_sign_up(&self, ip: IpAddr) -> Result<(), Problem>;
+    /// Counts a password check against the sign-in limits, and returns a function that uncounts it.
+    ///
+    /// # Errors
+    /// `rate-limited`.
+    fn count_password_check(
+        &self,
+        subject: &str,
+        ip: IpAddr,
+        is_known_browser: bool,
+    ) -> Result<Box<dyn FnOnce() + Send + '_>, Problem>;
 }
 
 /// The caller of a use case. Dereferences to the [`NodeServices`].
@@ -258,10 +273,14 @@ impl RequestContext {
     /// `unauthenticated`, `code-required`, `code-wrong` or `too-many-codes`.
     #[compile_once]
     pub async fn confirm(&self, key: Option<RequestKey>) -> Result<(), Problem> {
-        let request = ChangeRequest { by: self.account()?, key, code: self.code.as_deref() };
+        let request = self.change_request(key)?;
         if !self.is_confirmed {
             second_factor::confirm(self.replica(), request).await?;
         }
         Ok(())
+    }
+
+    pub(crate) fn change_request(&self, key: Option<RequestKey>) -> Result<ChangeRequest<'_>, Problem> {
+        Ok(ChangeRequest { by: self.account()?, key, code: self.code.as_deref() })
     }
 }

@@ -96,7 +96,7 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for sending a verification code to a phone number.
     #[must_use]
-    pub fn for_phone_code(
+    pub(crate) fn for_phone_code(
         node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         account: &Account,

@@ -331,3 +331,25 @@ async fn help_center_shows_the_users_own_bookings() {
     }
     show.close().await;
 }
+
+#[tokio::test]
+async fn nobody_is_the_agent_in_their_own_conversation() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let bearer = show.bearer(STRANGER, &[Role::Support]);
+    let headers = [("authorization", bearer.as_str())];
+    let question = json!({"subject": "Refund", "message": "Please", "email": "sam@example.com"});
+    let opened = show.post("/v1/support", &headers, &question).await.json();
+    let id = opened["id"].as_str().unwrap();
+    let note = json!({"message": "Approved", "note": true});
+    show.post(&format!("/v1/support/{id}/messages"), &headers, &note).await.assert_problem(403, "forbidden");
+
+    let (mut browser, path) = (staff_browser(&show, &[Role::Support]), format!("/support/{id}"));
+    let redirect = browser.get(&path).await;
+    assert_eq!(redirect.header("location"), format!("/conversations/{id}"));
+    let page = browser.follow(&redirect).await;
+    for action in ["note", "answer", "take", "insert"] {
+        let fields = [("do", action), ("seen", "1"), ("message", "Approved")];
+        assert_eq!(browser.submit(&page, &path, &fields).await.status, 403, "{action}");
+    }
+    show.close().await;
+}

@@ -6,6 +6,7 @@ use marquee_node::catalog::entity::Schedule;
 use marquee_node::catalog::{Action, Actor, Command, Outcome};
 use serde_json::{Value, json};
 
+use crate::email_verification::sign_in_browser;
 use crate::pages::{Browser, assert_page, body_text};
 use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::test_node::TestResponse;
@@ -186,23 +187,33 @@ async fn review_form_keeps_its_input() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deleted_account_leaves_no_review() {
-    let show = SalesFixture::with_fast_hashing().await;
-    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
-    buy_a_seat(&show, 0, &ann).await;
-    move_start_to_past(&show).await;
-    let reviews = format!("/v1/events/{}/reviews", show.event);
-    put(&show, &format!("{reviews}/mine"), &ann, &json!({"stars": 3})).await;
-    let mut changes = show.house.app.replica.context().spread.changes();
-    let gone = delete(&show, "/v1/accounts/me", &ann, &json!({"current_password": PASSWORD})).await;
-    assert_eq!(gone.status, 204);
-    let removed = async {
-        while show.house.app.replica.catalog_cache().read().rating(show.event).count() > 0 {
-            changes.changed().await.unwrap();
+    for uses_page in [false, true] {
+        let show = SalesFixture::with_fast_hashing().await;
+        let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+        buy_a_seat(&show, 0, &ann).await;
+        move_start_to_past(&show).await;
+        let reviews = format!("/v1/events/{}/reviews", show.event);
+        put(&show, &format!("{reviews}/mine"), &ann, &json!({"stars": 3})).await;
+        let mut changes = show.house.app.replica.context().spread.changes();
+        if uses_page {
+            let mut browser = sign_in_browser(&show, "ann@example.com").await;
+            let page = browser.get("/account").await;
+            let gone =
+                browser.submit_once(&page, "/account/deletion", &[("current_password", PASSWORD)]).await;
+            assert_eq!(gone.header("location"), "/");
+        } else {
+            let gone = delete(&show, "/v1/accounts/me", &ann, &json!({"current_password": PASSWORD})).await;
+            assert_eq!(gone.status, 204);
         }
-    };
-    tokio::time::timeout(std::time::Duration::from_secs(30), removed).await.unwrap();
-    assert_eq!(show.get(&reviews, &[]).await.json()["items"], json!([]));
-    show.close().await;
+        let removed = async {
+            while show.house.app.replica.catalog_cache().read().rating(show.event).count() > 0 {
+                changes.changed().await.unwrap();
+            }
+        };
+        tokio::time::timeout(std::time::Duration::from_secs(30), removed).await.unwrap();
+        assert_eq!(show.get(&reviews, &[]).await.json()["items"], json!([]));
+        show.close().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -224,6 +235,12 @@ async fn events_venues_and_performers_are_followed() {
     put(&show, &follow("venue/nonsense"), &ann, &Value::Null).await.assert_problem(404, "unknown-venue");
     put(&show, &follow("city/Oakland"), &ann, &Value::Null).await.assert_problem(404, "not-found");
     put(&show, &follow("performer/%20"), &ann, &Value::Null).await.assert_problem(422, "invalid");
+    let mut browser = sign_in_browser(&show, "ann@example.com").await;
+    let (page, unknown) = (browser.get("/account").await, EventId(1).to_string());
+    for (kind, id) in [("event", unknown.as_str()), ("venue", "nonsense"), ("city", "Oakland")] {
+        let fields = [("kind", kind), ("id", id), ("follow", "on")];
+        assert_eq!(browser.submit(&page, "/account/following", &fields).await.status, 404, "{kind}");
+    }
     show.send("PUT", &event, &[], &Value::Null).await.assert_problem(401, "unauthenticated");
     assert_eq!(delete(&show, &event, &ann, &Value::Null).await.status, 204);
     let left = show.get("/v1/accounts/me/follows", &[("authorization", &ann)]).await.json();

@@ -1,23 +1,24 @@
 //! Following events, venues and performers. The leader of the account's Raft group handles these requests.
 
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::EventId;
-use marquee_state::accounts::{Command, Follow, FollowTarget};
+use marquee_services::RequestContext;
+use marquee_services::accounts::interests::{self, parse_follow_target};
+use marquee_state::accounts::{Follow, FollowTarget};
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::levels;
-use marquee_state::organizations::{Capability, Resource};
-use marquee_texts::Language;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, Id, IdempotencyKey, PagedList, VerifiedClaims};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::follower_email_language;
+use crate::extract::{Caller, Id, IdempotencyKey, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -91,48 +92,11 @@ async fn list_follows(
     responses((status = 204, description = "Followed")),
 )]
 async fn follow(
-    State(app): State<App>,
-    path: Path<(String, String)>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
+    Path((kind, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Problem> {
-    let what = parse_follow_target(&path)?;
-    add_follow(&app, caller.account()?, what, Language::negotiate(&headers, None)).await
-}
-
-/// Adds a follow. Notifications about new performances use `language`.
-async fn add_follow(
-    app: &App,
-    by: &VerifiedClaims,
-    what: FollowTarget,
-    language: Language,
-) -> Result<StatusCode, Problem> {
-    {
-        let index = app.replica.catalog_cache().read();
-        match &what {
-            FollowTarget::Event(id) if index.event(*id).is_none() => {
-                return Err(Problem::new(kinds::UNKNOWN_EVENT));
-            }
-            FollowTarget::Venue(id)
-                if index.venue(*id).is_none()
-                    || !index.allows(Capability::BePublic, Resource::Venue(*id)) =>
-            {
-                return Err(Problem::new(kinds::UNKNOWN_VENUE));
-            }
-            FollowTarget::Event(_) | FollowTarget::Venue(_) | FollowTarget::Performer(_) => {}
-        }
-    }
-    let language = follower_email_language(app, language);
-    app.replica.submit_accounts(None, Command::Follow { account: by.account, what, language }).await??;
+    interests::follow(&context, parse_follow_target(&kind, &id)?).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Returns the language tag for follower e-mails, or an empty string if e-mail is disabled or the cluster's
-/// feature level does not support them yet.
-#[must_use]
-pub fn follower_email_language(app: &App, language: Language) -> String {
-    let writes = app.settings.cluster.mail.is_enabled() && app.replica.group().level() >= levels::REMINDERS;
-    if writes { language.tag().to_owned() } else { String::new() }
 }
 
 /// Subscribe to an event's new performances
@@ -145,14 +109,13 @@ pub fn follower_email_language(app: &App, language: Language) -> String {
     responses((status = 204, description = "Subscribed")),
 )]
 async fn subscribe_to_event(
-    State(app): State<App>,
+    context: RequestContext,
     Id(event): Id<EventId>,
-    caller: Caller,
-    headers: HeaderMap,
     // Following is idempotent, with or without a key.
     _key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    add_follow(&app, caller.account()?, FollowTarget::Event(event), Language::negotiate(&headers, None)).await
+    interests::follow(&context, FollowTarget::Event(event)).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Unsubscribe from an event's new performances
@@ -162,14 +125,10 @@ async fn subscribe_to_event(
     responses((status = 204, description = "Unsubscribed")),
 )]
 async fn unsubscribe_from_event(
-    State(app): State<App>,
+    context: RequestContext,
     Id(event): Id<EventId>,
-    caller: Caller,
 ) -> Result<StatusCode, Problem> {
-    let account = caller.account()?.account;
-    app.replica
-        .submit_accounts(None, Command::Unfollow { account, what: FollowTarget::Event(event) })
-        .await??;
+    interests::unfollow(&context, FollowTarget::Event(event)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -183,13 +142,11 @@ async fn unsubscribe_from_event(
     responses((status = 204, description = "Subscribed")),
 )]
 async fn subscribe_to_movie(
-    app: State<App>,
+    context: RequestContext,
     movie: Id<EventId>,
-    caller: Caller,
-    headers: HeaderMap,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    subscribe_to_event(app, movie, caller, headers, key).await
+    subscribe_to_event(context, movie, key).await
 }
 
 /// Unsubscribe from a movie's new performances
@@ -198,12 +155,8 @@ async fn subscribe_to_movie(
     params(("id" = String, Path, description = "The movie")),
     responses((status = 204, description = "Unsubscribed")),
 )]
-async fn unsubscribe_from_movie(
-    app: State<App>,
-    movie: Id<EventId>,
-    caller: Caller,
-) -> Result<StatusCode, Problem> {
-    unsubscribe_from_event(app, movie, caller).await
+async fn unsubscribe_from_movie(context: RequestContext, movie: Id<EventId>) -> Result<StatusCode, Problem> {
+    unsubscribe_from_event(context, movie).await
 }
 
 /// Unfollow an event, venue or performer
@@ -216,24 +169,9 @@ async fn unsubscribe_from_movie(
     responses((status = 204, description = "Unfollowed")),
 )]
 async fn unfollow(
-    State(app): State<App>,
-    path: Path<(String, String)>,
-    caller: Caller,
+    context: RequestContext,
+    Path((kind, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Problem> {
-    let by = caller.account()?;
-    let what = parse_follow_target(&path)?;
-    app.replica.submit_accounts(None, Command::Unfollow { account: by.account, what }).await??;
+    interests::unfollow(&context, parse_follow_target(&kind, &id)?).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-fn parse_follow_target(Path((kind, id)): &Path<(String, String)>) -> Result<FollowTarget, Problem> {
-    match kind.as_str() {
-        "event" => id.parse().map(FollowTarget::Event).map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT)),
-        "venue" => id.parse().map(FollowTarget::Venue).map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE)),
-        "performer" => id
-            .parse()
-            .map(FollowTarget::Performer)
-            .map_err(|wrong| Problem::new(kinds::INVALID).detail(format!("the performer {wrong}"))),
-        _ => Err(Problem::new(kinds::NOT_FOUND).detail("only events, venues and performers can be followed")),
-    }
 }

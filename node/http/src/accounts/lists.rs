@@ -4,18 +4,19 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, EventId};
-use marquee_state::accounts::Command;
-use marquee_state::accounts::event_lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST_NAME};
+use marquee_services::RequestContext;
+use marquee_services::accounts::interests;
+use marquee_state::accounts::event_lists::{EventList, ListEdit};
 use marquee_state::keys::random_bytes;
 use marquee_state::levels;
 use marquee_state::partition::Partition;
-use marquee_state::sanitize::strip_invisible;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::edit_list;
 use crate::extract::{Caller, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
@@ -79,31 +80,6 @@ pub fn new_share_edit() -> ListEdit {
     ListEdit::Share(Secret(u128::from_be_bytes(random_bytes())))
 }
 
-/// Applies an edit to the list named `typed`, which is unvalidated user input.
-///
-/// # Errors
-/// `invalid` for a bad name, `unknown-event` or `lists-full`.
-#[compile_once]
-pub async fn edit_list(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
-    let mut name = strip_invisible(typed).trim().to_owned();
-    if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {
-        return Err(Problem::invalid(
-            "/list",
-            &format!("the list name must be one line of 1 to {LIST_NAME_CHARS_MAX} characters"),
-        ));
-    }
-    if name.eq_ignore_ascii_case(WATCHLIST_NAME) {
-        name.make_ascii_lowercase();
-    }
-    if let ListEdit::Add(event) = edit
-        && app.replica.catalog_cache().read().event(event).is_none()
-    {
-        return Err(Problem::new(kinds::UNKNOWN_EVENT));
-    }
-    app.replica.submit_accounts(None, Command::EditList { account, name, edit }).await??;
-    Ok(())
-}
-
 /// Get your watchlist and other lists
 #[utoipa::path(
     get, operation_id = "own_lists", path = routes::LISTS.path, tag = "accounts",
@@ -129,11 +105,10 @@ async fn read_my_lists(
     responses((status = 204, description = "The event is on the list")),
 )]
 async fn add_to_list(
-    State(app): State<App>,
+    context: RequestContext,
     Path((list, event)): Path<(String, String)>,
-    caller: Caller,
 ) -> Result<StatusCode, Problem> {
-    edit_list(&app, caller.account()?.account, &list, ListEdit::Add(parse_event_id(&event)?)).await?;
+    interests::edit_list(&context, &list, ListEdit::Add(parse_event_id(&event)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -144,11 +119,10 @@ async fn add_to_list(
     responses((status = 204, description = "The event is not on the list")),
 )]
 async fn remove_from_list(
-    State(app): State<App>,
+    context: RequestContext,
     Path((list, event)): Path<(String, String)>,
-    caller: Caller,
 ) -> Result<StatusCode, Problem> {
-    edit_list(&app, caller.account()?.account, &list, ListEdit::Remove(parse_event_id(&event)?)).await?;
+    interests::edit_list(&context, &list, ListEdit::Remove(parse_event_id(&event)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -160,12 +134,8 @@ async fn remove_from_list(
     params(("list" = String, Path, description = "The list's name")),
     responses((status = 204, description = "The list is shared")),
 )]
-async fn share_list(
-    State(app): State<App>,
-    Path(list): Path<String>,
-    caller: Caller,
-) -> Result<StatusCode, Problem> {
-    edit_list(&app, caller.account()?.account, &list, new_share_edit()).await?;
+async fn share_list(context: RequestContext, Path(list): Path<String>) -> Result<StatusCode, Problem> {
+    interests::edit_list(&context, &list, new_share_edit()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -177,12 +147,8 @@ async fn share_list(
     params(("list" = String, Path, description = "The list's name")),
     responses((status = 204, description = "The list is private")),
 )]
-async fn unshare_list(
-    State(app): State<App>,
-    Path(list): Path<String>,
-    caller: Caller,
-) -> Result<StatusCode, Problem> {
-    edit_list(&app, caller.account()?.account, &list, ListEdit::Unshare).await?;
+async fn unshare_list(context: RequestContext, Path(list): Path<String>) -> Result<StatusCode, Problem> {
+    interests::edit_list(&context, &list, ListEdit::Unshare).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -192,12 +158,8 @@ async fn unshare_list(
     params(("list" = String, Path, description = "The list's name")),
     responses((status = 204, description = "The list was deleted")),
 )]
-async fn delete_list(
-    State(app): State<App>,
-    Path(list): Path<String>,
-    caller: Caller,
-) -> Result<StatusCode, Problem> {
-    edit_list(&app, caller.account()?.account, &list, ListEdit::Delete).await?;
+async fn delete_list(context: RequestContext, Path(list): Path<String>) -> Result<StatusCode, Problem> {
+    interests::edit_list(&context, &list, ListEdit::Delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

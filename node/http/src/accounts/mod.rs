@@ -1,6 +1,5 @@
 //! Account routes: sign-up, profile, deletion and roles.
 
-pub mod account_emails;
 pub mod export;
 pub mod follows;
 pub mod lists;
@@ -12,11 +11,11 @@ use std::str::FromStr;
 
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::AccountId;
-use marquee_services::accounts::{self as service, AccountPatch, NewAccount};
-use marquee_services::quotas::Quotas;
+use marquee_services::RequestContext;
+use marquee_services::accounts::{AccountPatch, NewAccount, authentication, use_cases};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Language;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -30,10 +29,11 @@ use super::extract::{
 };
 use super::problem::Problem;
 use super::routing::Routes;
-use super::web::rate_limits::AuthAttempt;
 use super::{App, kinds, routes};
 #[doc(hidden)]
 pub use crate::compat::accounts::*;
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::start_password_attempt;
 use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -145,6 +145,19 @@ struct RolesBody {
     roles: Vec<RoleName>,
 }
 
+/// The context of a sign-up or sign-in. It ignores the caller's access token, which may have expired.
+struct GuestContext(RequestContext);
+
+impl FromRequestParts<App> for GuestContext {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
+        let language = Language::negotiate(&parts.headers, None);
+        Ok(Self(RequestContext::new(app.clone(), None).with_ip(ip).with_language(language)))
+    }
+}
+
 /// The account in the path, where `me` means the caller.
 struct TargetAccount {
     by: VerifiedClaims,
@@ -179,9 +192,7 @@ impl FromRequestParts<App> for TargetAccount {
     )),
 )]
 async fn sign_up(
-    State(app): State<App>,
-    ClientIp(address): ClientIp,
-    headers: HeaderMap,
+    GuestContext(context): GuestContext,
     idempotency: IdempotencyKey,
     Json(body): Json<SignUpForm>,
 ) -> Result<Response, Problem> {
@@ -194,11 +205,7 @@ async fn sign_up(
         return Err(fields.into_problem());
     };
     let account = NewAccount { email, name, zip, password: body.password };
-    app.limits.count_sign_up(address)?;
-    let (accounts, key) = (app.accounts(), idempotency.key());
-    let create = async { accounts.sign_up(key, account).await.map_err(Problem::from) };
-    let account = Quotas::for_email(&app, app.limits.limited_network(address)).enforce(key, create).await?;
-    account_emails::queue_confirmation_email(&app, account.clone(), Language::negotiate(&headers, None));
+    let account = authentication::sign_up(&context, idempotency.key(), account).await?;
     let location = HeaderValue::try_from(format!("{}/{}", routes::ACCOUNTS.path, account.id));
     // Ids are ASCII, so the header value is valid.
     let location = (header::LOCATION, location.unwrap_or(HeaderValue::from_static(routes::ACCOUNTS.path)));
@@ -272,11 +279,9 @@ async fn read_account(
         headers(("ETag" = String, description = "The account's version")))),
 )]
 async fn update_account(
-    State(app): State<App>,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
     subject: TargetAccount,
     version: IfMatch,
-    headers: HeaderMap,
     Json(body): Json<AccountPatchBody>,
 ) -> Result<Response, Problem> {
     let mut fields = FieldErrors::default();
@@ -286,29 +291,10 @@ async fn update_account(
         zip: body.zip.map(|zip| zip.and_then(|zip| fields.parse_field("/zip", &zip))),
         password: body.password,
         current_password: body.current_password,
-        language: account_emails::email_language(&app, Language::negotiate(&headers, None)),
+        ..AccountPatch::default()
     };
     fields.finish()?;
-    if patch.email.is_some() || patch.password.is_some() {
-        second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), None).await?;
-    }
-    let accounts = app.accounts();
-    let quotas = match &patch.email {
-        Some(email) if subject.account == subject.by.account => {
-            let own = accounts.read(&subject.by, subject.account)?;
-            Quotas::for_email_change(&app, app.limits.limited_network(address), &own, email)
-        }
-        Some(_) | None => Quotas::none(&app),
-    };
-    let update = async {
-        let guess = match patch.current_password {
-            Some(_) => Some(start_password_attempt(&app, subject.by.account, address)?),
-            None => None,
-        };
-        let account = accounts.update(&subject.by, subject.account, version.version(), patch).await;
-        finish_password_attempt(guess, account)
-    };
-    let account = quotas.enforce(None, update).await?;
+    let account = use_cases::update(&context, subject.account, version.version(), patch).await?;
     Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
 }
 
@@ -330,10 +316,8 @@ async fn update_account(
     responses((status = 204, description = "The account was deleted")),
 )]
 async fn delete_account(
-    State(app): State<App>,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
     subject: TargetAccount,
-    headers: HeaderMap,
     idempotency: IdempotencyKey,
     RawBody(body): RawBody,
 ) -> Result<StatusCode, Problem> {
@@ -341,14 +325,7 @@ async fn delete_account(
         true => AccountDeletionForm { current_password: None },
         false => parse_json(&body)?,
     };
-    second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), idempotency.key()).await?;
-    let guess = match body.current_password {
-        Some(_) => Some(start_password_attempt(&app, subject.by.account, address)?),
-        None => None,
-    };
-    let deleted = app.accounts().delete(&subject.by, subject.account, body.current_password).await;
-    finish_password_attempt(guess, deleted)?;
-    app.outbox.trigger_anonymization();
+    use_cases::delete(&context, idempotency.key(), subject.account, body.current_password).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -367,43 +344,15 @@ async fn delete_account(
         headers(("ETag" = String, description = "The account's version")))),
 )]
 async fn set_roles(
-    State(app): State<App>,
+    context: RequestContext,
     subject: TargetAccount,
     version: Option<IfMatch>,
-    headers: HeaderMap,
     Json(body): Json<RolesBody>,
 ) -> Result<Response, Problem> {
-    second_factor::confirm(&app, &subject.by, second_factor::code_from(&headers), None).await?;
     let roles = body.roles.into_iter().map(Role::from).collect();
     let version = version.and_then(IfMatch::version);
-    let account = app.accounts().set_roles(&subject.by, subject.account, version, roles).await?;
+    let account = use_cases::set_roles(&context, subject.account, version, roles).await?;
     Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
-}
-
-/// Counts a password check by a signed-in account against the sign-in rate limit, so that a stolen token or
-/// an unattended browser cannot be used to guess the password. Call it wherever the current password is
-/// checked.
-///
-/// # Errors
-/// `rate-limited` after several failed attempts.
-pub fn start_password_attempt(
-    app: &App,
-    by: AccountId,
-    address: std::net::IpAddr,
-) -> Result<AuthAttempt<'_>, Problem> {
-    app.limits.start_auth_attempt(&by.to_string(), address, false)
-}
-
-/// Reports `result` to the rate limiter if the request included a password, so that only wrong passwords
-/// count against the limit.
-fn finish_password_attempt<T>(
-    guess: Option<AuthAttempt<'_>>,
-    result: Result<T, service::Error>,
-) -> Result<T, Problem> {
-    match guess {
-        Some(guess) => guess.record_result(result),
-        None => Ok(result?),
-    }
 }
 
 fn etag_header(account: &Account) -> (HeaderName, HeaderValue) {

@@ -3,17 +3,18 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_ledger::RequestKey;
-use marquee_services::accounts::second_factor::{self as service, ChangeRequest, Status};
+use marquee_services::RequestContext;
+use marquee_services::accounts::second_factor::Status;
+use marquee_services::accounts::use_cases;
 use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
-use marquee_state::accounts::{Claims, EmailAddress, Password, Role};
-use marquee_texts::Language;
+use marquee_state::accounts::{EmailAddress, Password};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::account_emails::queue_second_factor_notice;
-use super::{TargetAccount, deserialize_password, start_password_attempt};
-use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
+use super::{TargetAccount, deserialize_password};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::confirm;
+use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -36,22 +37,6 @@ pub(crate) fn router(app: &App) -> Routes {
 #[must_use]
 pub fn code_from(headers: &HeaderMap) -> Option<&str> {
     headers.get(CODE_HEADER)?.to_str().ok()
-}
-
-/// Uses up a code to confirm a sensitive change. Passes if the account has no second factor.
-///
-/// Pass the request's idempotency key only if the change itself is idempotent under that key, because a retry with
-/// the same key and code passes again.
-///
-/// # Errors
-/// `code-required`, `code-wrong` or `too-many-codes`.
-pub async fn confirm(
-    app: &App,
-    claims: &Claims,
-    code: Option<&str>,
-    key: Option<RequestKey>,
-) -> Result<(), Problem> {
-    app.context(&Caller::Account(*claims)).with_code(code).confirm(key).await
 }
 
 /// Returns the `otpauth://` URL that adds an account to an authenticator app.
@@ -154,16 +139,12 @@ async fn read_two_factor(State(app): State<App>, caller: Caller) -> Result<Respo
     responses((status = 200, description = "The key", body = EnrollmentKeyBody)),
 )]
 async fn read_enrollment_key(
+    context: RequestContext,
     State(app): State<App>,
-    ClientIp(address): ClientIp,
-    caller: Caller,
     _key: IdempotencyKey,
     Json(body): Json<ConfirmationForm>,
 ) -> Result<Response, Problem> {
-    let by = caller.account()?;
-    let guess = start_password_attempt(&app, by.account, address)?;
-    let key = app.accounts().enrollment_key(by, Some(body.current_password)).await;
-    let (secret, email) = guess.record_result(key)?;
+    let (secret, email) = use_cases::enrollment_key(&context, Some(body.current_password)).await?;
     let body =
         EnrollmentKeyBody { secret: secret.to_base32(), otpauth_url: enrollment_url(&app, &secret, &email) };
     Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(body)).into_response())
@@ -178,25 +159,13 @@ async fn read_enrollment_key(
     responses((status = 200, description = "The recovery codes", body = RecoveryCodesBody)),
 )]
 async fn enable_two_factor(
-    State(app): State<App>,
-    ClientIp(address): ClientIp,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(body): Json<EnrollmentForm>,
 ) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
-    let by = caller.account()?;
-    let guess = start_password_attempt(&app, by.account, address)?;
-    let request = ChangeRequest { by, key: idempotency.key(), code: Some(body.code.as_str()) };
-    let seed = idempotency.derive_secret("recovery codes");
-    let enabled = app.accounts().enable_second_factor(request, Some(body.current_password), seed).await;
-    let recovery_codes = guess.record_result(enabled)?;
-    queue_second_factor_notice(
-        &app,
-        by.account,
-        SecondFactorNotice::Enabled,
-        Language::negotiate(&headers, None),
-    );
+    let (key, seed) = (idempotency.key(), idempotency.derive_secret("recovery codes"));
+    let (context, password) = (context.with_code(Some(&body.code)), Some(body.current_password));
+    let recovery_codes = use_cases::enable_second_factor(&context, key, password, seed).await?;
     Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
 }
 
@@ -210,23 +179,11 @@ async fn enable_two_factor(
     responses((status = 204, description = "Two-factor authentication is off")),
 )]
 async fn disable_two_factor(
-    State(app): State<App>,
-    ClientIp(address): ClientIp,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
     Json(body): Json<ConfirmationForm>,
 ) -> Result<StatusCode, Problem> {
-    let by = caller.account()?;
-    let guess = start_password_attempt(&app, by.account, address)?;
-    let request = ChangeRequest { by, key: idempotency.key(), code: code_from(&headers) };
-    guess.record_result(app.accounts().disable_second_factor(request, Some(body.current_password)).await)?;
-    queue_second_factor_notice(
-        &app,
-        by.account,
-        SecondFactorNotice::Disabled,
-        Language::negotiate(&headers, None),
-    );
+    use_cases::disable_second_factor(&context, idempotency.key(), Some(body.current_password)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -239,17 +196,11 @@ async fn disable_two_factor(
     responses((status = 200, description = "The new recovery codes", body = RecoveryCodesBody)),
 )]
 async fn replace_recovery_codes(
-    State(app): State<App>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
-    let by = caller.account()?;
-    let request = ChangeRequest { by, key: idempotency.key(), code: code_from(&headers) };
-    let seed = idempotency.derive_secret("recovery codes");
-    let recovery_codes = app.accounts().replace_recovery_codes(request, seed).await?;
-    let language = Language::negotiate(&headers, None);
-    queue_second_factor_notice(&app, by.account, SecondFactorNotice::RecoveryCodesReplaced, language);
+    let (key, seed) = (idempotency.key(), idempotency.derive_secret("recovery codes"));
+    let recovery_codes = use_cases::replace_recovery_codes(&context, key, seed).await?;
     Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
 }
 
@@ -266,21 +217,10 @@ async fn replace_recovery_codes(
     responses((status = 204, description = "The password alone signs in again")),
 )]
 async fn reset_two_factor(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     subject: TargetAccount,
-    headers: HeaderMap,
     idempotency: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    let (by, account) = (caller.require(Role::Operator)?, subject.account);
-    confirm(&app, by, code_from(&headers), idempotency.key()).await?;
-    service::reset(&app.replica, account, idempotency.key()).await?;
-    tracing::info!(%account, by = %by.account, "operator reset two-factor authentication");
-    queue_second_factor_notice(
-        &app,
-        account,
-        SecondFactorNotice::Disabled,
-        Language::negotiate(&headers, None),
-    );
+    use_cases::reset_second_factor(&context, idempotency.key(), subject.account).await?;
     Ok(StatusCode::NO_CONTENT)
 }

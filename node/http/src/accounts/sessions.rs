@@ -3,21 +3,22 @@
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use marquee_services::accounts::SessionTokens;
+pub use marquee_services::accounts::authentication::email_variants;
 use marquee_services::accounts::sign_in::SessionRequest;
+use marquee_services::accounts::{Error, SessionTokens, authentication};
 use marquee_state::accounts::second_factor::OneTimeCode;
-use marquee_state::accounts::{Claims, EmailAddress, Password, RefreshToken, Session, SessionId, UserAgent};
-use marquee_texts::Language;
+use marquee_state::accounts::{Claims, Password, RefreshToken, Session, SessionId, UserAgent};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::accounts::deserialize_password;
+use crate::accounts::{GuestContext, deserialize_password};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, ClientIp, IdempotencyKey, Json};
+use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, accounts::account_emails, kinds, routes, web::cookies};
+use crate::web::cookies;
+use crate::{App, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -166,42 +167,23 @@ async fn end_session(
         headers(("Location" = String, description = "URL to delete in order to sign out")))),
 )]
 async fn sign_in(
+    GuestContext(context): GuestContext,
     State(app): State<App>,
-    ClientIp(address): ClientIp,
     idempotency: IdempotencyKey,
     headers: HeaderMap,
     Json(body): Json<SignInForm>,
 ) -> Result<Response, Problem> {
-    let (forms, folded) = email_variants(&body.email)?;
-    let is_known = cookies::is_known_browser(&app, &headers, &folded);
-    let attempt = app.limits.start_auth_attempt(&folded, address, is_known)?;
+    let is_known = |email: &str| cookies::is_known_browser(&app, &headers, email);
     let (key, secret) = (idempotency.key(), idempotency.derive_secret("refresh token"));
     let code = body.code.as_deref().and_then(OneTimeCode::parse);
     let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
-    let signed_in = app.accounts().sign_in_with(request, &forms, body.password).await;
-    let signed_in = attempt.record_result(signed_in)?;
-    let language = Language::negotiate(&headers, None);
-    account_emails::queue_recovery_code_alert(&app, &signed_in, code, language);
-    if !is_known {
-        account_emails::queue_sign_in_alert(&app, &signed_in, (&headers, ClientIp(address)), language);
-    }
+    let step = authentication::sign_in(&context, request, &body.email, body.password, &is_known).await?;
+    let (signed_in, folded) = step.map_err(Error::CodeRequired)?;
     let location = (header::LOCATION, HeaderValue::from_static(routes::SESSION_CURRENT.path));
     let known =
         cookies::known_browser_cookie(&app, &headers, &folded).map(|cookie| (header::SET_COOKIE, cookie));
     let cookie = AppendHeaders(known);
     Ok((StatusCode::CREATED, [location], cookie, axum::Json(session_tokens_body(signed_in))).into_response())
-}
-
-/// Returns the spellings under which the e-mail address may be stored, and the normalized form used for rate
-/// limiting.
-///
-/// # Errors
-/// `credentials-wrong` if it is not an e-mail address.
-pub fn email_variants(email: &str) -> Result<(Vec<EmailAddress>, String), Problem> {
-    let wrong = |_no_address| Problem::new(kinds::CREDENTIALS_WRONG);
-    // All spellings count against the same account's limit.
-    let folded = email.parse::<EmailAddress>().map_err(wrong)?.folded();
-    Ok((EmailAddress::lookup_forms(email).map_err(wrong)?, folded))
 }
 
 /// Refresh a session

@@ -7,10 +7,10 @@ use axum::response::{IntoResponse, Response};
 use marquee_cluster::replica::Failure;
 use marquee_ledger::EventId;
 use marquee_services::catalog::reviews as service;
+pub use marquee_services::catalog::reviews::validate_text;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::reviews::entity::{OrganizerReply, REVIEW_CHARS_MAX, Review, Stars};
-use marquee_state::sanitize::strip_invisible;
+use marquee_state::reviews::entity::{OrganizerReply, Review, Stars};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -334,16 +334,6 @@ fn parse_review_path(Path((event, number)): &Path<(String, String)>) -> Result<(
     let event = event.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))?;
     let number = number.parse().map_err(|_no_number| Problem::new(kinds::UNKNOWN_REVIEW))?;
     Ok((event, number))
-}
-
-/// Normalizes review text for storage and checks its length. Keeps line breaks and removes invisible
-/// characters.
-pub fn validate_text(pointer: &str, text: &str) -> Result<String, Problem> {
-    let text = strip_invisible(text).trim().to_owned();
-    if text.chars().count() > REVIEW_CHARS_MAX {
-        return Err(Problem::invalid(pointer, &format!("at most {REVIEW_CHARS_MAX} characters")));
-    }
-    Ok(text)
 }
 
 fn validate_required_text(pointer: &str, text: &str) -> Result<String, Problem> {

@@ -39,6 +39,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::planning::{ClusterPlanner, Plan, PlanError};
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::RequestContext;
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, DirectoryView, NodeStatus};
 use serde::Deserialize;
@@ -218,7 +219,10 @@ async fn issue_join_token(
     };
     if !query.plan {
         // Without an idempotency key, because a repeated request creates another token.
-        second_factor::confirm(&app, &by, second_factor::code_from(&headers), None).await?;
+        RequestContext::new(app.clone(), Some(by))
+            .with_code(second_factor::code_from(&headers))
+            .confirm(None)
+            .await?;
         let fingerprint = net.belonging.identity().fingerprint();
         let token = JoinToken::generate(fingerprint).map_err(|error| Problem::internal(&error))?;
         let hash = token.secret_hash();

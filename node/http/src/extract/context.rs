@@ -93,4 +93,16 @@ impl NodeServices for App {
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork> {
         self.limits.limited_network(ip)
     }
+    fn count_sign_up(&self, ip: IpAddr) -> Result<(), Problem> {
+        self.limits.count_sign_up(ip)
+    }
+    fn count_password_check(
+        &self,
+        subject: &str,
+        ip: IpAddr,
+        is_known_browser: bool,
+    ) -> Result<Box<dyn FnOnce() + Send + '_>, Problem> {
+        let mut attempt = self.limits.start_auth_attempt(subject, ip, is_known_browser)?;
+        Ok(Box::new(move || attempt.return_tokens()))
+    }
 }

@@ -3,20 +3,21 @@
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
-use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, OrderId};
-use marquee_services::{messaging::email_preferences, messaging::queueing};
-use marquee_state::messages::notifications::RETAINED_PER_ACCOUNT_MAX;
-use marquee_state::messages::{
-    HeldTickets, MailboxId, MessageId, MessageSubject, Notification, OptOutScope, OptOuts, Topic,
-};
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+pub use marquee_services::messaging::inbox::NotificationCursor;
+use marquee_services::messaging::{inbox, preferences};
+use marquee_state::messages::{HeldTickets, MessageId, MessageSubject, Notification, OptOuts, Topic};
 use marquee_texts::{Language, Texts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, VerifiedClaims};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::{
+    load_email_opt_outs, load_page, mark_read_up_to, save_email_opt_outs, unread_count,
+};
+use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
 use crate::messaging::notification_text::{RenderedNotification, render_notification};
 use crate::problem::Problem;
 use crate::routing::Routes;
@@ -97,52 +98,6 @@ pub(crate) struct NotificationPageBody {
     next: Option<String>,
 }
 
-/// Pagination position: the timestamp and id of the last notification returned.
-pub type NotificationCursor = (u64, u128);
-
-/// Returns a page of an account's notifications and the position of the next page.
-///
-/// # Errors
-/// If the storage fails.
-pub fn load_page(
-    app: &App,
-    account: AccountId,
-    before: Option<NotificationCursor>,
-    limit: usize,
-) -> Result<(Vec<Notification>, Option<NotificationCursor>), Failure> {
-    let mut told = app.replica.snapshot()?.messages().notifications(account, before, limit + 1)?;
-    let has_more = told.len() > limit;
-    told.truncate(limit);
-    let last = told.last().filter(|_last| has_more).map(|last| (last.at_ms, last.id.0));
-    Ok((told, last))
-}
-
-/// Returns the number of an account's unread notifications.
-///
-/// # Errors
-/// If the storage fails.
-pub fn unread_count(app: &App, account: AccountId) -> Result<usize, Failure> {
-    Ok(app.replica.snapshot()?.messages().unread_count(account)?)
-}
-
-/// Marks the notifications up to `id` as read, or all of them if `id` is `None`.
-///
-/// # Errors
-/// `not-found` if `id` is not among the account's last 200 notifications.
-#[compile_once]
-pub async fn mark_read_up_to(app: &App, account: AccountId, id: Option<MessageId>) -> Result<(), Problem> {
-    let until_ms = match id {
-        None => app.replica.now_ms(),
-        Some(id) => {
-            let told =
-                app.replica.snapshot()?.messages().notifications(account, None, RETAINED_PER_ACCOUNT_MAX);
-            let told = told.map_err(Failure::from)?;
-            told.iter().find(|told| told.id == id).ok_or_else(|| Problem::not_found("notification"))?.at_ms
-        }
-    };
-    Ok(queueing::mark_notifications_read(&app.replica, account, until_ms).await?)
-}
-
 /// List your notifications
 ///
 /// Includes booking updates, reminders, announcements and new performances from your follows, newest first.
@@ -161,10 +116,10 @@ async fn list_notifications(
 ) -> Result<axum::Json<NotificationPageBody>, Problem> {
     let by = caller.account()?;
     let texts = Texts::for_language(Language::negotiate(&headers, None));
-    let (told, last) = load_page(&app, by.account, page.decode_cursor()?, page.limit)?;
+    let (items, last) = inbox::load_page(&app, by.account, page.decode_cursor()?, page.limit)?;
     Ok(axum::Json(NotificationPageBody {
-        unread: unread_count(&app, by.account)?,
-        items: told.iter().map(|notification| NotificationBody::new(&app, texts, notification)).collect(),
+        unread: inbox::unread_count(&app, by.account)?,
+        items: items.iter().map(|notification| NotificationBody::new(&app, texts, notification)).collect(),
         next: PagedList::<()>::new(Vec::new(), last).next,
     }))
 }
@@ -208,16 +163,14 @@ struct MarkReadForm {
     responses((status = 204, description = "The notifications are marked as read")),
 )]
 async fn mark_notifications_read(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     // Marking as read is idempotent, with or without a key.
     _key: IdempotencyKey,
     Json(form): Json<MarkReadForm>,
 ) -> Result<StatusCode, Problem> {
-    let by = caller.account()?;
     let id = form.up_to.map(|id| id.parse::<MessageId>()).transpose();
     let id = id.map_err(|error| Problem::invalid("/up_to", &error.to_string()))?;
-    mark_read_up_to(&app, by.account, id).await?;
+    inbox::mark_read_up_to(&context, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -259,34 +212,15 @@ impl From<EmailPreferencesBody> for OptOuts {
     }
 }
 
-/// Returns the e-mail topics that the account has opted out of.
-///
-/// # Errors
-/// If a leader is unavailable.
-pub async fn load_email_opt_outs(app: &App, by: &VerifiedClaims) -> Result<OptOuts, Problem> {
-    let at = MailboxId::from_email(&app.accounts().read(by, by.account)?.email);
-    Ok(email_preferences::fetch_opt_outs(&app.replica, at, Some(by.account)).await?)
-}
-
-/// Stores the e-mail topics that the account opts out of.
-///
-/// # Errors
-/// If a leader is unavailable.
-pub async fn save_email_opt_outs(app: &App, by: &VerifiedClaims, unwanted: OptOuts) -> Result<(), Problem> {
-    let at = MailboxId::from_email(&app.accounts().read(by, by.account)?.email);
-    Ok(email_preferences::set_opt_outs(&app.replica, at, OptOutScope::Account(by.account), unwanted).await?)
-}
-
 /// Get your e-mail preferences
 #[utoipa::path(
     get, operation_id = "chosen", path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
     responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
 )]
 async fn read_email_preferences(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<axum::Json<EmailPreferencesBody>, Problem> {
-    Ok(axum::Json(load_email_opt_outs(&app, caller.account()?).await?.into()))
+    Ok(axum::Json(preferences::load_email_opt_outs(&context).await?.into()))
 }
 
 /// Set your e-mail preferences
@@ -296,11 +230,10 @@ async fn read_email_preferences(
     responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
 )]
 async fn set_email_preferences(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     Json(body): Json<EmailPreferencesBody>,
 ) -> Result<axum::Json<EmailPreferencesBody>, Problem> {
-    save_email_opt_outs(&app, caller.account()?, body.into()).await?;
+    preferences::save_email_opt_outs(&context, body.into()).await?;
     Ok(axum::Json(body))
 }
 

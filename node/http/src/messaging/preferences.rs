@@ -2,27 +2,28 @@
 //! Raft group handles these requests.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
-use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
-use marquee_services::quotas::Quotas;
+use axum::http::StatusCode;
+use marquee_services::RequestContext;
+use marquee_services::messaging::preferences;
+use marquee_state::messages;
 use marquee_state::messages::command::ProfileChange;
-use marquee_state::messages::phone::{CODE_UPPER_BOUND, PhoneNumber};
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
-use marquee_state::messages::{self, Command, Outcome, Refusal};
-use marquee_state::sanitize::normalize_to_ascii;
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, ClientIp, IdempotencyKey, Json, VerifiedClaims};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::{
+    enabled_channels, load_profile, send_verification_code, send_verification_code_from, update_profile,
+    verify_code,
+};
+use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::web::rate_limits::ClientNetwork;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -32,97 +33,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PHONE_PUT, routes!(put_phone))
         .api_route(&routes::PHONE_DELETE, routes!(delete_phone))
         .api_route(&routes::PHONE_PROOF, routes!(verify_phone))
-}
-
-/// Returns the channels that the operator has enabled.
-#[must_use]
-pub fn enabled_channels(app: &App) -> Vec<Channel> {
-    let relay = &app.settings.cluster.relay;
-    let is_offered = |channel: &Channel| match channel {
-        Channel::Sms => !relay.sms.is_empty(),
-        Channel::Push => relay.push,
-    };
-    Channel::ALL.into_iter().filter(is_offered).collect()
-}
-
-/// Returns an account's preferences and its recent SMS and push messages, newest first.
-pub fn load_profile(app: &App, by: &VerifiedClaims) -> Result<(PhoneProfile, Vec<PhoneMessage>), Failure> {
-    let state = app.replica.snapshot()?;
-    let messages = state.messages();
-    Ok((messages.phone_messages().profile(by.account)?, messages.phone_messages().messages(by.account)?))
-}
-
-/// Changes an account's preferences or mobile number.
-///
-/// # Errors
-/// `wrong-code` or `codes-enough`.
-#[compile_once]
-pub async fn update_profile(app: &App, by: &VerifiedClaims, change: ProfileChange) -> Result<(), Problem> {
-    // An access token can outlive its account. Do not store data for a deleted account.
-    let account = app.accounts().read(by, by.account)?.id;
-    match app.replica.submit_messages(Command::Profile { account, change }).await? {
-        Ok(Outcome::Noted) => Ok(()),
-        Ok(Outcome::WrongCode) => Err(Problem::new(kinds::WRONG_CODE)),
-        Err(Refusal::EnoughCodes) => Err(Problem::new(kinds::CODES_ENOUGH)),
-        other @ (Ok(Outcome::Written { .. } | Outcome::Counted { .. }) | Err(_)) => {
-            Err(Problem::unexpected(&other))
-        }
-    }
-}
-
-/// Like [`send_verification_code_from`], for a client that is exempt from the quotas per network.
-///
-/// # Errors
-/// See [`send_verification_code_from`].
-pub async fn send_verification_code(
-    app: &App,
-    by: &VerifiedClaims,
-    typed: &str,
-    language: Language,
-) -> Result<(), Problem> {
-    send_verification_code_from(app, None, by, typed, language).await
-}
-
-/// Sends a verification code to the number `typed`, which is unvalidated user input. `network` is `None` for
-/// exempt clients.
-///
-/// # Errors
-/// `invalid`, `number-unreached`, `codes-enough` or `message-quota`. Also `address-unproved` if the e-mail
-/// address is unconfirmed, because every SMS costs the operator money and accounts are free.
-#[compile_once]
-pub async fn send_verification_code_from(
-    app: &App,
-    network: Option<ClientNetwork>,
-    by: &VerifiedClaims,
-    typed: &str,
-    language: Language,
-) -> Result<(), Problem> {
-    let number =
-        typed.parse::<PhoneNumber>().map_err(|error| Problem::invalid("/number", &error.to_string()))?;
-    if !app.settings.cluster.relay.allows_sms_to(number.as_str()) {
-        return Err(Problem::new(kinds::NUMBER_UNREACHED));
-    }
-    let account = app.accounts().read(by, by.account)?;
-    if !account.address.is_proved {
-        return Err(Problem::new(kinds::ADDRESS_UNPROVED));
-    }
-    let (profile, _messages) = load_profile(app, by)?;
-    if !profile.phone.needs_code(&number, app.replica.now_ms()) {
-        return Ok(());
-    }
-    let quotas = Quotas::for_phone_code(app, network, &account, &number);
-    let (code, language) = ((app.random() % u128::from(CODE_UPPER_BOUND)) as u32, language.tag().to_owned());
-    quotas.enforce(None, update_profile(app, by, ProfileChange::SendCode { number, code, language })).await
-}
-
-/// Verifies the mobile number with the code that the user typed.
-///
-/// # Errors
-/// `wrong-code`.
-pub async fn verify_code(app: &App, by: &VerifiedClaims, typed: &str) -> Result<(), Problem> {
-    let digits = normalize_to_ascii(typed).replace([' ', '-'], "");
-    let code = digits.parse().map_err(|_no_number| Problem::new(kinds::WRONG_CODE))?;
-    update_profile(app, by, ProfileChange::Prove(code)).await
 }
 
 /// Your SMS, push and reminder preferences. Anything omitted is turned off.
@@ -242,7 +152,7 @@ impl PhoneBody {
             },
         });
         Self {
-            channels: enabled_channels(app).into_iter().map(Channel::name).collect(),
+            channels: preferences::enabled_channels(app).into_iter().map(Channel::name).collect(),
             number: phone.number.as_ref().map(|number| number.as_str().to_owned()),
             next_number: phone.unverified_number().map(|number| number.as_str().to_owned()),
             messages: messages.collect(),
@@ -276,7 +186,7 @@ async fn read_preferences(
     State(app): State<App>,
     caller: Caller,
 ) -> Result<axum::Json<PreferencesBody>, Problem> {
-    let (profile, _written) = load_profile(&app, caller.account()?)?;
+    let (profile, _written) = preferences::load_profile(&app, caller.account()?)?;
     Ok(axum::Json((&profile.preferences).into()))
 }
 
@@ -289,14 +199,12 @@ async fn read_preferences(
     responses((status = 200, description = "Your preferences", body = PreferencesBody)),
 )]
 async fn put_preferences(
-    State(app): State<App>,
-    caller: Caller,
-    headers: HeaderMap,
+    context: RequestContext,
     Json(body): Json<PreferencesBody>,
 ) -> Result<axum::Json<PreferencesBody>, Problem> {
-    let preferences = body.to_preferences(Language::negotiate(&headers, None))?;
-    let body = (&preferences).into();
-    update_profile(&app, caller.account()?, ProfileChange::Prefer(preferences)).await?;
+    let chosen = body.to_preferences(context.language)?;
+    let body = (&chosen).into();
+    preferences::update_profile(&context, ProfileChange::Prefer(chosen)).await?;
     Ok(axum::Json(body))
 }
 
@@ -306,7 +214,7 @@ async fn put_preferences(
     responses((status = 200, description = "Your mobile number and recent messages", body = PhoneBody)),
 )]
 async fn read_phone(State(app): State<App>, caller: Caller) -> Result<axum::Json<PhoneBody>, Problem> {
-    let (profile, written) = load_profile(&app, caller.account()?)?;
+    let (profile, written) = preferences::load_profile(&app, caller.account()?)?;
     Ok(axum::Json(PhoneBody::new(&app, &profile, &written)))
 }
 
@@ -319,16 +227,8 @@ async fn read_phone(State(app): State<App>, caller: Caller) -> Result<axum::Json
     request_body = PhoneForm,
     responses((status = 202, description = "A code is being sent, unless the number is already verified")),
 )]
-async fn put_phone(
-    State(app): State<App>,
-    caller: Caller,
-    ClientIp(address): ClientIp,
-    headers: HeaderMap,
-    Json(form): Json<PhoneForm>,
-) -> Result<StatusCode, Problem> {
-    let (network, language) =
-        (app.limits.buyer_network(&caller, address), Language::negotiate(&headers, None));
-    send_verification_code_from(&app, network, caller.account()?, &form.number, language).await?;
+async fn put_phone(context: RequestContext, Json(form): Json<PhoneForm>) -> Result<StatusCode, Problem> {
+    preferences::send_verification_code(&context, &form.number).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -339,13 +239,12 @@ async fn put_phone(
     responses((status = 204, description = "The number is verified")),
 )]
 async fn verify_phone(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     // Verifying is idempotent, with or without a key.
     _key: IdempotencyKey,
     Json(form): Json<PhoneVerificationForm>,
 ) -> Result<StatusCode, Problem> {
-    verify_code(&app, caller.account()?, &form.code).await?;
+    preferences::verify_code(&context, &form.code).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -354,7 +253,7 @@ async fn verify_phone(
     delete, path = routes::PHONE_DELETE.path, tag = "accounts",
     responses((status = 204, description = "The number was removed")),
 )]
-async fn delete_phone(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
-    update_profile(&app, caller.account()?, ProfileChange::RemovePhone).await?;
+async fn delete_phone(context: RequestContext) -> Result<StatusCode, Problem> {
+    preferences::update_profile(&context, ProfileChange::RemovePhone).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -338,7 +338,7 @@ impl<'l> AuthAttempt<'l> {
         Ok(result?)
     }
 
-    fn return_tokens(&mut self) {
+    pub(crate) fn return_tokens(&mut self) {
         self.taken.drain(..).for_each(|(buckets, who)| buckets.return_token(who));
     }
 }

@@ -5,18 +5,17 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_http::accounts::{deserialize_password, second_factor, start_password_attempt};
-use marquee_http::extract::{ClientIp, Query};
-use marquee_http::{Problem, accounts::account_emails, kinds};
-use marquee_services::accounts::AccountPatch;
+use marquee_http::accounts::deserialize_password;
+use marquee_http::extract::Query;
+use marquee_http::{Problem, kinds};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
-use marquee_services::quotas::Quotas;
+use marquee_services::accounts::{AccountPatch, authentication, emails, use_cases};
 use marquee_state::accounts::Password;
 use serde::Deserialize;
 
-use crate::accounts::profile::{load_own_account, redirect_or_show_error};
+use crate::accounts::profile::update_own_account;
 use crate::accounts::recovery::{LinkTokenParams, NewPasswordForm, require_email_enabled};
-use crate::accounts::sessions::{parse_email, sign_in_after_reset};
+use crate::accounts::sessions::{continue_sign_in, parse_email, session_request};
 use crate::selling::waiting_room::return_to_queue;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -58,32 +57,12 @@ pub(crate) struct ChangeEmailForm {
 /// Changes the e-mail address: after verification, or immediately if e-mail delivery is not configured.
 pub(crate) async fn change_email(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     posted: PostedForm<ChangeEmailForm>,
 ) -> Result<Response, Problem> {
-    let (signed, account) = load_own_account(&visit)?;
-    let ChangeEmailForm { version, email: wanted, current_password, code } = posted.form;
-    let changed = async {
-        let (email, network) = (parse_email(&wanted)?, visit.app.limits.limited_network(address));
-        second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await?;
-        let quotas = Quotas::for_email_change(&visit.app, network, &account, &email);
-        let patch = AccountPatch {
-            email: Some(email),
-            current_password: Some(current_password),
-            language: account_emails::email_language(&visit.app, visit.texts().language()),
-            ..AccountPatch::default()
-        };
-        let update = async {
-            let guess = start_password_attempt(&visit.app, signed.account, address)?;
-            guess.record_result(
-                visit.app.accounts().update(&signed, signed.account, Some(version), patch).await,
-            )
-        };
-        quotas.enforce(None, update).await?;
-        Ok(())
-    };
-    let changed = changed.await;
-    redirect_or_show_error(&visit, &signed, account, changed)
+    let ChangeEmailForm { version, email, current_password, code } = posted.form;
+    let patch = AccountPatch { current_password: Some(current_password), ..AccountPatch::default() };
+    let patch = parse_email(&email).map(|email| AccountPatch { email: Some(email), ..patch });
+    update_own_account(&visit, version, code.as_deref(), patch).await
 }
 
 /// Resends the verification link.
@@ -92,8 +71,8 @@ pub(crate) async fn resend_verification(
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     require_email_enabled(&visit)?;
-    let (_signed, account) = load_own_account(&visit)?;
-    account_emails::queue_confirmation_email(&visit.app, account, visit.texts().language());
+    let context = visit.context();
+    emails::queue_confirmation(&context, use_cases::own_account(&context)?);
     Ok(redirect_to("/account?saved=sent"))
 }
 
@@ -152,20 +131,14 @@ pub(crate) async fn show_restore_email(
 /// Restores the previous e-mail address, sets a new password and signs in.
 pub(crate) async fn restore_email(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     headers: HeaderMap,
     posted: PostedForm<NewPasswordForm>,
 ) -> Result<Response, Problem> {
-    let secret = posted.derive_secret();
+    let request = session_request(&headers, posted.derive_secret());
     let NewPasswordForm { token, password } = posted.form;
-    let kept = async {
-        visit.app.limits.count_sign_up(address)?;
-        let link = parse_account_link(&visit, &token, LinkAction::KeepAddress);
-        let email = visit.app.accounts().revert_email_change(link, password.clone()).await?;
-        sign_in_after_reset(&visit, &headers, secret, email, password).await
-    };
-    match kept.await {
-        Ok(signed_in) => Ok(signed_in),
+    let link = parse_account_link(&visit, &token, LinkAction::KeepAddress);
+    match authentication::revert_email_change(&visit.context(), request, link, password).await {
+        Ok(step) => continue_sign_in(&visit, &headers, step, "/account?saved=password"),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page = RestoreEmailPage {

@@ -3,14 +3,14 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::accounts::follows::follower_email_language;
+use marquee_http::Problem;
 use marquee_http::accounts::lists::can_query_lists;
 use marquee_http::extract::Id;
 use marquee_http::search::performer_path;
-use marquee_http::{Problem, kinds};
 use marquee_ledger::EventId;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_state::accounts::{Command, FollowTarget};
+use marquee_services::accounts::interests;
+use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::query::ListedEvent;
 use marquee_state::organizations::{Capability, Resource};
@@ -114,23 +114,12 @@ pub(crate) async fn set_follow(
     visit: PageContext,
     posted: PostedForm<FollowForm>,
 ) -> Result<Response, Problem> {
-    let by = visit.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?.account;
     let FollowForm { kind, id, follow, back } = posted.form;
-    let what = match kind.as_str() {
-        "event" => id.parse().ok().map(FollowTarget::Event),
-        "venue" => id.parse().ok().map(FollowTarget::Venue),
-        "performer" => id.parse().ok().map(FollowTarget::Performer),
-        _other => None,
-    };
-    let what = what.ok_or_else(|| Problem::new(kinds::INVALID))?;
-    let command = match follow.as_str() {
-        "off" => Command::Unfollow { account: by, what },
-        _on => {
-            let language = follower_email_language(&visit.app, visit.texts().language());
-            Command::Follow { account: by, what, language }
-        }
-    };
-    visit.app.replica.submit_accounts(None, command).await??;
+    let target = interests::parse_follow_target(&kind, &id)?;
+    match follow.as_str() {
+        "off" => interests::unfollow(&visit.context(), target).await?,
+        _on => interests::follow(&visit.context(), target).await?,
+    }
     Ok(redirect_to(safe_redirect_path(&back)))
 }
 

@@ -4,10 +4,11 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::accounts::lists::{self, can_query_lists, new_share_edit, parse_event_id, shared_path};
+use marquee_http::accounts::lists::{can_query_lists, new_share_edit, parse_event_id, shared_path};
 use marquee_http::extract::Query;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::EventId;
+use marquee_services::accounts::interests;
 use marquee_state::accounts::event_lists::{EventList, ListEdit, WATCHLIST_NAME};
 use serde::Deserialize;
 
@@ -135,7 +136,7 @@ pub(crate) async fn edit_list(
         ListAction::Unshare => ListEdit::Unshare,
         ListAction::Delete => ListEdit::Delete,
     };
-    lists::edit_list(&visit.app, visit.caller.caller().account()?.account, &form.list, edit).await?;
+    interests::edit_list(&visit.context(), &form.list, edit).await?;
     Ok(redirect_to(safe_redirect_path(&form.back)))
 }
 

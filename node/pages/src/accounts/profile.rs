@@ -5,11 +5,11 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::accounts::{deserialize_password, second_factor, start_password_attempt};
-use marquee_http::extract::{ClientIp, Query};
+use marquee_http::accounts::deserialize_password;
+use marquee_http::extract::Query;
 use marquee_http::messaging::notification_text::describe_device;
-use marquee_services::accounts::AccountPatch;
-use marquee_state::accounts::{Account, Claims, EmailAddress, Password, Session, SessionId};
+use marquee_services::accounts::{AccountPatch, use_cases};
+use marquee_state::accounts::{Claims, EmailAddress, Password, Session, SessionId};
 use serde::Deserialize;
 
 use crate::accounts::sessions::{parse_name, parse_zip, signed_out_redirect};
@@ -60,29 +60,22 @@ pub(crate) async fn show_account(
     visit: PageContext,
     Query(AccountPageQuery { saved }): Query<AccountPageQuery>,
 ) -> Result<Response, Problem> {
-    let (signed, account) = load_own_account(&visit)?;
     let saved = saved.map(|what| match what.as_str() {
         "proved" => "address-proved-words",
         "password" => "password-was-reset",
         "sent" => "letter-address-sent",
         _else => "saved",
     });
-    visit.render(&build_page(&visit, &signed, account, None, saved)?)
-}
-
-pub(crate) fn load_own_account(visit: &PageContext) -> Result<(Claims, Account), Problem> {
-    let signed = *visit.caller.caller().account()?;
-    let account = visit.app.accounts().read(&signed, signed.account)?;
-    Ok((signed, account))
+    visit.render(&build_page(&visit, None, saved)?)
 }
 
 fn build_page(
     visit: &PageContext,
-    by: &Claims,
-    account: Account,
     problem: Option<&Problem>,
     saved: Option<&'static str>,
 ) -> Result<AccountPage, Problem> {
+    let context = visit.context();
+    let (by, account) = (context.account()?, use_cases::own_account(&context)?);
     let sessions = visit.app.accounts().sessions(by)?;
     Ok(AccountPage {
         frame: visit.layout(NavItem::Account),
@@ -136,19 +129,12 @@ pub(crate) async fn save_profile(
     visit: PageContext,
     posted: PostedForm<ProfileForm>,
 ) -> Result<Response, Problem> {
-    let (signed, account) = load_own_account(&visit)?;
-    let form = posted.form;
-    let saved = async {
-        let patch = AccountPatch {
-            name: Some(parse_name(&form.name)?),
-            zip: Some(parse_zip(&visit, &form.zip, account.zip.as_ref())?),
-            ..AccountPatch::default()
-        };
-        visit.app.accounts().update(&signed, signed.account, Some(form.version), patch).await?;
-        Ok(())
-    };
-    let saved = saved.await;
-    redirect_or_show_error(&visit, &signed, account, saved)
+    let (account, form) = (use_cases::own_account(&visit.context())?, posted.form);
+    let patch = parse_name(&form.name).and_then(|name| {
+        let zip = parse_zip(&visit, &form.zip, account.zip.as_ref())?;
+        Ok(AccountPatch { name: Some(name), zip: Some(zip), ..AccountPatch::default() })
+    });
+    update_own_account(&visit, form.version, None, patch).await
 }
 
 /// Form that changes the password.
@@ -166,41 +152,34 @@ pub(crate) struct PasswordForm {
 /// Changes the password.
 pub(crate) async fn change_password(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     posted: PostedForm<PasswordForm>,
 ) -> Result<Response, Problem> {
-    let (signed, account) = load_own_account(&visit)?;
-    let PasswordForm { version, current_password, password: wanted, code } = posted.form;
-    let saved = async {
-        second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await?;
-        let guess = start_password_attempt(&visit.app, signed.account, address)?;
-        let patch = AccountPatch {
-            password: Some(wanted),
-            current_password: Some(current_password),
-            ..AccountPatch::default()
-        };
-        guess.record_result(
-            visit.app.accounts().update(&signed, signed.account, Some(version), patch).await,
-        )?;
-        Ok(())
-    };
-    redirect_or_show_error(&visit, &signed, account, saved.await)
+    let PasswordForm { version, current_password, password, code } = posted.form;
+    let (password, current_password) = (Some(password), Some(current_password));
+    let patch = AccountPatch { password, current_password, ..AccountPatch::default() };
+    update_own_account(&visit, version, code.as_deref(), Ok(patch)).await
 }
 
-pub(crate) fn redirect_or_show_error(
+pub(super) async fn update_own_account(
     visit: &PageContext,
-    by: &Claims,
-    account: Account,
-    saved: Result<(), Problem>,
+    version: u64,
+    code: Option<&str>,
+    patch: Result<AccountPatch, Problem>,
 ) -> Result<Response, Problem> {
-    match saved {
-        Ok(()) => Ok(redirect_to("/account?saved=yes")),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let page = build_page(visit, by, account, Some(&problem), None)?;
-            visit.render_with_status(problem.status(), &page)
-        }
+    let context = visit.context().with_code(code);
+    let id = context.account()?.account;
+    let update = async { use_cases::update(&context, id, Some(version), patch?).await };
+    match update.await {
+        Ok(_account) => Ok(redirect_to("/account?saved=yes")),
+        Err(problem) => show_error(visit, problem),
     }
+}
+
+fn show_error(visit: &PageContext, problem: Problem) -> Result<Response, Problem> {
+    if problem.status().is_server_error() {
+        return Err(problem);
+    }
+    visit.render_with_status(problem.status(), &build_page(visit, Some(&problem), None)?)
 }
 
 /// Form that ends one session or all other sessions.
@@ -238,20 +217,12 @@ pub(crate) struct DeletionForm {
 /// Deletes the account.
 pub(crate) async fn delete_account(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     posted: PostedForm<DeletionForm>,
 ) -> Result<Response, Problem> {
-    let (signed, account) = load_own_account(&visit)?;
-    let DeletionForm { current_password: proof, code } = posted.form;
-    let confirmed = second_factor::confirm(&visit.app, &signed, code.as_deref(), None).await;
-    let deleted = match confirmed.and_then(|()| start_password_attempt(&visit.app, signed.account, address)) {
-        Ok(guess) => {
-            guess.record_result(visit.app.accounts().delete(&signed, signed.account, Some(proof)).await)
-        }
-        Err(problem) => Err(problem),
-    };
-    match deleted {
+    let context = visit.context().with_code(posted.form.code.as_deref());
+    let (key, id) = (posted.content_idempotency_key(), context.account()?.account);
+    match use_cases::delete(&context, key, id, Some(posted.form.current_password)).await {
         Ok(()) => Ok(signed_out_redirect(&visit.app)),
-        Err(problem) => redirect_or_show_error(&visit, &signed, account, Err(problem)),
+        Err(problem) => show_error(&visit, problem),
     }
 }

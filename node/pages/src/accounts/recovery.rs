@@ -4,15 +4,14 @@ use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::accounts::deserialize_password;
-use marquee_http::accounts::sessions::email_variants;
-use marquee_http::extract::{ClientIp, Query};
+use marquee_http::extract::Query;
 use marquee_http::{Problem, kinds};
-use marquee_services::accounts::recovery;
+use marquee_services::accounts::authentication;
 use marquee_services::accounts::signed_links::AccountLink;
-use marquee_state::accounts::{EmailAddress, Password};
+use marquee_state::accounts::Password;
 use serde::Deserialize;
 
-use crate::accounts::sessions::sign_in_after_reset;
+use crate::accounts::sessions::{continue_sign_in, session_request};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
 
@@ -76,39 +75,14 @@ impl RecoveryKind {
         visit.render(&self.build_page(visit, String::new(), false, None))
     }
 
-    fn submit_form(self, visit: &PageContext, address: ClientIp, email: String) -> Result<Response, Problem> {
+    fn submit_form(self, visit: &PageContext, email: String) -> Result<Response, Problem> {
         require_email_enabled(visit)?;
-        match self.queue_email(visit, address, &email) {
+        match authentication::request_recovery(&visit.context(), &email, matches!(self, Self::Password)) {
             Ok(()) => visit.render(&self.build_page(visit, email, true, None)),
             Err(problem) if problem.status().is_server_error() => Err(problem),
             Err(problem) => visit
                 .render_with_status(problem.status(), &self.build_page(visit, email, false, Some(&problem))),
         }
-    }
-
-    fn queue_email(
-        self,
-        visit: &PageContext,
-        ClientIp(address): ClientIp,
-        email: &str,
-    ) -> Result<(), Problem> {
-        let to: EmailAddress =
-            email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
-        visit.app.limits.count_sign_up(address)?;
-        let (replica, language) = (visit.app.replica.clone(), visit.texts().language().tag());
-        let forms = email_variants(email)?.0;
-        // Send in the background, so that the response time does not reveal whether the e-mail address is
-        // known.
-        tokio::spawn(async move {
-            let written = match self {
-                Self::Password => recovery::send_password_reset(&replica, &forms, language).await,
-                Self::Bookings => recovery::send_booking_list(&replica, to, language).await,
-            };
-            if let Err(failure) = written {
-                tracing::warn!(%failure, "failed to queue a recovery e-mail; the visitor must request it again");
-            }
-        });
-        Ok(())
     }
 }
 
@@ -132,10 +106,9 @@ pub(crate) async fn show_forgot_password(visit: PageContext) -> Result<Response,
 /// Sends a password reset link.
 pub(crate) async fn send_password_reset(
     visit: PageContext,
-    address: ClientIp,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Password.submit_form(&visit, address, posted.form.email)
+    RecoveryKind::Password.submit_form(&visit, posted.form.email)
 }
 
 /// Shows the form for recovering booking links.
@@ -146,10 +119,9 @@ pub(crate) async fn show_find_bookings(visit: PageContext) -> Result<Response, P
 /// Sends the links to all bookings made with an e-mail address.
 pub(crate) async fn send_booking_links(
     visit: PageContext,
-    address: ClientIp,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.submit_form(&visit, address, posted.form.email)
+    RecoveryKind::Bookings.submit_form(&visit, posted.form.email)
 }
 
 /// The token of an e-mailed link.
@@ -185,20 +157,13 @@ pub(crate) struct NewPasswordForm {
 /// Sets the new password and signs in.
 pub(crate) async fn set_new_password(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     headers: HeaderMap,
     posted: PostedForm<NewPasswordForm>,
 ) -> Result<Response, Problem> {
-    let secret = posted.derive_secret();
+    let request = session_request(&headers, posted.derive_secret());
     let NewPasswordForm { token, password } = posted.form;
-    let chosen = async {
-        visit.app.limits.count_sign_up(address)?;
-        let link = AccountLink::parse_reset_token(&token, &visit.app.request_secret, visit.app.now_ms());
-        let email = visit.app.accounts().reset_password(link, password.clone()).await?;
-        sign_in_after_reset(&visit, &headers, secret, email, password).await
-    };
-    match chosen.await {
-        Ok(signed_in) => Ok(signed_in),
+    match authentication::reset_password(&visit.context(), request, &token, password).await {
+        Ok(step) => continue_sign_in(&visit, &headers, step, "/account?saved=password"),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page = NewPasswordPage {

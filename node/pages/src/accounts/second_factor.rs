@@ -2,15 +2,13 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::accounts::account_emails::queue_second_factor_notice;
+use marquee_http::accounts::deserialize_password;
 use marquee_http::accounts::second_factor::enrollment_url;
-use marquee_http::accounts::{deserialize_password, start_password_attempt};
-use marquee_http::extract::ClientIp;
 use marquee_http::{Problem, kinds};
-use marquee_services::accounts::second_factor::{ChangeRequest, Status};
+use marquee_services::accounts::second_factor::Status;
+use marquee_services::accounts::use_cases;
 use marquee_state::accounts::Password;
 use marquee_state::accounts::roles::StaffRestriction;
-use marquee_state::accounts::second_factor::SecondFactorNotice;
 use serde::Deserialize;
 
 use crate::selling::booking::render_qr_svg;
@@ -99,43 +97,29 @@ fn deserialize_some_password<'de, D: serde::Deserializer<'de>>(
 /// Applies a form. New recovery codes are shown in the response, because only their hashes are stored.
 pub(crate) async fn change_settings(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     posted: PostedForm<SettingsForm>,
 ) -> Result<Response, Problem> {
-    let by = visit.caller.caller().account()?;
     let (key, seed) = (posted.content_idempotency_key(), posted.derive_secret());
     let SettingsForm { change, code, current_password: password } = posted.form;
     let is_confirming = matches!(change, SettingsChange::Enable);
+    let context = visit.context().with_code(Some(&code));
     let changed = async {
-        let guess = start_password_attempt(&visit.app, by.account, address)?;
-        let (accounts, request) =
-            (visit.app.accounts(), ChangeRequest { by, key, code: Some(code.as_str()) });
-        let (notice, codes) = match change {
+        let codes = match change {
             SettingsChange::ShowKey => {
-                let (secret, email) = guess.record_result(accounts.enrollment_key(by, password).await)?;
+                let (secret, email) = use_cases::enrollment_key(&context, password).await?;
                 let (url, text) = (enrollment_url(&visit.app, &secret, &email), secret.to_base32());
                 let groups: Vec<_> = text.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
                 let enrollment = Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") });
                 let page = build_page(&visit, None, Vec::new())?;
                 return visit.render(&TwoFactorPage { is_confirming: true, enrollment, ..page });
             }
-            SettingsChange::Enable => {
-                (SecondFactorNotice::Enabled, accounts.enable_second_factor(request, password, seed).await)
-            }
-            SettingsChange::ReplaceCodes => (
-                SecondFactorNotice::RecoveryCodesReplaced,
-                accounts.replace_recovery_codes(request, seed).await,
-            ),
+            SettingsChange::Enable => use_cases::enable_second_factor(&context, key, password, seed).await?,
+            SettingsChange::ReplaceCodes => use_cases::replace_recovery_codes(&context, key, seed).await?,
             SettingsChange::Disable => {
-                let disabled = accounts.disable_second_factor(request, password).await;
-                (SecondFactorNotice::Disabled, disabled.map(|()| Vec::new()))
+                use_cases::disable_second_factor(&context, key, password).await?;
+                return Ok(redirect_to("/account?saved=yes"));
             }
         };
-        let codes = guess.record_result(codes)?;
-        queue_second_factor_notice(&visit.app, by.account, notice, visit.texts().language());
-        if codes.is_empty() {
-            return Ok::<_, Problem>(redirect_to("/account?saved=yes"));
-        }
         visit.render(&build_page(&visit, None, codes)?)
     };
     match Box::pin(changed).await {

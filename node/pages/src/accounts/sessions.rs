@@ -5,15 +5,14 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::Response;
 use marquee_http::accounts::deserialize_password;
-use marquee_http::accounts::sessions::{email_variants, user_agent};
-use marquee_http::extract::{ClientIp, Query};
+use marquee_http::accounts::sessions::user_agent;
+use marquee_http::extract::Query;
 use marquee_http::web::cookies;
-use marquee_http::{App, Problem, accounts::account_emails, kinds};
-use marquee_ledger::RequestKey;
+use marquee_http::{App, Problem, kinds};
+use marquee_services::accounts::authentication::SignInStep;
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::signed_links::AccountLink;
-use marquee_services::accounts::{Error, NewAccount, SessionTokens};
-use marquee_services::quotas::Quotas;
+use marquee_services::accounts::{NewAccount, authentication};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{EmailAddress, Password, PersonName, ZipCode};
@@ -126,27 +125,15 @@ pub(crate) struct SignInForm {
 /// Signs in.
 pub(crate) async fn sign_in(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     headers: HeaderMap,
     posted: PostedForm<SignInForm>,
 ) -> Result<Response, Problem> {
-    let secret = posted.derive_secret();
+    let request = session_request(&headers, posted.derive_secret());
     let SignInForm { email, password, then } = posted.form;
-    let signed_in = async {
-        let (forms, folded) = email_variants(&email)?;
-        let is_known = cookies::is_known_browser(&visit.app, &headers, &folded);
-        let attempt = visit.app.limits.start_auth_attempt(&folded, address, is_known)?;
-        let accounts = visit.app.accounts();
-        let signed_in = accounts.sign_in(None, secret, &forms, password, user_agent(&headers)).await;
-        if let Err(Error::CodeRequired(link)) = &signed_in {
-            return attempt.record_result(Ok(())).and_then(|()| ask_for_code(&visit, link, &then));
-        }
-        let signed_in = attempt.record_result(signed_in)?;
-        Ok::<_, Problem>(complete_sign_in(&visit, &signed_in, (&headers, &folded), ClientIp(address), &then))
-    };
-    match signed_in.await {
+    let is_known = |email: &str| cookies::is_known_browser(&visit.app, &headers, email);
+    match authentication::sign_in(&visit.context(), request, &email, password, &is_known).await {
         Err(problem) if !problem.status().is_server_error() => reject_sign_in(&visit, &problem, email, &then),
-        response => response,
+        step => continue_sign_in(&visit, &headers, step?, &then),
     }
 }
 
@@ -191,20 +178,16 @@ pub(crate) struct CodeForm {
 /// Finishes a sign-in with a one-time code.
 pub(crate) async fn finish_sign_in(
     visit: PageContext,
-    address: ClientIp,
     headers: HeaderMap,
     posted: PostedForm<CodeForm>,
 ) -> Result<Response, Problem> {
     let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
     let CodeForm { token, code, then } = posted.form;
-    let link = AccountLink::parse_sign_in_token(&token, &visit.app.request_secret, visit.app.now_ms());
+    let is_known = |email: &str| cookies::is_known_browser(&visit.app, &headers, email);
     let code = OneTimeCode::parse(&code);
     let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
-    match visit.app.accounts().finish_sign_in(request, link).await.map_err(Problem::from) {
-        Ok((signed_in, email)) => {
-            account_emails::queue_recovery_code_alert(&visit.app, &signed_in, code, visit.texts().language());
-            Ok(complete_sign_in(&visit, &signed_in, (&headers, &email.folded()), address, &then))
-        }
+    match authentication::finish_sign_in(&visit.context(), request, &token, &is_known).await {
+        Ok(session) => continue_sign_in(&visit, &headers, Ok(session), &then),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) if problem.code() == kinds::LINK_OVER.code => {
             reject_sign_in(&visit, &problem, String::new(), &then)
@@ -215,25 +198,6 @@ pub(crate) async fn finish_sign_in(
             visit.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
         }
     }
-}
-
-/// Alerts the owner if the browser is unknown, and redirects to `then` with the session cookies.
-fn complete_sign_in(
-    visit: &PageContext,
-    signed_in: &SessionTokens,
-    (headers, folded): (&HeaderMap, &str),
-    address: ClientIp,
-    then: &str,
-) -> Response {
-    if !cookies::is_known_browser(&visit.app, headers, folded) {
-        account_emails::queue_sign_in_alert(
-            &visit.app,
-            signed_in,
-            (headers, address),
-            visit.texts().language(),
-        );
-    }
-    signed_in_redirect(&visit.app, signed_in, (headers, folded), then)
 }
 
 /// The sign-up form.
@@ -303,31 +267,17 @@ pub(crate) fn parse_zip(
 /// Creates an account and signs in.
 pub(crate) async fn sign_up(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     headers: HeaderMap,
     posted: PostedForm<SignUpForm>,
 ) -> Result<Response, Problem> {
-    let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
-    // The account and its session share a journal, so their commands need different keys.
-    let session_key = key.map(|key| RequestKey { id: !key.id, ..key });
-    let made = async {
+    let key = posted.content_idempotency_key();
+    let request = SessionRequest { key, ..session_request(&headers, posted.derive_secret()) };
+    let step = async {
         let account = posted.form.to_new_account(&visit)?;
-        let (email, password) = (account.email.clone(), account.password.clone());
-        visit.app.limits.count_sign_up(address)?;
-        let accounts = visit.app.accounts();
-        let quotas = Quotas::for_email(&visit.app, visit.app.limits.limited_network(address));
-        let create = async { accounts.sign_up(key, account).await.map_err(Problem::from) };
-        let account = quotas.enforce(key, create).await?;
-        account_emails::queue_confirmation_email(&visit.app, account, visit.texts().language());
-        let folded = email.folded();
-        let signed_in =
-            accounts.sign_in(session_key, secret, &[email], password, user_agent(&headers)).await?;
-        Ok::<_, Problem>((signed_in, folded))
+        authentication::sign_up_with_session(&visit.context(), request, account).await
     };
-    match made.await {
-        Ok((signed_in, folded)) => {
-            Ok(signed_in_redirect(&visit.app, &signed_in, (&headers, &folded), &posted.form.then))
-        }
+    match step.await {
+        Ok(step) => continue_sign_in(&visit, &headers, step, &posted.form.then),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             visit.render_with_status(problem.status(), &posted.form.page_with_error(&visit, &problem))
@@ -335,38 +285,27 @@ pub(crate) async fn sign_up(
     }
 }
 
-/// Signs in after a password was set through an e-mailed link, and redirects to the account page. An account with
-/// a second factor must enter a code first.
-pub(crate) async fn sign_in_after_reset(
-    visit: &PageContext,
-    headers: &HeaderMap,
-    secret: [u8; 32],
-    email: EmailAddress,
-    password: Password,
-) -> Result<Response, Problem> {
-    let then = "/account?saved=password";
-    let (folded, accounts) = (email.folded(), visit.app.accounts());
-    let signed_in = accounts.sign_in(None, secret, &[email], password, user_agent(headers)).await;
-    if let Err(Error::CodeRequired(link)) = &signed_in {
-        return ask_for_code(visit, link, then);
-    }
-    Ok(signed_in_redirect(&visit.app, &signed_in?, (headers, &folded), then))
+pub(super) fn session_request(headers: &HeaderMap, secret: [u8; 32]) -> SessionRequest {
+    SessionRequest { key: None, secret, agent: user_agent(headers), code: None }
 }
 
-/// Redirects to `then`, setting the session cookies and the cookie that marks this browser as known to the
-/// account.
-fn signed_in_redirect(
-    app: &App,
-    signed_in: &SessionTokens,
-    browser: (&HeaderMap, &str),
+/// Asks for a code, or redirects to `then` with the cookies of the session and of a known browser.
+pub(super) fn continue_sign_in(
+    visit: &PageContext,
+    headers: &HeaderMap,
+    step: SignInStep,
     then: &str,
-) -> Response {
+) -> Result<Response, Problem> {
+    let (tokens, folded_email) = match step {
+        Ok(session) => session,
+        Err(link) => return ask_for_code(visit, &link, then),
+    };
     let mut response = redirect_to(safe_redirect_path(then));
-    let known = cookies::known_browser_cookie(app, browser.0, browser.1);
-    for cookie in cookies::sign_in_cookies(app, signed_in).into_iter().chain([known]).flatten() {
+    let known = cookies::known_browser_cookie(&visit.app, headers, &folded_email);
+    for cookie in cookies::sign_in_cookies(&visit.app, &tokens).into_iter().chain([known]).flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
-    response
+    Ok(response)
 }
 
 /// Signs out.

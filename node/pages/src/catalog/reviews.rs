@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::extract::{Id, StorefrontUrl};
-use marquee_http::{Problem, catalog::reviews, kinds};
+use marquee_http::{Problem, kinds};
 use marquee_ledger::EventId;
 use marquee_services::catalog::reviews as service;
 use marquee_state::reviews::entity::REVIEW_CHARS_MAX;
@@ -61,7 +61,7 @@ impl ReviewFormView {
     /// Applies a submission to the form. Also returns the rating and text if both are valid.
     fn apply_submission(self, texts: Texts, form: &ReviewForm) -> (Self, Option<(Stars, String)>) {
         let stars = form.stars.parse().ok().and_then(|stars: u8| Stars::try_from(stars).ok());
-        let text = reviews::validate_text("/text", &form.text);
+        let text = service::validate_text("/text", &form.text);
         let letters = form.text.trim().replace("\r\n", "\n").chars().count();
         let text_fault = text.as_ref().err().map(|_unsound| match letters > REVIEW_CHARS_MAX {
             true => texts.with2(

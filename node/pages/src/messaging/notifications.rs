@@ -4,8 +4,9 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_http::messaging::notification_text::{RenderedNotification, render_notification};
-use marquee_http::messaging::notifications::{self, NotificationCursor};
 use marquee_http::{Problem, kinds};
+use marquee_services::messaging::inbox::{self, NotificationCursor};
+use marquee_services::messaging::preferences;
 use marquee_state::messages::{MessageId, OptOuts, Topic};
 use marquee_texts::Texts;
 use serde::Deserialize;
@@ -77,7 +78,7 @@ pub(crate) async fn list_notifications(
     let by = *visit.caller.caller().account()?;
     let (app, texts) = (&visit.app, visit.texts());
     let (shown, last) =
-        notifications::load_page(app, by.account, page.decode_cursor::<NotificationCursor>()?, PAGE_SIZE)?;
+        inbox::load_page(app, by.account, page.decode_cursor::<NotificationCursor>()?, PAGE_SIZE)?;
     let items = shown.iter().map(|notification| NotificationItem {
         told: render_notification(app, texts, &notification.noted),
         age: format_age(
@@ -89,11 +90,11 @@ pub(crate) async fn list_notifications(
     visit.render(&NotificationsPage {
         frame: visit.layout(NavItem::Notifications),
         saved: saved.is_some(),
-        unread: notifications::unread_count(app, by.account)?,
+        unread: inbox::unread_count(app, by.account)?,
         latest: shown.first().map_or_else(String::new, |latest| latest.id.to_string()),
         items: items.collect(),
         next: last.and_then(encode_cursor).map(|cursor| format!("/account/notifications?cursor={cursor}")),
-        choices: topic_checkboxes(texts, notifications::load_email_opt_outs(app, &by).await?),
+        choices: topic_checkboxes(texts, preferences::load_email_opt_outs(&visit.context()).await?),
     })
 }
 
@@ -108,9 +109,8 @@ pub(crate) async fn mark_read(
     visit: PageContext,
     posted: PostedForm<MarkReadForm>,
 ) -> Result<Response, Problem> {
-    let by = visit.caller.caller().account()?.account;
     let id: MessageId = posted.form.up_to.parse().map_err(|_no_id| Problem::new(kinds::INVALID))?;
-    notifications::mark_read_up_to(&visit.app, by, Some(id)).await?;
+    inbox::mark_read_up_to(&visit.context(), Some(id)).await?;
     Ok(redirect_to("/account/notifications"))
 }
 
@@ -141,7 +141,6 @@ pub(crate) async fn save_email_preferences(
     visit: PageContext,
     posted: PostedForm<EmailPreferencesForm>,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.caller().account()?;
-    notifications::save_email_opt_outs(&visit.app, &by, posted.form.opted_out_topics()).await?;
+    preferences::save_email_opt_outs(&visit.context(), posted.form.opted_out_topics()).await?;
     Ok(redirect_to("/account/notifications?saved=yes#letters"))
 }

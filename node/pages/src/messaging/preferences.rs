@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::extract::{ClientIp, Query};
-use marquee_http::{Problem, messaging::preferences};
+use marquee_http::Problem;
+use marquee_http::extract::Query;
+use marquee_services::messaging::preferences;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
 use marquee_state::messages::{MessageStatus, Topic};
@@ -73,8 +74,7 @@ pub(crate) async fn save_preferences(
             .collect(),
         language: visit.texts().language().tag().to_owned(),
     };
-    preferences::update_profile(&visit.app, visit.caller.caller().account()?, ProfileChange::Prefer(chosen))
-        .await?;
+    preferences::update_profile(&visit.context(), ProfileChange::Prefer(chosen)).await?;
     Ok(redirect_to(SAVED_REDIRECT_PATH))
 }
 
@@ -86,13 +86,10 @@ pub(crate) struct PhoneNumberForm {
 /// Sends a verification code to a mobile number.
 pub(crate) async fn send_verification_code(
     visit: PageContext,
-    ClientIp(address): ClientIp,
     posted: PostedForm<PhoneNumberForm>,
 ) -> Result<Response, Problem> {
-    let (by, typed) = (visit.caller.caller().account()?, posted.form.number);
-    let (network, language) =
-        (visit.app.limits.buyer_network(visit.caller.caller(), address), visit.texts().language());
-    match preferences::send_verification_code_from(&visit.app, network, by, &typed, language).await {
+    let typed = posted.form.number;
+    match preferences::send_verification_code(&visit.context(), &typed).await {
         Ok(()) => Ok(redirect_to(PAGE_PATH)),
         Err(problem) => show_rejected_form(&visit, problem, PreferencesPage { typed, ..build_page(&visit)? }),
     }
@@ -108,7 +105,7 @@ pub(crate) async fn verify_phone_number(
     visit: PageContext,
     posted: PostedForm<VerificationCodeForm>,
 ) -> Result<Response, Problem> {
-    match preferences::verify_code(&visit.app, visit.caller.caller().account()?, &posted.form.code).await {
+    match preferences::verify_code(&visit.context(), &posted.form.code).await {
         Ok(()) => Ok(redirect_to(SAVED_REDIRECT_PATH)),
         Err(problem) => show_rejected_form(&visit, problem, build_page(&visit)?),
     }
@@ -119,8 +116,7 @@ pub(crate) async fn remove_phone_number(
     visit: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    preferences::update_profile(&visit.app, visit.caller.caller().account()?, ProfileChange::RemovePhone)
-        .await?;
+    preferences::update_profile(&visit.context(), ProfileChange::RemovePhone).await?;
     Ok(redirect_to(SAVED_REDIRECT_PATH))
 }
 

@@ -1,10 +1,11 @@
 //! Composes SMS and push messages from the notification texts, truncated to fit.
 
+use marquee_http::Problem;
 use marquee_http::messaging::notification_text::{RenderedNotification, render_notification};
-use marquee_http::{Problem, messaging::preferences};
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::messaging::email_delivery::ComposeError;
+use marquee_services::messaging::preferences;
 use marquee_services::messaging::sms_and_push::SmsPushComposer;
 use marquee_state::messages::preferences::Channel;
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};

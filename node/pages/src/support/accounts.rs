@@ -2,10 +2,10 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::accounts::second_factor;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, routes};
 use marquee_ledger::AccountId;
+use marquee_services::accounts::use_cases;
 use marquee_state::accounts::{Account, EmailAddress, Role};
 use serde::Deserialize;
 
@@ -87,8 +87,8 @@ pub(super) async fn set_roles(
     Id(id): Id<AccountId>,
     posted: PostedForm<RolesForm>,
 ) -> Result<Response, Problem> {
-    let (by, form) = (visit.caller.caller().account()?, &posted.form);
-    Box::pin(second_factor::confirm(&visit.app, by, form.code.as_deref(), None)).await?;
+    let form = &posted.form;
+    let context = visit.context().with_code(form.code.as_deref());
     let checkboxes = [
         form.organizer.as_ref().and(Some(Role::Organizer)),
         form.box_office.as_ref().and(Some(Role::BoxOffice)),
@@ -96,7 +96,7 @@ pub(super) async fn set_roles(
         form.operator.as_ref().and(Some(Role::Operator)),
     ];
     let roles = checkboxes.into_iter().flatten().collect();
-    let account = visit.app.accounts().set_roles(by, id, Some(form.version), roles).await?;
+    let account = use_cases::set_roles(&context, id, Some(form.version), roles).await?;
     let email: String = form_urlencoded::byte_serialize(account.email.as_str().as_bytes()).collect();
     Ok(redirect_to(&format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)))
 }

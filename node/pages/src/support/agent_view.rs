@@ -5,14 +5,14 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::api::display_text::format_venue;
 use marquee_http::extract::Id;
-use marquee_http::support::validate_message;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{AccountId, ConversationId, Order, RequestKey};
+use marquee_ledger::{AccountId, ConversationId, Order};
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::selling::order_view;
 use marquee_services::support::identity::{BookingOwnership, RequesterIdentity};
-use marquee_services::support::{self, AgentScope, NewSupportMessage};
+use marquee_services::support::use_cases::Side;
+use marquee_services::support::{self, AgentScope, use_cases};
 use marquee_state::accounts::Role;
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Language, Texts};
@@ -110,6 +110,9 @@ pub(super) async fn show_conversation(
     visit: PageContext,
     Id(id): Id<ConversationId>,
 ) -> Result<Response, Problem> {
+    if use_cases::read(&visit.context(), id, Side::Requester).await.is_ok() {
+        return Ok(redirect_to(&format!("/conversations/{id}")));
+    }
     let page = build_page(&visit, id, ReplyDraft::default(), None).await?;
     visit.render(&page)
 }
@@ -141,10 +144,10 @@ async fn build_page(
     problem: Option<&Problem>,
 ) -> Result<AgentConversationPage, Problem> {
     let by = *visit.caller.caller().account()?;
-    let said = support::read_as_agent(&visit.app.replica, id, &by).await?;
-    let known = &said.conversation;
+    let (thread, _agent) = use_cases::read(&visit.context(), id, Side::Agent).await?;
+    let known = &thread.conversation;
     let texts = visit.texts();
-    let accounts = said.lines.iter().filter_map(|line| match line.by {
+    let accounts = thread.lines.iter().filter_map(|line| match line.by {
         Author::Requester => None,
         Author::Agent(account) | Author::Note(account) => Some(account),
     });
@@ -158,7 +161,7 @@ async fn build_page(
         "" => identity.email.to_string(),
         name => name.to_owned(),
     };
-    let lines = said.lines.iter().map(|line| {
+    let lines = thread.lines.iter().map(|line| {
         let (kind, who) = match line.by {
             Author::Requester => ("asked", requester.clone()),
             Author::Agent(account) => ("answered", name(account)),
@@ -282,30 +285,25 @@ pub(super) async fn submit_agent_action(
     posted: PostedForm<AgentActionForm>,
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
-    support::read_as_agent(&visit.app.replica, id, &by).await?;
-    let key = posted.idempotency_key();
+    let (context, key) = (visit.context(), posted.idempotency_key());
     let AgentActionForm { message, seen, canned, what } = posted.form;
     if what == "insert" {
         let draft = ReplyDraft { typed: message, article: HelpArticle::find_by_slug(&canned) };
         return visit.render(&build_page(&visit, id, draft, None).await?);
     }
-    let replica = &visit.app.replica;
     if what == "remove" {
-        support::remove(replica, id, &by).await?;
+        support::remove(context.replica(), id, &by).await?;
         tracing::info!(account = %by.account, conversation = %id, "deleted a support conversation");
         return Ok(redirect_to("/support"));
     }
+    let add = |is_note| use_cases::add_message(&context, key, id, Side::Agent, &message, is_note, Some(seen));
+    let update =
+        |state, is_assigned| use_cases::update(&context, id, Side::Agent, state, is_assigned, Some(seen));
     let done = match what.as_str() {
-        "answer" => add_agent_message(&visit, (id, key), (Author::Agent(by.account), &message), seen).await,
-        "note" => add_agent_message(&visit, (id, key), (Author::Note(by.account), &message), seen).await,
-        "take" => support::assign(replica, id, Some(by.account)).await.map_err(Problem::from),
-        "leave" => support::assign(replica, id, None).await.map_err(Problem::from),
-        "close" => {
-            support::set_state(replica, id, ConversationStatus::Closed, seen).await.map_err(Problem::from)
-        }
-        "open" => {
-            support::set_state(replica, id, ConversationStatus::Open, seen).await.map_err(Problem::from)
-        }
+        "answer" | "note" => add(what == "note").await.map(drop),
+        "take" | "leave" => update(None, Some(what == "take")).await,
+        "close" => update(Some(ConversationStatus::Closed), None).await,
+        "open" => update(Some(ConversationStatus::Open), None).await,
         _other => Err(Problem::new(kinds::INVALID_BODY)),
     };
     match done {
@@ -320,16 +318,4 @@ pub(super) async fn submit_agent_action(
             visit.render_with_status(problem.status(), &page)
         }
     }
-}
-
-async fn add_agent_message(
-    visit: &PageContext,
-    (id, key): (ConversationId, Option<RequestKey>),
-    (by, message): (Author, &str),
-    seen: u16,
-) -> Result<(), Problem> {
-    let is_mailed = visit.app.settings.cluster.mail.is_enabled();
-    let line = NewSupportMessage { by, text: validate_message(message)?, seen, is_mailed };
-    support::add_message(&visit.app.replica, key, id, line).await?;
-    Ok(())
 }

@@ -3,13 +3,13 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_http::extract::{ClientIp, Id, Pagination, Query, encode_cursor};
-use marquee_http::support::{SupportRequest, start_conversation as begin_conversation, validate_message};
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::{Problem, kinds, selling::guest_tokens};
 use marquee_ledger::{BookingNumber, ConversationId, OrderId};
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::permissions::OrderRole;
-use marquee_services::support::{self, NewSupportMessage};
+use marquee_services::support;
+use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
@@ -174,17 +174,17 @@ async fn build_new_conversation_page(
 ) -> NewConversationPage {
     let (mut bookings, mut is_partial) = (Vec::new(), false);
     if let Some(account) = visit.caller.caller().account_id() {
-        let asked =
+        let listing =
             visit.app.selling.list_account_orders(account, OrderFilter::Bought, None, BOOKING_OPTIONS_MAX);
         // An incomplete list may lack the booking in question, so the form then asks for its number instead.
-        let complete = asked.await.ok().filter(|page| !page.is_partial());
+        let complete = listing.await.ok().filter(|page| !page.is_partial());
         is_partial = complete.is_none();
         let orders = complete.unwrap_or_default().orders;
-        bookings.extend(orders.iter().filter_map(|proved| {
-            let showing = visit.app.selling.performance_details(proved.order.performance)?;
-            let starts_at_ms = showing.performance.schedule.starts_at_ms;
-            let when = visit.texts().format_time(starts_at_ms, &showing.zone, visit.app.now_ms());
-            Some((proved.order.id.to_string(), format!("{}, {}", showing.event.facts.title, when.text)))
+        bookings.extend(orders.iter().filter_map(|booking| {
+            let details = visit.app.selling.performance_details(booking.order.performance)?;
+            let starts_at_ms = details.performance.schedule.starts_at_ms;
+            let when = visit.texts().format_time(starts_at_ms, &details.zone, visit.app.now_ms());
+            Some((booking.order.id.to_string(), format!("{}, {}", details.event.facts.title, when.text)))
         }));
     }
     NewConversationPage {
@@ -206,21 +206,18 @@ async fn build_new_conversation_page(
 /// Opens a conversation.
 pub(crate) async fn open_conversation(
     visit: PageContext,
-    client: ClientIp,
     posted: PostedForm<NewConversationForm>,
 ) -> Result<Response, Problem> {
     let (key, secret, form) = (posted.content_idempotency_key(), posted.derive_token(), posted.form);
     let is_guest = visit.caller.claims().is_none();
-    let asked = SupportRequest {
+    let question = SupportRequest {
         subject: form.subject.clone(),
         message: form.message.clone(),
         order: form.order.clone(),
         email: is_guest.then(|| form.email.clone()),
         name: is_guest.then(|| form.name.clone()),
     };
-    let language = visit.texts().language();
-    let caller = *visit.caller.caller();
-    match begin_conversation(&visit.app, (&caller, client), (key, secret), language, asked).await {
+    match use_cases::start_conversation(&visit.context(), key, secret, question).await {
         Ok(id) => {
             let mut response = redirect_to(&format!("/conversations/{id}"));
             let cookie = visit.conversation_cookie(id, secret).filter(|_cookie| is_guest);
@@ -268,8 +265,8 @@ async fn build_page(
     message: String,
     problem: Option<&Problem>,
 ) -> Result<ConversationPage, Problem> {
-    let said = support::read_as_requester(&visit.app.replica, id, &visit.credentials()).await?;
-    let known = &said.conversation;
+    let (thread, _agent) = use_cases::read(&visit.context(), id, Side::Requester).await?;
+    let known = &thread.conversation;
     let is_guest = known.requester.account.is_none();
     let line = |line: &marquee_state::support::SupportMessage| CustomerMessageView {
         is_own: line.by == Author::Requester,
@@ -286,7 +283,7 @@ async fn build_page(
         id: id.to_string(),
         subject: known.subject.clone(),
         status: conversation_badge(visit.texts(), known.state),
-        lines: said.lines.iter().map(line).collect(),
+        lines: thread.lines.iter().map(line).collect(),
         order: known.order.map(|order| BookingNumber::from(order).to_string()),
         email: email.map(|email| email.to_string()),
         guest_link: is_guest
@@ -304,19 +301,18 @@ pub(crate) async fn reply_or_close(
     Id(id): Id<ConversationId>,
     posted: PostedForm<ReplyForm>,
 ) -> Result<Response, Problem> {
-    support::read_as_requester(&visit.app.replica, id, &visit.credentials()).await?;
-    let key = posted.idempotency_key();
+    let (context, key, side) = (visit.context(), posted.idempotency_key(), Side::Requester);
     let ReplyForm { message, closes, seen } = posted.form;
     // If the customer typed a message and then clicked "close", send the message first.
-    let said = match closes && message.trim().is_empty() {
+    let last_message = match closes && message.trim().is_empty() {
         true => Ok(seen),
-        false => add_customer_message(&visit, (id, key), &message, seen).await,
+        false => use_cases::add_message(&context, key, id, side, &message, false, Some(seen)).await,
     };
-    let done = match said {
-        Ok(seen) if closes => support::set_state(&visit.app.replica, id, ConversationStatus::Closed, seen)
-            .await
-            .map_err(Problem::from),
-        said => said.map(drop),
+    let done = match last_message {
+        Ok(seen) if closes => {
+            use_cases::update(&context, id, side, Some(ConversationStatus::Closed), None, Some(seen)).await
+        }
+        last_message => last_message.map(drop),
     };
     match done {
         Ok(()) => Ok(redirect_to(&format!("/conversations/{id}#last"))),
@@ -326,16 +322,4 @@ pub(crate) async fn reply_or_close(
             visit.render_with_status(problem.status(), &page)
         }
     }
-}
-
-/// Adds a message from the customer and returns its number.
-async fn add_customer_message(
-    visit: &PageContext,
-    (id, key): (ConversationId, Option<marquee_ledger::RequestKey>),
-    message: &str,
-    seen: u16,
-) -> Result<u16, Problem> {
-    let is_mailed = visit.app.settings.cluster.mail.is_enabled();
-    let line = NewSupportMessage { by: Author::Requester, text: validate_message(message)?, seen, is_mailed };
-    Ok(support::add_message(&visit.app.replica, key, id, line).await?)
 }

@@ -1,11 +1,15 @@
 //! Account operations, independent of HTTP: authorization, passwords, tokens and the resulting commands.
 
+pub mod authentication;
 pub mod email_change;
+pub mod emails;
+pub mod interests;
 pub mod new_device_alerts;
 pub mod recovery;
 pub mod second_factor;
 pub mod sign_in;
 pub mod signed_links;
+pub mod use_cases;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

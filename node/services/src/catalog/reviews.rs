@@ -8,10 +8,11 @@ use marquee_state::accounts::{self, Claims, PersonName, Role};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::reviews::command::{Command, Outcome, Refusal};
-use marquee_state::reviews::entity::{Review, Stars};
+use marquee_state::reviews::entity::{REVIEW_CHARS_MAX, Review, Stars};
+use marquee_state::sanitize::strip_invisible;
 
-use crate::access;
 use crate::selling::order_lists::GROUP_TIMEOUT;
+use crate::{Problem, access};
 
 /// The batch size for reading an account's orders.
 const ORDER_BATCH_SIZE: usize = 50;
@@ -122,6 +123,16 @@ pub async fn hide(
     tracing::info!(account = %by.account, %event, number, hidden = because.is_some(), "changing a review's visibility");
     replica.submit_reviews(Command::Hide { event, number, by: by.account, because }).await??;
     read(replica, event, number)
+}
+
+/// Normalizes review text for storage and checks its length. Keeps line breaks and removes invisible
+/// characters.
+pub fn validate_text(pointer: &str, text: &str) -> Result<String, Problem> {
+    let text = strip_invisible(text).trim().to_owned();
+    if text.chars().count() > REVIEW_CHARS_MAX {
+        return Err(Problem::invalid(pointer, &format!("at most {REVIEW_CHARS_MAX} characters")));
+    }
+    Ok(text)
 }
 
 /// Returns the event's owner, or an error if the event does not exist.

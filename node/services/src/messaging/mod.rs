@@ -5,6 +5,8 @@ pub mod bounces;
 pub mod email_delivery;
 pub mod email_preferences;
 pub mod follower_notifications;
+pub mod inbox;
+pub mod preferences;
 pub mod queueing;
 pub mod quotas;
 pub mod reminders;

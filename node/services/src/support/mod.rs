@@ -7,6 +7,7 @@
 pub mod emails;
 pub mod identity;
 pub mod open_count;
+pub mod use_cases;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
