@@ -155,9 +155,7 @@ mod methods {
     };
     use marquee_state::catalog::validation::{FieldFault, FieldFaults};
     use marquee_state::catalog::{Event, EventKind, SeatMap, Venue};
-    use marquee_texts::Language;
 
-    use crate::datetime::{ConventionDetector, DateTimeConventions, DayMonthOrder};
     use crate::file_format::ImportFormat;
     use crate::forms::event::EventForm;
     use crate::forms::series::SeriesStart;
@@ -167,27 +165,6 @@ mod methods {
     use crate::import::builder::{FilePosition, ImportBuilder, ParsedPerformance};
     use crate::import::{Encoding, PerformancePreview, Plan, Progress, Report, SourceError, SourceFile};
     use crate::pretix::LostFeatures;
-
-    impl ConventionDetector {
-        pub fn look_at(&mut self, text: &str) {
-            self.add_sample(text)
-        }
-        pub fn habits(self, country: &str) -> DateTimeConventions {
-            self.conventions(country)
-        }
-        pub fn order(self, country: &str) -> Option<DayMonthOrder> {
-            self.day_month_order(country)
-        }
-    }
-
-    impl DayMonthOrder {
-        pub fn of_country(country: &str) -> Option<Self> {
-            Self::for_country(country)
-        }
-        pub fn of_reader(language: Language, country: &str) -> Option<Self> {
-            Self::for_locale(language, country)
-        }
-    }
 
     impl EventForm {
         pub fn of(event: &Event) -> Self {

@@ -20,7 +20,6 @@ pub mod calendar;
 mod compat;
 pub mod csv_escape;
 pub mod csv_table;
-pub mod datetime;
 pub mod drawing;
 pub mod file_format;
 pub mod forms;
@@ -35,3 +34,4 @@ mod time_zones;
 mod workbook;
 #[doc(hidden)]
 pub use crate::compat::*;
+pub use marquee_services::datetime;

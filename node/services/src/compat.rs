@@ -355,6 +355,33 @@ pub(crate) mod webhooks {
     }
 }
 
+mod datetime_methods {
+    use marquee_texts::Language;
+
+    use crate::datetime::{ConventionDetector, DateTimeConventions, DayMonthOrder};
+
+    impl ConventionDetector {
+        pub fn look_at(&mut self, text: &str) {
+            self.add_sample(text)
+        }
+        pub fn habits(self, country: &str) -> DateTimeConventions {
+            self.conventions(country)
+        }
+        pub fn order(self, country: &str) -> Option<DayMonthOrder> {
+            self.day_month_order(country)
+        }
+    }
+
+    impl DayMonthOrder {
+        pub fn of_country(country: &str) -> Option<Self> {
+            Self::for_country(country)
+        }
+        pub fn of_reader(language: Language, country: &str) -> Option<Self> {
+            Self::for_locale(language, country)
+        }
+    }
+}
+
 mod methods {
     use std::collections::BTreeSet;
     use std::net::{IpAddr, SocketAddr};

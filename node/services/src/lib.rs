@@ -19,6 +19,7 @@ pub mod accounts;
 pub mod catalog;
 mod compat;
 mod context;
+pub mod datetime;
 pub mod forecast;
 pub mod messaging;
 pub mod office;

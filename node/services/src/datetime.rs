@@ -144,7 +144,9 @@ impl ConventionDetector {
 
     /// Returns an error if `text` has a morning time without AM or PM, such as `07:30`, although other
     /// samples from the same author use AM and PM.
-    pub(crate) fn find_am_pm_ambiguity(self, text: &str) -> Option<ParseDateTimeError> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn find_am_pm_ambiguity(self, text: &str) -> Option<ParseDateTimeError> {
         let text = normalize_to_ascii(text);
         let (_day, rest) = ParsedDate::parse_leading(&text)?;
         let time = ParsedTime::parse(strip_time_prefix(rest))
@@ -299,7 +301,9 @@ pub fn is_day_month_ambiguous(text: &str) -> bool {
 }
 
 /// Returns the date at the start of the text as written, and whether a time other than midnight follows it.
-pub(crate) fn leading_date(text: &str) -> Option<(String, bool)> {
+#[doc(hidden)]
+#[must_use]
+pub fn leading_date(text: &str) -> Option<(String, bool)> {
     let text = normalize_to_ascii(text);
     let (day, rest) = ParsedDate::parse_leading(&text)?;
     Some((
@@ -310,14 +314,18 @@ pub(crate) fn leading_date(text: &str) -> Option<(String, bool)> {
 
 /// Returns an error if the text is not a time with an optional offset. This catches input that ISO 8601 would
 /// accept after a date, such as `1930` or `20:00+12`.
-pub(crate) fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
+#[doc(hidden)]
+#[must_use]
+pub fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
     informal_time_to_iso(&normalize_to_ascii(text), DateTimeConventions::default())
         .err()
         .filter(|unclear| matches!(unclear, ParseDateTimeError::NoTime(_)))
 }
 
 /// Formats an ISO 8601 time unambiguously for people: `Friday, 7 May 2027, 19:30`.
-pub(crate) fn format_long(iso: &str) -> String {
+#[doc(hidden)]
+#[must_use]
+pub fn format_long(iso: &str) -> String {
     let words = |at: DateTime| at.strftime("%A, %-d %B %Y, %H:%M").to_string();
     iso.parse().map_or_else(|_instant| iso.to_owned(), words)
 }
