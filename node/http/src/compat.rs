@@ -4,6 +4,7 @@
 #![doc(hidden)]
 
 pub(crate) mod customer_use_cases;
+pub(crate) mod seller_use_cases;
 
 pub use crate::{
     AppState as Parts, NodeState as Shared, api::router, catalog::publishing as programme,

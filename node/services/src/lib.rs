@@ -16,6 +16,7 @@
 pub mod access;
 pub mod accounting;
 pub mod accounts;
+pub mod audit_log;
 pub mod catalog;
 mod compat;
 mod context;
@@ -27,8 +28,10 @@ pub mod organizations;
 pub mod outbox;
 pub mod problem;
 pub mod quotas;
+pub mod report_params;
 pub mod search;
 pub mod selling;
+pub mod settlement;
 pub mod support;
 pub mod timestamps;
 pub mod webhooks;

@@ -3,20 +3,20 @@
 use http_body_util::Full;
 use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_node::accounts::{Role, SessionId};
-use marquee_node::catalog::{Action, CreatedEntity};
 use marquee_node::http::routing::{AccessRule, Route, RoutingRule};
 use marquee_node::http::{App, routes};
 use marquee_node::levels;
 use marquee_replication::GroupId;
 use marquee_services::organizations::api_keys::NewApiKey;
 use marquee_state::accounts::{Claims, EmailAddress};
+use marquee_state::catalog::command::{Action, CreatedEntity};
 use marquee_state::organizations::{
     Command, Edit, MemberRole, Membership, Organizations, Permission, ProfileField,
 };
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
-use crate::pages::body_text;
+use crate::pages::{Browser, body_text};
 use crate::routes::access_error_code;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, create_in_catalog, venue_facts};
 use crate::test_cluster::TestCluster;
@@ -388,4 +388,30 @@ async fn keys_and_members_work_through_any_node_until_they_are_revoked() {
         .assert_problem(401, "api-key-invalid");
     call(entry, &member, "GET", "/v1/webhook-endpoints", &Value::Null).await.assert_problem(403, "forbidden");
     town.stop_all().await;
+}
+
+#[tokio::test]
+async fn event_sales_are_the_same_on_the_page_and_in_the_api() {
+    let show = SalesFixture::open().await;
+    show.book(&show.hold(&[0]).await, "card_ok").await;
+    let (app, organization) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Annex") };
+    let CreatedEntity::Venue(annex) = create_in_catalog(&show.house, action).await else {
+        panic!("no venue")
+    };
+    for (id, venues, sees_sale) in [(101, vec![], true), (102, vec![annex], false)] {
+        add_member(app, organization, id, Membership { role: MemberRole::Manager, venues }).await;
+        // As an organizer, the member acts for their own organization by default.
+        let token = app.tokens.sign(&claims(app, AccountId(id.into()), &[Role::Organizer]));
+        let (bearer, query) = (format!("Bearer {token}"), format!("?event={}", show.event));
+        let api = show.get(&format!("/v1/analytics{query}"), &[("authorization", &bearer)]).await;
+        assert_eq!((api.status.as_u16(), api.json()["currencies"][0]["tickets"] == 1), (200, sees_sale));
+        let mut browser = Browser::new(&show.house);
+        browser.cookies.insert("marquee_access".to_owned(), token);
+        let table = browser.get(&format!("/organizer/analytics.csv{query}")).await;
+        assert_eq!((table.status.as_u16(), body_text(&table).contains("USD")), (200, sees_sale));
+        let page = browser.get(&format!("/organizer/analytics{query}")).await;
+        assert_eq!((page.status.as_u16(), body_text(&page).contains("data-testid=\"heat")), (200, sees_sale));
+    }
+    show.close().await;
 }

@@ -257,7 +257,11 @@ async fn organizer_schedules_messages_by_page_and_api() {
     let path = format!("/{}", all[0]["id"].as_str().unwrap());
     let changed = send("PUT", &organizer, &path, &with("categories", json!(["best"]))).await.json();
     assert_eq!((&changed["id"], &changed["categories"]), (&all[0]["id"], &json!(["best"])));
-    send("PUT", &stranger, &path, &form).await.assert_problem(403, "forbidden");
+    for (method, path) in [("PUT", path.as_str()), ("DELETE", path.as_str()), ("GET", "")] {
+        send(method, &stranger, path, &form).await.assert_problem(403, "forbidden");
+    }
+    let announcements = format!("/v1/performances/{}/announcements", show.performance);
+    show.get(&announcements, &[("authorization", &stranger)]).await.assert_problem(403, "forbidden");
     assert_eq!(send("DELETE", &organizer, &path, &json!(null)).await.status, 204);
     send("DELETE", &organizer, &path, &json!(null)).await.assert_problem(404, "not-found");
 

@@ -1,22 +1,19 @@
 //! Searching the audit log, for the API and the pages.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use axum::extract::{Path, State};
-use futures_util::future::join_all;
+use axum::extract::Path;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use marquee_cluster::queries::audit::AuditQuery;
-use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_services::organizations::api_keys::{format_id, parse_id};
-use marquee_state::audit::{AuditCursor, AuditEntry, AuditFilter, Capacity, PLATFORM_LOG};
-use marquee_state::partition::Partition;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+pub use marquee_services::audit_log::AuditRow;
+use marquee_services::organizations::api_keys::parse_id;
+use marquee_services::{RequestContext, audit_log};
+use marquee_state::audit::{AuditFilter, PLATFORM_LOG};
+use serde::Deserialize;
 
-use crate::api::timestamps::format_timestamp;
-use crate::extract::{Access, Caller, PagedList, Pagination, Query};
+#[doc(hidden)]
+pub use crate::compat::seller_use_cases::find_entries;
+use crate::extract::{Access, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, kinds, routes};
@@ -77,87 +74,15 @@ fn parse_time(name: &str, text: &str, day_offset_ms: i64) -> Result<u64, Problem
     })
 }
 
-/// A privileged action.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = AuditLogEntry)]
-pub struct AuditRow {
-    /// The time of the action, in Unix milliseconds.
-    #[serde(skip)]
-    pub at_ms: u64,
-    /// The time of the action.
-    pub at: String,
-    /// The id of the acting account or API key.
-    pub actor: String,
-    /// The actor's current name. Null if the actor is deleted or its group is unreachable.
-    pub actor_name: Option<String>,
-    /// `member`, `api_key`, `support` or `operator`.
-    pub capacity: &'static str,
-    /// The organization whose data was affected.
-    pub organization_id: Option<String>,
-    /// A stable name, such as `organizations.members.update`.
-    pub action: String,
-    /// The id of the affected object, or empty.
-    pub target: String,
-    /// The request's `X-Request-Id`.
-    pub request_id: String,
-    /// A summary of the change, or empty.
-    pub detail: String,
-}
-
-/// Returns a page of entries with their actors' names, and the cursor of the next page. The caller must be
-/// authorized to read the log.
-///
-/// # Errors
-/// If the log's shard does not respond.
-#[compile_once]
-pub async fn find_entries(
-    app: &App,
-    query: AuditQuery,
-) -> Result<(Vec<AuditRow>, Option<AuditCursor>), Problem> {
-    let context = app.replica.context();
-    let group = context.owning_group(Partition::Shard(query.log.partition()), app.replica.id());
-    let page = Box::pin(context.query(group, query)).await?;
-    let actors: BTreeSet<AccountId> = page.entries.iter().map(|entry| entry.actor).collect();
-    let lookups: Vec<_> = actors.into_iter().map(|id| actor_name(app, id)).collect();
-    let names: BTreeMap<AccountId, String> = join_all(lookups).await.into_iter().flatten().collect();
-    let to_row = |entry: AuditEntry| AuditRow {
-        at_ms: entry.at_ms,
-        at: format_timestamp(entry.at_ms),
-        actor: if entry.capacity == Capacity::ApiKey {
-            format_id(entry.actor)
-        } else {
-            entry.actor.to_string()
-        },
-        actor_name: names.get(&entry.actor).cloned(),
-        capacity: entry.capacity.name(),
-        organization_id: entry.organization.map(|id| id.to_string()),
-        action: entry.action,
-        target: entry.target,
-        request_id: entry.request_id,
-        detail: entry.detail,
-    };
-    Ok((page.entries.into_iter().map(to_row).collect(), page.next))
-}
-
-async fn actor_name(app: &App, id: AccountId) -> Option<(AccountId, String)> {
-    let key_name =
-        app.replica.catalog_cache().read().organizations().api_key(id).map(|(_owner, key)| key.name.clone());
-    if let Some(name) = key_name {
-        return Some((id, name));
-    }
-    let account = Box::pin(app.replica.context().account(app.replica.id(), id)).await.ok()??;
-    Some((id, account.name.as_str().to_owned()))
-}
-
 async fn list(
-    app: &App,
+    context: &RequestContext,
     log: OrganizationId,
     params: &AuditParams,
     page: &Pagination,
 ) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
     let query =
         AuditQuery { log, filter: params.to_filter()?, before: page.decode_cursor()?, limit: page.limit };
-    let (rows, next) = find_entries(app, query).await?;
+    let (rows, next) = audit_log::search(context, query).await?;
     Ok(axum::Json(PagedList::new(rows, next)))
 }
 
@@ -170,16 +95,15 @@ async fn list(
     responses((status = 200, description = "The entries, newest first", body = PagedList<AuditRow>)),
 )]
 async fn search_organization_audit_log(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     Access(grant): Access,
     Path(id): Path<String>,
     Query(params): Query<AuditParams>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
     let id: OrganizationId = id.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_ORGANIZATION))?;
-    app.organizations().find(Some(caller.account()?), id).await?;
-    list(&app, grant.organization, &params, &page).await
+    context.organizations().find(Some(context.account()?), id).await?;
+    list(&context, grant.organization, &params, &page).await
 }
 
 /// Search the platform's audit log
@@ -191,9 +115,9 @@ async fn search_organization_audit_log(
     responses((status = 200, description = "The entries, newest first", body = PagedList<AuditRow>)),
 )]
 async fn search_platform_audit_log(
-    State(app): State<App>,
+    context: RequestContext,
     Query(params): Query<AuditParams>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<AuditRow>>, Problem> {
-    list(&app, PLATFORM_LOG, &params, &page).await
+    list(&context, PLATFORM_LOG, &params, &page).await
 }

@@ -8,6 +8,7 @@ use marquee_formats::forms::VenueForm;
 use marquee_ledger::VenueId;
 use marquee_search::matching;
 use marquee_services::catalog::CatalogWriter;
+pub(crate) use marquee_services::report_params::{invalid_param, non_empty_param};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
@@ -153,16 +154,6 @@ impl LocationParams<'_> {
             zip: non_empty_param(self.zip).map(near).transpose()?,
         })
     }
-}
-
-/// Returns a trimmed parameter. An empty value, which HTML forms send, counts as absent.
-pub(crate) fn non_empty_param(parameter: &Option<String>) -> Option<&str> {
-    parameter.as_deref().map(str::trim).filter(|text| !text.is_empty())
-}
-
-/// Returns the `invalid-query` problem for a parameter.
-pub(crate) fn invalid_param(parameter: &str, detail: &str) -> Problem {
-    Problem::new(kinds::INVALID_QUERY).detail(format!("{parameter}: {detail}"))
 }
 
 fn has_venue_in_zip(app: &App, zip: &str) -> bool {

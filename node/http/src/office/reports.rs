@@ -1,18 +1,17 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use axum::extract::State;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan};
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OfficeId, OrganizationId, PerformanceId, TillId, VenueId};
 use marquee_services::office::read_ledger;
 use marquee_services::office::reports::{OfficeReport, RECORDS_MAX};
-use serde::{Deserialize, Serialize};
+pub use marquee_services::report_params::{ReportPeriod, time_of_days};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
@@ -20,45 +19,10 @@ use crate::catalog::venues::invalid_param;
 use crate::extract::{Access, Id, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::analytics::parse_date_param;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::VENUE_REPORTS, routes!(read_venue_report))
-}
-
-/// The period of a report, in the venue's time zone.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct ReportPeriod {
-    /// First day, such as `2026-12-01`. Defaults to the first day of the month of `to`.
-    pub from: Option<String>,
-    /// Last day, inclusive. Defaults to today, or to `from` if that is later.
-    pub to: Option<String>,
-}
-
-impl ReportPeriod {
-    /// Returns the first and last day, with the defaults for the time `now_ms` in `zone`.
-    pub(crate) fn days(&self, zone: &TimeZone, now_ms: u64) -> Result<(Date, Date), Problem> {
-        let now = Timestamp::from_millisecond(now_ms as i64).unwrap_or(Timestamp::MAX);
-        let (today, from) = (zone.to_datetime(now).date(), parse_date_param("from", &self.from)?);
-        let to = parse_date_param("to", &self.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
-        let from = from.unwrap_or_else(|| to.first_of_month());
-        if from > to {
-            return Err(invalid_param("to", "the last day is before the first day"));
-        }
-        Ok((from, to))
-    }
-}
-
-/// Returns the time from the start of `from` to the end of `to`, in Unix milliseconds.
-#[must_use]
-pub fn time_of_days(from: Date, to: Date, zone: &TimeZone) -> Range<u64> {
-    let start_ms = |day: Date| match day.to_zoned_datetime(zone.clone()) {
-        Ok(start) => u64::try_from(start.timestamp().as_millisecond()).unwrap_or(0),
-        Err(_out_of_range) => u64::MAX,
-    };
-    start_ms(from)..start_ms(to.saturating_add(1.day()))
 }
 
 /// A box office report with its period.

@@ -1,26 +1,20 @@
 //! Routes for the accounting journal, its periods and the settlement report.
 
-use axum::extract::State;
 use axum::http::StatusCode;
-use jiff::civil::Date;
-use jiff::tz::TimeZone;
-use marquee_cluster::queries::accounting::JournalTotals;
-use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalEntry};
-use marquee_ledger::{
-    AccountId, BookingNumber, Currency, EventId, OrderId, PerformanceId, RequestKey, VenueId,
-};
-use marquee_services::accounting::{self, Books, JournalCursor, VenueBooks};
+use marquee_ledger::{AccountId, BookingNumber, Currency, EventId, OrderId, PerformanceId, VenueId};
+use marquee_services::accounting::JournalCursor;
 use marquee_services::outbox::{ComparisonError, GatewayComparison};
-use marquee_state::organizations::{Grant, Permission, Resource};
+pub use marquee_services::settlement::{local_date, period_days};
+use marquee_services::{RequestContext, settlement};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::venues::{invalid_param, non_empty_param};
-use crate::extract::{Access, Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
-use crate::office::reports::{ReportPeriod, time_of_days};
+#[doc(hidden)]
+pub use crate::compat::seller_use_cases::Settlement;
+use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
+use crate::office::reports::ReportPeriod;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -60,103 +54,6 @@ pub struct GatewayChoice {
     pub gateway: Option<bool>,
 }
 
-impl VenueChoice {
-    /// Returns the caller's books at the chosen venue, or at all venues.
-    ///
-    /// # Errors
-    /// `not-found` if the caller does not sell at the venue.
-    pub fn books(&self, app: &App, grant: &Grant) -> Result<Books, Problem> {
-        let mut books = Books::new(&app.replica, grant);
-        if let Some(text) = non_empty_param(&self.venue_id) {
-            let id =
-                text.parse::<VenueId>().map_err(|error| invalid_param("venue_id", &error.to_string()))?;
-            books.venues.retain(|venue| venue.id == id);
-            if books.venues.is_empty() {
-                return Err(Problem::not_found("venue"));
-            }
-        }
-        Ok(books)
-    }
-}
-
-impl PeriodChoice {
-    /// Limits `books` to the chosen period, or else to `days` in each venue's time zone. Returns the first and last day.
-    ///
-    /// # Errors
-    /// If a parameter is invalid, the period does not exist, or its venue does not respond.
-    #[compile_once]
-    pub async fn select(
-        &self,
-        app: &App,
-        books: &mut Books,
-        days: &ReportPeriod,
-    ) -> Result<(Date, Date), Problem> {
-        let zone = books.venues.first().map_or(TimeZone::UTC, |venue| venue.zone.clone());
-        let (from, to) = days.days(&zone, app.now_ms())?;
-        let Some(text) = non_empty_param(&self.period) else {
-            books.venues.iter_mut().for_each(|venue| venue.time = time_of_days(from, to, &venue.zone));
-            return Ok((from, to));
-        };
-        let last_entry = text.parse::<u64>().map_err(|error| invalid_param("period", &error.to_string()))?;
-        if books.venues.len() != 1 {
-            return Err(Problem::not_found("period").detail("a period belongs to one venue: set venue_id"));
-        }
-        let found = books.periods(books.venues[0].id, last_entry, 1).await?.pop();
-        let period = found.filter(|period| period.last_entry == last_entry);
-        let period = period.ok_or_else(|| Problem::not_found("period"))?;
-        let (days, venue) = (period_days(&period), &mut books.venues[0]);
-        (venue.zone, venue.time) = (period_zone(&period), period.from_ms..period.until_ms);
-        venue.period = Some(period);
-        Ok(days)
-    }
-}
-
-/// Returns the first and last day of a period.
-#[must_use]
-pub fn period_days(period: &AccountingPeriod) -> (Date, Date) {
-    let zone = period_zone(period);
-    (local_date(period.from_ms, &zone), local_date(period.until_ms.saturating_sub(1), &zone))
-}
-
-/// Returns the day of a time in Unix milliseconds.
-#[must_use]
-pub fn local_date(at_ms: u64, zone: &TimeZone) -> Date {
-    zone.to_datetime(jiff::Timestamp::from_millisecond(at_ms as i64).unwrap_or(jiff::Timestamp::MAX)).date()
-}
-
-fn period_zone(period: &AccountingPeriod) -> TimeZone {
-    TimeZone::get(&period.time_zone).unwrap_or(TimeZone::UTC)
-}
-
-/// A settlement report before it is formatted.
-#[derive(Debug)]
-pub struct Settlement {
-    /// The sums of the venues that responded.
-    pub totals: JournalTotals,
-    /// The venues that did not respond.
-    pub unreachable: Vec<(VenueBooks, Failure)>,
-    /// The comparison with the gateway for the venues that responded, if it was requested.
-    pub comparison: Option<Result<GatewayComparison, ComparisonError>>,
-}
-
-impl Settlement {
-    /// Reads the report.
-    #[compile_once]
-    pub async fn load(app: &App, mut books: Books, compares: bool) -> Self {
-        let (totals, unreachable) = books.totals().await;
-        books.venues.retain(|venue| unreachable.iter().all(|(missing, _failure)| missing.id != venue.id));
-        let mut comparison = None;
-        if compares {
-            let compared = app.outbox.compare_settlement(app.selling.gateway_name(), &books).await;
-            if let Err(error) = &compared {
-                tracing::warn!(%error, "failed to compare a settlement report with the gateway; the report omits the comparison");
-            }
-            comparison = Some(compared);
-        }
-        Self { totals, unreachable, comparison }
-    }
-}
-
 /// The end of the period to close. Without either field, it ends with the journal's last entry.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -167,29 +64,6 @@ pub struct PeriodClosingForm {
     pub through: Option<String>,
     /// The number of the period's last entry. If both fields are set, the earlier end applies.
     pub last_entry: Option<u64>,
-}
-
-impl PeriodClosingForm {
-    /// Closes the period on the venue's home node.
-    ///
-    /// # Errors
-    /// If the caller may not close the venue's periods, the day is invalid, or there is nothing to close.
-    #[compile_once]
-    pub async fn submit(
-        &self,
-        app: &App,
-        caller: &Caller,
-        key: Option<RequestKey>,
-        venue: VenueId,
-    ) -> Result<AccountingPeriod, Problem> {
-        let by = app.authorize(caller, Permission::SettleBalances, Resource::Venue(venue))?.account;
-        let through = self.through.as_deref().map(str::parse::<Date>).transpose();
-        let through =
-            through.map_err(|_invalid| Problem::invalid("/through", "enter a date such as 2026-11-30"))?;
-        let zone = app.replica.catalog_cache().read().time_zone(venue);
-        let until_ms = through.map(|day| time_of_days(day, day, &zone).end);
-        Ok(accounting::close_period(&app.replica, key, venue, until_ms, self.last_entry, by).await?)
-    }
 }
 
 /// One balanced change to an order's accounts.
@@ -369,15 +243,15 @@ struct GatewayDifferenceBody {
     responses((status = 200, description = "A page of entries", body = PagedList<JournalEntryBody>)),
 )]
 async fn list_journal_entries(
-    State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<JournalEntryBody>>, Problem> {
-    let mut books = venue.books(&app, &grant)?;
-    period.select(&app, &mut books, &days).await?;
+    let mut books = settlement::open_books(&context, grant.organization, &venue.venue_id)?;
+    settlement::select_period(&mut books, &period.period, &days).await?;
     let cursor: Option<JournalCursor> = page.decode_cursor()?;
     let Some((venue, found, next)) = books.journal_page(cursor, page.limit).await? else {
         return Ok(axum::Json(PagedList::new(Vec::new(), None::<JournalCursor>)));
@@ -397,17 +271,17 @@ async fn list_journal_entries(
     responses((status = 200, description = "The report", body = SettlementReportBody)),
 )]
 async fn read_settlement_report(
-    State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(GatewayChoice { gateway }): Query<GatewayChoice>,
 ) -> Result<axum::Json<SettlementReportBody>, Problem> {
-    let mut books = venue.books(&app, &grant)?;
-    let (from, to) = period.select(&app, &mut books, &days).await?;
-    let Settlement { totals, unreachable, comparison } =
-        Settlement::load(&app, books, gateway.unwrap_or(false)).await;
+    let mut books = settlement::open_books(&context, grant.organization, &venue.venue_id)?;
+    let (from, to) = settlement::select_period(&mut books, &period.period, &days).await?;
+    let settlement::Settlement { totals, unreachable, comparison, .. } =
+        settlement::Settlement::load(context.node(), books, gateway.unwrap_or(false)).await;
     let sales = totals.sales.into_iter().map(|((currency, channel, method, class), (net, tax))| {
         SettlementSalesBody {
             currency,
@@ -444,12 +318,12 @@ async fn read_settlement_report(
     responses((status = 200, description = "A page of periods", body = PagedList<AccountingPeriodBody>)),
 )]
 async fn list_accounting_periods(
-    State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
     Query(venue): Query<VenueChoice>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<AccountingPeriodBody>>, Problem> {
-    let books = venue.books(&app, &grant)?;
+    let books = settlement::open_books(&context, grant.organization, &venue.venue_id)?;
     let cursor: Option<(VenueId, u64)> = page.decode_cursor()?;
     let index = books.venues.partition_point(|venue| cursor.is_some_and(|(id, _last)| venue.id < id));
     let Some(venue) = books.venues.get(index) else {
@@ -479,13 +353,13 @@ async fn list_accounting_periods(
     responses((status = 201, description = "The closed period", body = AccountingPeriodBody)),
 )]
 async fn close_accounting_period(
-    State(app): State<App>,
+    context: RequestContext,
     Id(id): Id<VenueId>,
-    caller: Caller,
     idempotency: IdempotencyKey,
     Json(form): Json<PeriodClosingForm>,
 ) -> Result<(StatusCode, axum::Json<AccountingPeriodBody>), Problem> {
-    let period = form.submit(&app, &caller, idempotency.key(), id).await?;
+    let (key, through) = (idempotency.key(), form.through.as_deref());
+    let period = settlement::close_period(&context, key, id, through, form.last_entry).await?;
     Ok((StatusCode::CREATED, axum::Json(AccountingPeriodBody::new(id, &period, true))))
 }
 

@@ -1,19 +1,17 @@
 //! Sales analytics for organizers.
 
-use std::sync::Arc;
-
 use axum::extract::State;
-use jiff::civil::Date;
 use marquee_cluster::reports::sales::DayRange;
-use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_ledger::sales_totals::{Day, DaySales};
-use marquee_ledger::{AccountId, Currency, EventId};
+use marquee_ledger::{Currency, EventId};
+use marquee_services::RequestContext;
+use marquee_services::report_params::parse_date_param;
 use marquee_services::selling::reports::analysis::{
     SalesAnalysis, add_daily_sales, date_to_day, day_to_date,
 };
-use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::entity::Performance;
-use marquee_state::organizations::{Grant, OrganizationId, Resource};
+pub use marquee_services::selling::reports::scope::OrganizerScope;
+use marquee_services::selling::reports::scope::reported_performances;
+use marquee_state::organizations::OrganizationId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -22,7 +20,7 @@ use crate::extract::{Access, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 /// Maximum number of events reported, best-selling first.
 const EVENTS_MAX: usize = 200;
@@ -148,42 +146,6 @@ struct AnalyticsQuery {
     organizer: Option<String>,
 }
 
-/// The organizers whose sales are included.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OrganizerScope {
-    /// All organizers.
-    All,
-    /// Only the events owned by this account.
-    Of(AccountId),
-}
-
-impl OrganizerScope {
-    /// Returns the performances in scope, ordered by event, optionally for one event only.
-    #[must_use]
-    pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
-        let is_theirs = |owner| self == Self::All || self == Self::Of(owner);
-        if let Some(event) = event {
-            let known = catalog.event_or_draft(event).is_some_and(|event| is_theirs(event.stamp.owner));
-            return if known { catalog.performances_of(event).cloned().collect() } else { Vec::new() };
-        }
-        let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
-        events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
-    }
-
-    /// Returns the [`performances`](Self::performances) in scope that the caller's venue limit allows.
-    #[must_use]
-    pub fn performances_for(
-        self,
-        grant: &Grant,
-        catalog: &CatalogIndex,
-        event: Option<EventId>,
-    ) -> Vec<Arc<Performance>> {
-        let mut performances = self.performances(catalog, event);
-        performances.retain(|shown| grant.is_within_venue_limit(catalog, Resource::Performance(shown.id)));
-        performances
-    }
-}
-
 /// Get sales analytics
 ///
 /// For organizers, covering their own events. Returns totals by currency, day, event and ticket type,
@@ -194,23 +156,14 @@ impl OrganizerScope {
     responses((status = 200, description = "The sales figures", body = AnalyticsBody)),
 )]
 async fn read_analytics(
+    context: RequestContext,
     State(app): State<App>,
     Access(grant): Access,
     Query(query): Query<AnalyticsQuery>,
 ) -> Result<axum::Json<AnalyticsBody>, Problem> {
-    let whose = match non_empty_param(&query.organizer) {
-        Some(text) => {
-            let named =
-                text.parse().map(OrganizationId::owner).or_else(|_other_kind| text.parse::<AccountId>());
-            let named = named.map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
-            if !grant.covers(named, None) {
-                return Err(Problem::forbidden("only operators can view the sales of other organizers"));
-            }
-            OrganizerScope::Of(named)
-        }
-        None if grant.is_operator() => OrganizerScope::All,
-        None => OrganizerScope::Of(grant.organization.owner()),
-    };
+    let parse = |id: &str| id.parse().or_else(|_other_kind| id.parse().map(OrganizationId::from_owner));
+    let named = non_empty_param(&query.organizer).map(parse).transpose();
+    let named = named.map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
     let event = non_empty_param(&query.event).map(str::parse::<EventId>).transpose();
     let event = event.map_err(|wrong| invalid_param("event", &format!("{wrong}")))?;
     let (from, to) = (parse_date_param("from", &query.from)?, parse_date_param("to", &query.to)?);
@@ -221,16 +174,7 @@ async fn read_analytics(
     let currency =
         non_empty_param(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();
     let currency = currency.map_err(|wrong| invalid_param("currency", &format!("{wrong}")))?;
-    let performances = {
-        let catalog = app.replica.catalog_cache().read();
-        if let Some(event) = event {
-            let known = catalog.event_or_draft(event).ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
-            if whose != OrganizerScope::All && whose != OrganizerScope::Of(known.stamp.owner) {
-                return Err(Problem::forbidden("this event belongs to another organizer"));
-            }
-        }
-        whose.performances_for(&grant, &catalog, event)
-    };
+    let performances = reported_performances(&context, grant.organization, named, event)?;
     let analysis = app.selling.analyze_sales(&performances, period).await?;
     let wanted = |known: &Currency| currency.is_none_or(|wanted| wanted == *known);
     let currencies = analysis.total.sales.keys().copied().filter(wanted);
@@ -245,15 +189,6 @@ async fn read_analytics(
         },
         uncounted_performances: analysis.total.uncounted,
     }))
-}
-
-pub(crate) fn parse_date_param(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> {
-    let Some(text) = non_empty_param(text) else { return Ok(None) };
-    match datetime::parse_date(text, None) {
-        Ok(day) => Ok(Some(day)),
-        Err(ParseDateTimeError::NoDay(_)) => Err(invalid_param(parameter, "enter a date such as 2026-12-01")),
-        Err(unclear) => Err(invalid_param(parameter, &unclear.to_string())),
-    }
 }
 
 impl CurrencySalesBody {

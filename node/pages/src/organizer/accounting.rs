@@ -8,14 +8,13 @@ use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::civil::Date;
 use marquee_http::extract::{Id, Query};
-use marquee_http::office::reports::{ReportPeriod, time_of_days};
-use marquee_http::selling::accounting::{
-    GatewayChoice, PeriodChoice, PeriodClosingForm, Settlement, VenueChoice, local_date, period_days,
-};
+use marquee_http::selling::accounting::{GatewayChoice, PeriodChoice, VenueChoice};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::accounting::{AccountingPeriod, JournalEntry, TaxClass};
 use marquee_ledger::{BookingNumber, Currency, VenueId};
 use marquee_services::accounting::{Books, JournalCursor, VenueBooks};
+use marquee_services::report_params::{ReportPeriod, time_of_days};
+use marquee_services::settlement::{self, Settlement, local_date, period_days};
 use marquee_state::organizations::Permission;
 use serde::Deserialize;
 
@@ -113,9 +112,9 @@ pub(super) async fn show_accounting(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let (app, say, is_compared) = (&desk.visit.app, &desk.say, gateway.unwrap_or(false));
-    let mut books = venue.books(app, &desk.grant)?;
+    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
     let only = books.venues.first().filter(|_first| books.venues.len() == 1).cloned();
-    let (from, to) = period.select(app, &mut books, &days).await?;
+    let (from, to) = settlement::select_period(&mut books, &period.period, &days).await?;
     let last_entry =
         books.venues.first().and_then(|first| first.period.as_ref()).map(|closed| closed.last_entry);
     let venue_id = only.as_ref().map(|only| only.id.to_string()).unwrap_or_default();
@@ -170,9 +169,8 @@ pub(super) async fn close_period(
     posted: PostedForm<ClosingForm>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let form = PeriodClosingForm { through: Some(posted.form.through.clone()), last_entry: None };
-    let period =
-        form.submit(&desk.visit.app, desk.visit.caller.caller(), posted.idempotency_key(), id).await?;
+    let (key, through) = (posted.idempotency_key(), Some(posted.form.through.as_str()));
+    let period = settlement::close_period(&desk.visit.context(), key, id, through, None).await?;
     Ok(redirect_to(&period_path(id, &period)))
 }
 
@@ -186,8 +184,8 @@ pub(super) async fn export_settlement(
     Query(TableChoice { report: table }): Query<TableChoice>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let mut books = venue.books(&desk.visit.app, &desk.grant)?;
-    period.select(&desk.visit.app, &mut books, &days).await?;
+    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
+    settlement::select_period(&mut books, &period.period, &days).await?;
     let compares = matches!(table, SettlementTable::Gateway | SettlementTable::Differences);
     let mut settlement = Settlement::load(&desk.visit.app, books, compares).await;
     if let Some((_venue, failure)) = settlement.unreachable.pop() {
@@ -209,8 +207,8 @@ pub(super) async fn export_journal(
     Query(days): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let mut books = venue.books(&desk.visit.app, &desk.grant)?;
-    period.select(&desk.visit.app, &mut books, &days).await?;
+    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
+    settlement::select_period(&mut books, &period.period, &days).await?;
     let batches = stream::try_unfold(Some((Arc::new(books), None)), next_journal_batch);
     Ok(JOURNAL.stream(Format::from_uri(&uri), batches.boxed()))
 }

@@ -5,9 +5,9 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
-use marquee_http::messaging::announcements::{self, AnnouncementForm};
 use marquee_ledger::PerformanceId;
 use marquee_services::messaging::announcements::count_recipients;
+use marquee_services::messaging::organizer_messages::{self, AnnouncementForm};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_texts::FormattedTime;
@@ -80,15 +80,14 @@ pub(super) async fn show_announcements(
     Query(SentFlagQuery { done }): Query<SentFlagQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    announcements::require_email_enabled(&desk.visit.app)?;
-    let showing = desk.load_performance(id)?;
-    let by = desk.visit.caller.caller().account()?;
+    organizer_messages::require_email_enabled(&desk.visit.app)?;
+    let details = desk.load_performance(id)?;
     // Without a default, the organizer has to enter a reply-to e-mail address.
-    let reply_to =
-        announcements::default_reply_to(&desk.visit.app, by, showing.event.id).map(|email| email.to_string());
+    let reply_to = organizer_messages::default_reply_to(&desk.visit.context(), details.event.id)
+        .map(|email| email.to_string());
     let form =
         AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
-    desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &showing, form)? })
+    desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &details, form)? })
 }
 
 /// Shows the preview, or sends the announcement once it is confirmed.
@@ -98,24 +97,24 @@ pub(super) async fn submit_announcement(
     posted: PostedForm<AnnouncementDraftForm>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let details = desk.load_performance(id)?;
     let secret = posted.derive_token().0;
     let form = posted.form;
     if form.step == "change" {
-        return desk.visit.render(&build_page(&desk, &showing, form)?);
+        return desk.visit.render(&build_page(&desk, &details, form)?);
     }
     match preview_or_send(&desk, id, &form, secret).await {
         Ok(None) => Ok(redirect_to(&format!("/organizer/performances/{id}/announcements?done=yes"))),
         Ok(Some((text, recipients))) => {
-            let subject = desk.visit.texts().with("letter-announcement", "title", &showing.event.facts.title);
+            let subject = desk.visit.texts().with("letter-announcement", "title", &details.event.facts.title);
             let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
             let preview = Some(AnnouncementPreview { subject, lines, recipients, request: random_token() });
-            desk.visit.render(&AnnouncementPage { preview, ..build_page(&desk, &showing, form)? })
+            desk.visit.render(&AnnouncementPage { preview, ..build_page(&desk, &details, form)? })
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let view = Some(ProblemView::new(&problem));
-            let page = AnnouncementPage { problem: view, ..build_page(&desk, &showing, form)? };
+            let page = AnnouncementPage { problem: view, ..build_page(&desk, &details, form)? };
             desk.visit.render_with_status(problem.status(), &page)
         }
     }
@@ -128,41 +127,41 @@ async fn preview_or_send(
     form: &AnnouncementDraftForm,
     secret: u128,
 ) -> Result<Option<(String, usize)>, Problem> {
-    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
-    let wish = AnnouncementForm {
+    let context = desk.visit.context();
+    let announcement = AnnouncementForm {
         text: form.text.clone(),
         reply_to: Some(form.reply_to.clone()),
         all_dates: form.dates == "all",
     };
-    let announced = announcements::validate_announcement(app, by, performance, &wish)?;
     if form.step == "send" {
-        announcements::queue_announcement(app, by, secret, announced).await?;
-        return Ok(None);
+        return organizer_messages::announce(&context, secret, performance, &announcement)
+            .await
+            .map(|()| None);
     }
-    let recipients = count_recipients(&app.replica, &announced.performances).await?;
+    let announced = organizer_messages::validate_announcement(&context, performance, &announcement)?;
+    let recipients = count_recipients(context.replica(), &announced.performances).await?;
     Ok(Some((announced.text, recipients)))
 }
 
 fn build_page(
     desk: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     form: AnnouncementDraftForm,
 ) -> Result<AnnouncementPage, Problem> {
-    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
-    let id = showing.performance.id;
-    let when = desk.say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone);
-    let written =
-        announcements::load_announcements(app, by, id)?.into_iter().map(|announcement| PastAnnouncement {
-            text: announcement.announced.text,
-            at: desk.say.format_time(announcement.at_ms, &showing.zone),
-            recipients: announcement.recipients,
-        });
+    let id = details.performance.id;
+    let when = desk.say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let written = organizer_messages::list_announcements(&desk.visit.context(), id)?;
+    let written = written.into_iter().map(|announcement| PastAnnouncement {
+        text: announcement.announced.text,
+        at: desk.say.format_time(announcement.at_ms, &details.zone),
+        recipients: announcement.recipients,
+    });
     Ok(AnnouncementPage {
         frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(&desk.say, showing, &when),
-        lead: format!("{}, {}", showing.event.facts.title, when.text),
+        trail: Breadcrumb::performance_trail(&desk.say, details, &when),
+        lead: format!("{}, {}", details.event.facts.title, when.text),
         here: format!("/organizer/performances/{id}"),
-        timed_href: format!("/organizer/events/{}/messages?performance={id}", showing.event.id),
+        timed_href: format!("/organizer/events/{}/messages?performance={id}", details.event.id),
         problem: None,
         is_sent: false,
         form,

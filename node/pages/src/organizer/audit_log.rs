@@ -6,11 +6,12 @@ use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::audit::AuditQuery;
-use marquee_http::audit::search::{AuditParams, AuditRow, find_entries};
+use marquee_http::Problem;
+use marquee_http::audit::search::AuditParams;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_http::{App, Problem};
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
+use marquee_services::RequestContext;
+use marquee_services::audit_log::{self, AuditRow};
 use marquee_state::audit::PLATFORM_LOG;
 use marquee_texts::FormattedTime;
 
@@ -63,11 +64,8 @@ struct EntryView {
 }
 
 /// Returns the acting organization on a route for members, and otherwise the platform's log.
-fn selected_log(visit: &PageContext) -> Result<OrganizationId, Problem> {
-    match visit.access.as_deref() {
-        Some((grant, _permission)) => Ok(grant.organization),
-        None => visit.caller.caller().require(Role::Operator).map(|_claims| PLATFORM_LOG),
-    }
+fn selected_log(visit: &PageContext) -> OrganizationId {
+    visit.access.as_deref().map_or(PLATFORM_LOG, |(grant, _permission)| grant.organization)
 }
 
 /// Shows the search form and one page of entries.
@@ -76,14 +74,14 @@ pub(super) async fn show_audit_log(
     Query(params): Query<AuditParams>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let log = selected_log(&visit)?;
+    let log = selected_log(&visit);
     let query = AuditQuery {
         log,
         filter: params.to_filter()?,
         before: page.decode_cursor()?,
         limit: ENTRIES_PER_PAGE,
     };
-    let (entries, next) = find_entries(&visit.app, query).await?;
+    let (entries, next) = audit_log::search(&visit.context(), query).await?;
     let (say, is_platform) = (Localizer::new(&visit), log == PLATFORM_LOG);
     let fields = [
         ("action", "search", "audit-action", params.action),
@@ -123,18 +121,18 @@ pub(super) async fn export_audit_log(
     uri: Uri,
     Query(params): Query<AuditParams>,
 ) -> Result<Response, Problem> {
-    let (log, filter) = (selected_log(&visit)?, params.to_filter()?);
+    let (log, filter) = (selected_log(&visit), params.to_filter()?);
     let query = AuditQuery { log, filter, before: None, limit: EXPORT_BATCH_SIZE };
-    let batches = stream::try_unfold(Some((visit.app, query)), next_batch);
+    let batches = stream::try_unfold(Some((visit.context(), query)), next_batch);
     Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
 }
 
-type ExportProgress = Option<(App, AuditQuery)>;
+type ExportProgress = Option<(RequestContext, AuditQuery)>;
 
 async fn next_batch(mut progress: ExportProgress) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
-    while let Some((app, query)) = progress {
-        let (entries, before) = find_entries(&app, query.clone()).await?;
-        progress = before.is_some().then_some((app, AuditQuery { before, ..query }));
+    while let Some((context, query)) = progress {
+        let (entries, before) = audit_log::search(&context, query.clone()).await?;
+        progress = before.is_some().then_some((context, AuditQuery { before, ..query }));
         if !entries.is_empty() {
             return Ok(Some((entries.into_iter().map(to_cells).collect(), progress)));
         }

@@ -8,13 +8,12 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
 use marquee_http::extract::{Id, Query};
-use marquee_http::selling::promo_codes::{
-    PercentInput, PromoCodeForm, WaivedFees, change_code, create_codes, reduction_fields,
-};
+use marquee_http::selling::promo_codes::reduction_fields;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::pricing::Reduction;
 use marquee_ledger::promo_codes::{CodeChange, CodeUsage, MAX_CODE_CHARS, MAX_CODE_TEXT_CHARS, PromoCode};
 use marquee_ledger::{Currency, EventId, PerformanceId, VenueId};
+use marquee_services::selling::promo_management::{self, PercentInput, PromoCodeForm, WaivedFees};
 use serde::Deserialize;
 
 use super::access::OrganizerContext;
@@ -124,8 +123,7 @@ pub(super) async fn submit_codes(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    desk.load_event(id)?;
-    let (app, caller, here) = (&desk.visit.app, desk.visit.caller.caller(), page_path(id));
+    let (context, here) = (desk.visit.context(), page_path(id));
     let change = match posted.form.get("action").as_str() {
         "" => None,
         "activate" => Some(CodeChange::SetActive(true)),
@@ -135,14 +133,14 @@ pub(super) async fn submit_codes(
     };
     if let Some(change) = change {
         let (code, venue) = (posted.form.get("code"), posted.form.get("venue_id").parse::<VenueId>().ok());
-        Box::pin(change_code(app, caller, id, (code.as_str(), venue), change)).await?;
+        promo_management::change_code(&context, id, (code.as_str(), venue), change).await?;
         return Ok(redirect_to(&here));
     }
     let mut filled = FormState::from_submission(&posted);
     let form = parse_form(&mut filled);
     if filled.faulty.is_empty() {
         let keys = (posted.idempotency_key(), posted.derive_secret());
-        let created = Box::pin(create_codes(app, caller, id, form, keys)).await;
+        let created = promo_management::create_codes(&context, id, form, keys).await;
         if let Some((first, texts)) = filled.record_result(created, first_pointer_segment)? {
             // Both texts are valid codes or empty, so they need no escaping.
             let search = if texts.len() == 1 { first.code } else { posted.form.get("code") };
@@ -160,8 +158,7 @@ pub(super) async fn export_codes(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    desk.load_event(id)?;
-    let list = Box::pin(desk.visit.app.selling.promo_codes(id, None)).await?;
+    let list = promo_management::list_codes(&desk.visit.context(), id).await?;
     if !list.unreachable.is_empty() {
         return Err(Problem::new(kinds::NOT_HOME));
     }
@@ -181,7 +178,7 @@ async fn build_page(
     filled: &FormState,
 ) -> Result<CodesPage, Problem> {
     let event = desk.load_event(id)?;
-    let mut list = desk.visit.app.selling.promo_codes(id, None).await?;
+    let mut list = promo_management::list_codes(&desk.visit.context(), id).await?;
     let (say, here, choices) = (&desk.say, page_path(id), EventChoices::new(desk, id));
     let (has_codes, search) = (!list.codes.is_empty(), query.q.trim().to_ascii_uppercase());
     list.codes.retain(|(code, _usage)| code.code.contains(&search));

@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
+use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
-use marquee_http::messaging::announcements::default_reply_to;
-use marquee_http::messaging::scheduled::{
-    self, ScheduledMessageForm, audience_name, event_price_categories, format_time_of_day,
-};
-use marquee_http::{Problem, messaging::announcements};
+use marquee_http::messaging::scheduled::{audience_name, format_time_of_day};
 use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::messaging::organizer_messages::{self, ScheduledMessageForm, event_price_categories};
 use marquee_services::messaging::scheduled::{count_recipients, next_send};
 use marquee_state::catalog::entity::Event;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
@@ -86,27 +84,27 @@ pub(super) struct ScheduledEmailsQuery {
 pub(super) async fn list_scheduled_emails(
     visit: PageContext,
     Id(id): Id<EventId>,
-    Query(asked): Query<ScheduledEmailsQuery>,
+    Query(query): Query<ScheduledEmailsQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    announcements::require_email_enabled(&desk.visit.app)?;
+    organizer_messages::require_email_enabled(&desk.visit.app)?;
     let event = desk.load_event(id)?;
-    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
-    let fields = if asked.change.is_empty() {
+    let context = desk.visit.context();
+    let fields = if query.change.is_empty() {
         // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
-        let reply_to = default_reply_to(app, by, id).map(|email| email.to_string());
+        let reply_to = organizer_messages::default_reply_to(&context, id).map(|email| email.to_string());
         FormValues::from_pairs([
             ("reply_to", reply_to.unwrap_or_default()),
             ("days", "1".to_owned()),
             ("time", "10:00".to_owned()),
-            ("date", asked.performance.clone()),
-            ("performance", asked.performance),
+            ("date", query.performance.clone()),
+            ("performance", query.performance),
         ])
     } else {
-        message_to_fields(&scheduled::find_message(app, by, id, &asked.change)?)
+        message_to_fields(&organizer_messages::find_message(&context, id, &query.change)?)
     };
     let page = build_page(&desk, &event, &fields).await?;
-    desk.visit.render(&ScheduledEmailsPage { is_saved: asked.saved.is_some(), ..page })
+    desk.visit.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
 }
 
 /// Converts a message to field values.
@@ -156,12 +154,14 @@ async fn save_or_delete(
     fields: &FormValues,
     secret: u128,
 ) -> Result<(), Problem> {
-    let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
-    let known =
-        fields.get_non_empty("id").map(|id| scheduled::find_message(app, by, event, &id)).transpose()?;
-    if let Some(message) = known.as_ref().filter(|_known| fields.get("step") == "delete") {
-        return scheduled::remove_message(app, by, message).await;
-    }
+    let context = desk.visit.context();
+    let id = match fields.get_non_empty("id") {
+        Some(id) if fields.get("step") == "delete" => {
+            return organizer_messages::delete_message(&context, event, &id).await;
+        }
+        Some(id) => organizer_messages::find_message(&context, event, &id)?.id,
+        None => secret,
+    };
     let mut faulty = FieldErrors::default();
     let days = fields.parse_number::<i16>("days", &mut faulty).filter(|days| *days >= 0);
     let days = days.ok_or_else(|| Problem::invalid("/days", "must be a number of days"))?;
@@ -174,8 +174,7 @@ async fn save_or_delete(
         categories: fields.get_all("category"),
         performance_id: fields.get_non_empty("date"),
     };
-    let timed = scheduled::validate_message(app, by, event, &form)?;
-    scheduled::save_message(app, by, known.map_or(secret, |known| known.id), timed).await
+    organizer_messages::schedule_message(&context, event, id, &form).await.map(drop)
 }
 
 async fn build_page(
@@ -183,8 +182,8 @@ async fn build_page(
     event: &Event,
     fields: &FormValues,
 ) -> Result<ScheduledEmailsPage, Problem> {
-    let (app, by, say) = (&desk.visit.app, desk.visit.caller.caller().account()?, &desk.say);
-    let messages = scheduled::load_messages(app, by, event.id)?;
+    let (app, say) = (&desk.visit.app, &desk.say);
+    let messages = organizer_messages::list_messages(&desk.visit.context(), event.id)?;
     let written = build_rows(desk, event, &messages).await;
     let catalog = app.replica.catalog_cache().read();
     let chosen = fields.get_all("category");

@@ -9,12 +9,12 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::dashboard::AdmissionsQuery;
 use marquee_cluster::reports::sales::DayRange;
 use marquee_http::Problem;
-use marquee_http::selling::analytics::OrganizerScope;
 use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, OfficeId, PerformanceId, VenueId, levels};
 use marquee_services::office::office_level;
 use marquee_services::selling::reports::analysis::add_daily_sales;
+use marquee_services::selling::reports::scope::OrganizerScope;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::Permission;
 

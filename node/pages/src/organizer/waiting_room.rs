@@ -6,14 +6,14 @@ use marquee_cluster::queue::{RoomMode, RoomStatus};
 use marquee_cluster::waiting_room::publish_status;
 use marquee_http::extract::Id;
 use marquee_http::selling::queue::room_state;
-use marquee_http::selling::waiting_rooms::{
-    WaitingRoomForm, WaitingRoomPatch, close_room, control_room, schedule_room,
-};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::waiting_room::{ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::room_settings::{
+    WaitingRoomForm, WaitingRoomPatch, close_room, control_room, schedule_room,
+};
 use marquee_texts::Texts;
 
 use super::access::OrganizerContext;
@@ -110,16 +110,16 @@ async fn apply_form(
     id: PerformanceId,
     fields: &[(String, String)],
 ) -> Result<(), Problem> {
-    let (app, caller) = (&visit.app, visit.caller.caller());
+    let context = visit.context();
     let (paused, message) = match field(fields, "action") {
-        Some("save") => return schedule_room(app, caller, id, parse_settings(fields)?).await.map(drop),
-        Some("remove") => return close_room(app, caller, id, None).await,
+        Some("save") => return schedule_room(&context, id, parse_settings(fields)?).await.map(drop),
+        Some("remove") => return close_room(&context, id, None).await,
         Some("pause") => (Some(true), None),
         Some("resume") => (Some(false), None),
         Some("message") => (None, field(fields, "message").map(str::to_owned)),
         Some(_) | None => return Err(Problem::new(kinds::INVALID_BODY)),
     };
-    control_room(app, caller, id, WaitingRoomPatch { paused, message }).await.map(drop)
+    control_room(&context, id, WaitingRoomPatch { paused, message }).await.map(drop)
 }
 
 fn parse_settings(fields: &[(String, String)]) -> Result<WaitingRoomForm, Problem> {
@@ -155,20 +155,20 @@ impl RoomPage {
 
 fn build_page(desk: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
     let (app, say) = (&desk.visit.app, &desk.say);
-    let showing = desk.load_performance(id)?;
+    let details = desk.load_performance(id)?;
     let status = publish_status(&app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled);
     let status = status.as_ref();
-    let schedule = showing.performance.schedule;
+    let schedule = details.performance.schedule;
     let opens_at_ms = status.map_or(schedule.on_sale_from_ms, |status| status.sale.opens_at_ms);
-    let when = say.format_time(schedule.starts_at_ms, &showing.zone);
+    let when = say.format_time(schedule.starts_at_ms, &details.zone);
     let rate = status.and_then(|status| status.settings.admissions_per_minute);
     // Without a mail server, nobody can confirm an e-mail address.
     let can_confirm = app.settings.cluster.mail.is_enabled();
     Ok(RoomPage {
         frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, &showing, &when),
+        trail: Breadcrumb::performance_trail(say, &details, &when),
         id: id.to_string(),
-        lead: say.with("sale-begins", "when", &say.format_time(opens_at_ms, &showing.zone).text),
+        lead: say.with("sale-begins", "when", &say.format_time(opens_at_ms, &details.zone).text),
         problem: None,
         room: status.map(|status| LiveRoom::new(desk, status)),
         rate: rate.map_or_else(String::new, |rate| rate.to_string()),
@@ -176,7 +176,7 @@ fn build_page(desk: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Pr
         require_account: status.map_or(can_confirm, |status| status.settings.require_account),
         message: status.map_or_else(String::new, |status| status.message.clone()),
         message_max: MESSAGE_CHARS_MAX,
-        others: other_performances(desk, &showing, status),
+        others: other_performances(desk, &details, status),
     })
 }
 
@@ -199,10 +199,10 @@ impl LiveRoom {
 /// Lists the room's other performances, and then the event's upcoming ones at the same venue.
 fn other_performances(
     desk: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     status: Option<&RoomStatus>,
 ) -> Vec<OtherPerformance> {
-    let (app, own) = (&desk.visit.app, &showing.performance);
+    let (app, own) = (&desk.visit.app, &details.performance);
     let shared = status.map_or_else(Vec::new, |status| status.performances.clone());
     let mut ids = shared.clone();
     {

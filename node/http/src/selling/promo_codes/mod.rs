@@ -1,23 +1,22 @@
 //! Promo and presale codes: the organizer's routes, and the lookup for buyers.
 
-mod form;
-
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
-pub use form::{PercentInput, PromoCodeForm, WaivedFees};
-use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::Reduction;
-use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode, normalize_code};
-use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
+use marquee_ledger::promo_codes::{CodeChange, CodeUsage, PromoCode};
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_services::RequestContext;
 use marquee_services::selling::hall::SeatIdPrefix;
-use marquee_services::selling::promo_codes::random_codes;
-use marquee_state::organizations::{Permission, Resource};
+use marquee_services::selling::promo_management;
+pub use marquee_services::selling::promo_management::{PercentInput, PromoCodeForm, WaivedFees};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+#[doc(hidden)]
+pub use crate::compat::seller_use_cases::{change_code, create_codes};
+use crate::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -138,14 +137,12 @@ struct VenueFilter {
     responses((status = 200, description = "The codes with their uses", body = PromoCodeListBody)),
 )]
 async fn list_codes(
-    State(app): State<App>,
+    context: RequestContext,
     Id(event): Id<EventId>,
-    caller: Caller,
     page: Pagination,
 ) -> Result<axum::Json<PromoCodeListBody>, Problem> {
-    authorize_event(&app, &caller, event)?;
     let after = page.decode_cursor::<(String, Option<VenueId>)>()?;
-    let mut list = Box::pin(app.selling.promo_codes(event, None)).await?;
+    let mut list = promo_management::list_codes(&context, event).await?;
     if let Some((text, venue)) = &after {
         list.codes.retain(|(code, _usage)| (&code.code, code.venue) > (text, *venue));
     }
@@ -171,14 +168,13 @@ async fn list_codes(
     responses((status = 201, description = "The first code, with all created ones in `codes`", body = PromoCodeBody)),
 )]
 async fn post_codes(
-    State(app): State<App>,
+    context: RequestContext,
     Id(event): Id<EventId>,
-    caller: Caller,
     key: IdempotencyKey,
     Json(form): Json<PromoCodeForm>,
 ) -> Result<(StatusCode, axum::Json<PromoCodeBody>), Problem> {
     let secret = key.derive_secret("promo codes");
-    let (first, codes) = Box::pin(create_codes(&app, &caller, event, form, (key.key(), secret))).await?;
+    let (first, codes) = promo_management::create_codes(&context, event, form, (key.key(), secret)).await?;
     Ok((
         StatusCode::CREATED,
         axum::Json(PromoCodeBody { codes, ..PromoCodeBody::new(first, CodeUsage::default()) }),
@@ -199,15 +195,14 @@ async fn post_codes(
     responses((status = 204, description = "The code was changed")),
 )]
 async fn patch_code(
-    State(app): State<App>,
+    context: RequestContext,
     Path((event, code)): Path<(String, String)>,
     Query(filter): Query<VenueFilter>,
-    caller: Caller,
     Json(patch): Json<PromoCodePatch>,
 ) -> Result<StatusCode, Problem> {
     let event = event.parse::<EventId>().map_err(|_invalid| Problem::not_found("event"))?;
     let change = CodeChange::SetActive(patch.active);
-    Box::pin(change_code(&app, &caller, event, (code.as_str(), filter.venue_id), change)).await?;
+    promo_management::change_code(&context, event, (code.as_str(), filter.venue_id), change).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -224,13 +219,13 @@ async fn patch_code(
     responses((status = 204, description = "The code was deleted")),
 )]
 async fn delete_code(
-    State(app): State<App>,
+    context: RequestContext,
     Path((event, code)): Path<(String, String)>,
     Query(filter): Query<VenueFilter>,
-    caller: Caller,
 ) -> Result<StatusCode, Problem> {
     let event = event.parse::<EventId>().map_err(|_invalid| Problem::not_found("event"))?;
-    Box::pin(change_code(&app, &caller, event, (code.as_str(), filter.venue_id), CodeChange::Delete)).await?;
+    promo_management::change_code(&context, event, (code.as_str(), filter.venue_id), CodeChange::Delete)
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -278,69 +273,6 @@ async fn look_up_code(
             .collect(),
     };
     Ok(([(header::CACHE_CONTROL, "private, no-store")], axum::Json(body)))
-}
-
-/// Validates a form and creates its codes. Random codes are derived from `secret`. Returns the first code and the
-/// texts of all.
-///
-/// # Errors
-/// If the caller may not edit the event, the form is invalid, or a code already exists.
-#[compile_once]
-pub async fn create_codes(
-    app: &App,
-    caller: &Caller,
-    event: EventId,
-    form: PromoCodeForm,
-    (key, secret): (Option<RequestKey>, [u8; 32]),
-) -> Result<(PromoCode, Vec<String>), Problem> {
-    authorize_event(app, caller, event)?;
-    let mut form = form;
-    if form.venue_id.is_none() {
-        form.venue_id = marquee_services::access::default_code_venue(&app.replica, caller.account()?, event)?;
-    }
-    let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
-    let mut definition = form.validate(app, event)?;
-    let texts = match random_count {
-        Some(count) => random_codes(&secret, &definition.code, count as usize),
-        None => vec![definition.code.clone()],
-    };
-    app.selling.create_promo_codes(key, event, definition.clone(), texts.clone()).await?;
-    definition.code = texts.first().cloned().unwrap_or_default();
-    Ok((definition, texts))
-}
-
-/// Changes the codes with a text, at one venue or at all.
-///
-/// # Errors
-/// If the caller may not edit the event, there is no such code, or a venue that may have it does not respond.
-#[compile_once]
-pub async fn change_code(
-    app: &App,
-    caller: &Caller,
-    event: EventId,
-    (text, venue): (&str, Option<VenueId>),
-    change: CodeChange,
-) -> Result<(), Problem> {
-    authorize_event(app, caller, event)?;
-    let text = normalize_code(text).ok_or_else(|| Problem::not_found("promo code"))?;
-    let mut list = app.selling.promo_codes(event, Some(text.as_str())).await?;
-    list.codes.retain(|(code, _usage)| venue.is_none() || code.venue == venue);
-    for (code, _usage) in &list.codes {
-        app.selling.change_promo_code(event, code, change).await?;
-    }
-    let may_be_missed = list.codes.iter().all(|(code, _usage)| code.is_limited())
-        && list.unreachable.iter().any(|other| venue.is_none_or(|venue| venue == *other));
-    if may_be_missed {
-        return Err(Problem::new(kinds::NOT_HOME).detail("a venue that may have the code did not respond"));
-    }
-    if list.codes.is_empty() { Err(Problem::not_found("promo code")) } else { Ok(()) }
-}
-
-fn authorize_event(app: &App, caller: &Caller, event: EventId) -> Result<(), Problem> {
-    if app.replica.catalog_cache().read().event_or_draft(event).is_none() {
-        return Err(Problem::new(kinds::UNKNOWN_EVENT));
-    }
-    app.authorize(caller, Permission::EditCatalog, Resource::Event(event)).map(drop)
 }
 
 /// Returns `percent_off`, `amount_off` and `set_price`.

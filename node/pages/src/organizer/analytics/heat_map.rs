@@ -9,6 +9,7 @@ use marquee_http::Problem;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::reports::scope::reported_performances;
 use marquee_state::catalog::entity::Performance;
 
 use super::super::access::OrganizerContext;
@@ -58,10 +59,9 @@ pub(super) async fn build_heat_map(
     hall: Option<HallId>,
 ) -> Result<Option<HeatMap>, Problem> {
     let app = &desk.visit.app;
+    let visible = reported_performances(&desk.visit.context(), desk.grant.organization, None, Some(event))?;
     let dates: Vec<Arc<Performance>> = {
-        let catalog = app.replica.catalog_cache().read();
-        let all = catalog.performances_of(event);
-        let all = all.filter(|date| date.status == PerformanceStatus::Scheduled);
+        let all = visible.iter().filter(|date| date.status == PerformanceStatus::Scheduled);
         // Performances that are not on sale yet have no data.
         let begun = all.filter(|date| date.schedule.on_sale_from_ms <= desk.say.now_ms());
         begun.filter(|date| hall.is_none_or(|hall| hall == date.hall)).cloned().collect()

@@ -22,11 +22,11 @@ use marquee_cluster::reports::sales::DayRange;
 use marquee_formats::datetime;
 use marquee_http::Problem;
 use marquee_http::extract::Query;
-use marquee_http::selling::analytics::OrganizerScope;
 use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, EventId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day};
+use marquee_services::selling::reports::scope::reported_performances;
 use marquee_state::catalog::entity::{Event, Performance};
 use sales_pace::PaceChart;
 use serde::Deserialize;
@@ -139,25 +139,25 @@ pub(super) async fn show_sales_report(
     Query(wish): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let asked = ReportRequest::from_query(&desk, &wish)?;
-    let analysis = desk.visit.app.selling.analyze_sales(&asked.performances, asked.period).await?;
-    let currency = select_currency(&analysis, &wish.currency, &asked.performances);
-    let (pace, heat) = match &asked.subject {
+    let request = ReportRequest::from_query(&desk, &wish)?;
+    let analysis = desk.visit.app.selling.analyze_sales(&request.performances, request.period).await?;
+    let currency = select_currency(&analysis, &wish.currency, &request.performances);
+    let (pace, heat) = match &request.subject {
         ReportScope::All => (None, None),
         // Omit the heat map if a hall's home node does not respond.
         ReportScope::Event(event) => {
             (None, heat_map::build_heat_map(&desk, event.id, None).await.unwrap_or_default())
         }
-        ReportScope::Performance(showing) => {
-            let hall = Some(showing.hall.id);
+        ReportScope::Performance(details) => {
+            let hall = Some(details.hall.id);
             (
-                sales_pace::build_pace_chart(&desk, showing).await?,
-                heat_map::build_heat_map(&desk, showing.event.id, hall).await?,
+                sales_pace::build_pace_chart(&desk, details).await?,
+                heat_map::build_heat_map(&desk, details.event.id, hall).await?,
             )
         }
     };
     let say = &desk.say;
-    let ReportHeader { here, title, about, trail } = ReportHeader::new(say, &asked.subject);
+    let ReportHeader { here, title, about, trail } = ReportHeader::new(say, &request.subject);
     let currencies = analysis.total.sales.keys().filter(|_| analysis.total.sales.len() > 1);
     let page = AnalyticsPage {
         frame: desk.visit.layout(NavItem::Organize),
@@ -165,12 +165,12 @@ pub(super) async fn show_sales_report(
         here,
         title,
         about,
-        subject: asked.subject.query_parameter(),
+        subject: request.subject.query_parameter(),
         periods: PRESET_PERIOD_DAYS
             .map(|days| FilterLink {
                 href: wish.build_url("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
                 name: if days == 0 { say.t("sales-always") } else { say.count("sales-days", days.into()) },
-                is_chosen: asked.days == Some(days),
+                is_chosen: request.days == Some(days),
             })
             .into(),
         currencies: currencies
@@ -183,14 +183,14 @@ pub(super) async fn show_sales_report(
         currency: wish.currency.clone(),
         from: wish.from.clone(),
         to: wish.to.clone(),
-        fault: asked.fault,
+        fault: request.fault,
         uncounted: (analysis.total.uncounted > 0)
             .then(|| say.count("sales-uncounted", analysis.total.uncounted)),
         figures: currency.map(|currency| PeriodTotals::new(say, &analysis, currency)),
         chart: currency.and_then(|currency| {
-            SalesChart::new(say, &analysis.total.sales.get(&currency)?.days, asked.span, currency)
+            SalesChart::new(say, &analysis.total.sales.get(&currency)?.days, request.span, currency)
         }),
-        events: match (&asked.subject, currency) {
+        events: match (&request.subject, currency) {
             (ReportScope::All, Some(currency)) => rows_by_event(&desk, &analysis, currency),
             _one => Vec::new(),
         },
@@ -206,22 +206,20 @@ impl ReportRequest {
     fn from_query(desk: &OrganizerContext, wish: &ReportQuery) -> Result<Self, Problem> {
         let no_id = |_wrong| Problem::not_found("page");
         let catalog = || desk.visit.app.replica.catalog_cache().read();
-        let whose = if desk.is_operator() {
-            OrganizerScope::All
-        } else {
-            OrganizerScope::Of(desk.writer.actor().account)
-        };
+        let reported =
+            |event| reported_performances(&desk.visit.context(), desk.grant.organization, None, event);
         let (subject, performances) = if !wish.performance.is_empty() {
             let id = wish.performance.parse::<PerformanceId>().map_err(no_id)?;
-            let showing = desk.load_performance(id)?;
-            let performances = vec![Arc::clone(&showing.performance)];
-            (ReportScope::Performance(Box::new(showing)), performances)
+            let details = desk.load_performance(id)?;
+            let performances = vec![Arc::clone(&details.performance)];
+            (ReportScope::Performance(Box::new(details)), performances)
         } else if !wish.event.is_empty() {
-            let event = desk.load_event(wish.event.parse::<EventId>().map_err(no_id)?)?;
-            let performances = whose.performances(&catalog(), Some(event.id));
+            let id = wish.event.parse::<EventId>().map_err(no_id)?;
+            let performances = reported(Some(id))?;
+            let event = catalog().event_or_draft(id).cloned().ok_or_else(|| Problem::not_found("event"))?;
             (ReportScope::Event(event), performances)
         } else {
-            (ReportScope::All, whose.performances_for(&desk.grant, &catalog(), None))
+            (ReportScope::All, reported(None)?)
         };
         let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
         let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
@@ -263,7 +261,7 @@ impl ReportScope {
         match self {
             Self::All => None,
             Self::Event(event) => Some(("event", event.id.to_string())),
-            Self::Performance(showing) => Some(("performance", showing.performance.id.to_string())),
+            Self::Performance(details) => Some(("performance", details.performance.id.to_string())),
         }
     }
 }
@@ -341,11 +339,11 @@ impl ReportHeader {
                 let title = event.facts.title.clone();
                 Self { here: title.clone(), title, about: String::new(), trail: vec![desk, all] }
             }
-            ReportScope::Performance(showing) => {
-                let title = showing.event.facts.title.clone();
-                let of_event = format!("/organizer/analytics?event={}", showing.event.id);
-                let when = say.format_time(showing.performance.schedule.starts_at_ms, &showing.zone).text;
-                let about = format!("{when} · {}", showing.venue.facts.name);
+            ReportScope::Performance(details) => {
+                let title = details.event.facts.title.clone();
+                let of_event = format!("/organizer/analytics?event={}", details.event.id);
+                let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone).text;
+                let about = format!("{when} · {}", details.venue.facts.name);
                 let trail = vec![desk, all, Breadcrumb::new(of_event, title.clone())];
                 Self { here: when, title, about, trail }
             }

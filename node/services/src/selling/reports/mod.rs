@@ -10,6 +10,7 @@ pub mod analysis;
 pub mod customers;
 pub mod queries;
 pub mod revenue_cache;
+pub mod scope;
 pub mod support_search;
 
 pub use marquee_cluster::reports::{MAX_SCANNED_ORDERS, order_rate, order_search, revenue};

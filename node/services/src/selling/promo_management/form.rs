@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
-use marquee_formats::datetime::parse_instant_ms;
 use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::promo_codes::{
     MAX_CODE_CHARS, MAX_CODE_CONCESSIONS, MAX_CODE_TEXT_CHARS, MAX_CODES_PER_COMMAND, PromoCode,
@@ -12,14 +11,14 @@ use marquee_ledger::promo_codes::{
 };
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, EventId, VenueId};
-use marquee_services::selling::promo_codes::RANDOM_CODE_CHARS;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFaults;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::App;
-use crate::problem::Problem;
+use crate::datetime::parse_instant_ms;
+use crate::selling::promo_codes::RANDOM_CODE_CHARS;
+use crate::{Problem, RequestContext};
 
 /// A promo code, or several random ones. Amounts are in minor units. A time without an offset is local to the venue.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -85,19 +84,21 @@ pub enum WaivedFees {
 }
 
 impl WaivedFees {
-    pub(super) const fn new(is_waived: bool) -> Self {
+    /// Converts the flag that a code stores.
+    #[must_use]
+    pub const fn new(is_waived: bool) -> Self {
         if is_waived { Self::Waived } else { Self::Charged }
     }
 }
 
 impl PromoCodeForm {
     /// Returns the definition. Its `code` is the prefix if the codes are random.
-    pub(super) fn validate(self, app: &App, event: EventId) -> Result<PromoCode, Problem> {
+    pub(super) fn validate(self, context: &RequestContext, event: EventId) -> Result<PromoCode, Problem> {
         let mut faults = FieldFaults::default();
-        let (venue, performances) = self.resolve_venue(app, event, &mut faults);
+        let (venue, performances) = self.resolve_venue(context, event, &mut faults);
         let zone = performances
             .first()
-            .map_or(TimeZone::UTC, |first| app.replica.catalog_cache().read().time_zone(first.venue));
+            .map_or(TimeZone::UTC, |first| context.replica().catalog_cache().read().time_zone(first.venue));
         let mut time =
             |pointer: &str, text: Option<&str>| faults.ok_or_record(pointer, parse_instant_ms(text?, &zone));
         let valid_from_ms = time("/valid_from", self.valid_from.as_deref());
@@ -143,14 +144,14 @@ impl PromoCodeForm {
     /// Returns the code's venue and the performances that it applies to: those still on sale, or else all.
     fn resolve_venue(
         &self,
-        app: &App,
+        context: &RequestContext,
         event: EventId,
         faults: &mut FieldFaults,
     ) -> (Option<VenueId>, Vec<Arc<Performance>>) {
         let mut performances: Vec<_> =
-            app.replica.catalog_cache().read().performances_of(event).cloned().collect();
+            context.replica().catalog_cache().read().performances_of(event).cloned().collect();
         performances.retain(|shown| self.venue_id.is_none_or(|venue| venue == shown.venue));
-        let now_ms = app.now_ms();
+        let now_ms = context.now_ms();
         let is_selling = |shown: &Arc<Performance>| shown.schedule.sold_until_ms() > now_ms;
         if performances.iter().any(is_selling) {
             performances.retain(is_selling);

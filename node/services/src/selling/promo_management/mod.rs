@@ -1,0 +1,82 @@
+//! Listing, creating and changing an event's promo codes.
+
+mod form;
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::promo_codes::{CodeChange, PromoCode, normalize_code};
+use marquee_ledger::{EventId, RequestKey, VenueId};
+use marquee_state::organizations::{Permission, Resource};
+
+use crate::selling::promo_codes::{CodeList, random_codes};
+use crate::{Problem, RequestContext, kinds};
+pub use form::{PercentInput, PromoCodeForm, WaivedFees};
+
+/// Returns an event's codes with their counters.
+///
+/// # Errors
+/// If the caller may not edit the event.
+#[compile_once]
+pub async fn list_codes(context: &RequestContext, event: EventId) -> Result<CodeList, Problem> {
+    authorize_event(context, event)?;
+    Ok(context.selling().promo_codes(event, None).await?)
+}
+
+/// Validates a form and creates its codes. Random codes are derived from `secret`. Returns the first code and the
+/// texts of all.
+///
+/// # Errors
+/// If the caller may not edit the event, the form is invalid, or a code already exists.
+#[compile_once]
+pub async fn create_codes(
+    context: &RequestContext,
+    event: EventId,
+    mut form: PromoCodeForm,
+    (key, secret): (Option<RequestKey>, [u8; 32]),
+) -> Result<(PromoCode, Vec<String>), Problem> {
+    authorize_event(context, event)?;
+    if form.venue_id.is_none() {
+        form.venue_id = crate::access::default_code_venue(context.replica(), context.account()?, event)?;
+    }
+    let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
+    let mut definition = form.validate(context, event)?;
+    let texts = match random_count {
+        Some(count) => random_codes(&secret, &definition.code, count as usize),
+        None => vec![definition.code.clone()],
+    };
+    context.selling().create_promo_codes(key, event, definition.clone(), texts.clone()).await?;
+    definition.code = texts.first().cloned().unwrap_or_default();
+    Ok((definition, texts))
+}
+
+/// Changes the codes with a text, at one venue or at all.
+///
+/// # Errors
+/// If the caller may not edit the event, there is no such code, or a venue that may have it does not respond.
+#[compile_once]
+pub async fn change_code(
+    context: &RequestContext,
+    event: EventId,
+    (text, venue): (&str, Option<VenueId>),
+    change: CodeChange,
+) -> Result<(), Problem> {
+    authorize_event(context, event)?;
+    let text = normalize_code(text).ok_or_else(|| Problem::not_found("promo code"))?;
+    let mut list = context.selling().promo_codes(event, Some(text.as_str())).await?;
+    list.codes.retain(|(code, _usage)| venue.is_none() || code.venue == venue);
+    for (code, _usage) in &list.codes {
+        context.selling().change_promo_code(event, code, change).await?;
+    }
+    let may_be_missed = list.codes.iter().all(|(code, _usage)| code.is_limited())
+        && list.unreachable.iter().any(|other| venue.is_none_or(|venue| venue == *other));
+    if may_be_missed {
+        return Err(Problem::new(kinds::NOT_HOME).detail("a venue that may have the code did not respond"));
+    }
+    if list.codes.is_empty() { Err(Problem::not_found("promo code")) } else { Ok(()) }
+}
+
+fn authorize_event(context: &RequestContext, event: EventId) -> Result<(), Problem> {
+    if context.replica().catalog_cache().read().event_or_draft(event).is_none() {
+        return Err(Problem::new(kinds::UNKNOWN_EVENT));
+    }
+    context.authorize(Permission::EditCatalog, Resource::Event(event)).map(drop)
+}

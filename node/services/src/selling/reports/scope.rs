@@ -1,0 +1,70 @@
+//! Selects the performances whose sales a caller may see.
+
+use std::sync::Arc;
+
+use marquee_ledger::{AccountId, EventId};
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
+
+use crate::{Problem, RequestContext, kinds};
+
+/// The organizers whose sales are included.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrganizerScope {
+    /// All organizers.
+    All,
+    /// Only the events owned by this account.
+    Of(AccountId),
+}
+
+impl OrganizerScope {
+    /// Returns the performances in scope, ordered by event, optionally for one event only.
+    #[must_use]
+    pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
+        let is_theirs = |owner| self == Self::All || self == Self::Of(owner);
+        if let Some(event) = event {
+            let known = catalog.event_or_draft(event).is_some_and(|event| is_theirs(event.stamp.owner));
+            return if known { catalog.performances_of(event).cloned().collect() } else { Vec::new() };
+        }
+        let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
+        events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
+    }
+
+    /// Returns the [`performances`](Self::performances) in scope that the caller's venue limit allows.
+    #[must_use]
+    pub fn performances_for(
+        self,
+        grant: &Grant,
+        catalog: &CatalogIndex,
+        event: Option<EventId>,
+    ) -> Vec<Arc<Performance>> {
+        let mut performances = self.performances(catalog, event);
+        performances.retain(|shown| grant.is_within_venue_limit(catalog, Resource::Performance(shown.id)));
+        performances
+    }
+}
+
+/// Returns the performances that a sales report covers: those of `event`, or else of the `named` or the `acting`
+/// organization. An operator who names nothing gets all. A venue limit leaves out the other venues.
+///
+/// # Errors
+/// `unknown-event`, or `forbidden` if the caller may not view these sales.
+pub fn reported_performances(
+    context: &RequestContext,
+    acting: OrganizationId,
+    named: Option<OrganizationId>,
+    event: Option<EventId>,
+) -> Result<Vec<Arc<Performance>>, Problem> {
+    let catalog = context.replica().catalog_cache();
+    let seller =
+        event.map(|id| Resource::Event(id).organization(&catalog.read()).ok_or(kinds::UNKNOWN_EVENT));
+    let chosen = seller.transpose().map_err(Problem::new)?.or(named);
+    if named.is_some() && named != chosen {
+        return Err(Problem::forbidden("this event belongs to another organizer"));
+    }
+    let grant = context.authorize(Permission::ViewSales, Resource::AnyVenueOf(chosen.unwrap_or(acting)))?;
+    let is_all = chosen.is_none() && grant.is_operator();
+    let scope = if is_all { OrganizerScope::All } else { OrganizerScope::Of(grant.organization.owner()) };
+    Ok(scope.performances_for(&grant, &catalog.read(), event))
+}
