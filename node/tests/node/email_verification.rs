@@ -31,6 +31,12 @@ pub(crate) async fn verify_email(browser: &mut Browser<'_>, path: &str) -> TestR
     browser.submit(&asked, VERIFY_PATH, &[("token", token)]).await
 }
 
+/// Confirms the e-mail address of a new account.
+pub(crate) async fn confirm_email(show: &SalesFixture, catcher: &MailCatcher, email: &str) {
+    let link = first_link(&wait_for_email(catcher, email, "Confirm your address").await);
+    assert_eq!(verify_email(&mut sign_in_browser(show, email).await, &link).await.status, 303);
+}
+
 async fn get_account(show: &SalesFixture, bearer: &str) -> Value {
     show.get(ACCOUNT_PATH, &[("authorization", bearer)]).await.json()
 }
@@ -132,6 +138,7 @@ async fn guest_bookings_join_the_account_that_verifies_the_email() {
 async fn email_change_is_confirmed_at_the_new_address_and_reverted_from_the_old() {
     let (show, catcher) = start_with_mail().await;
     let thief = show.sign_up("ann@example.com", "Ann Archer").await;
+    confirm_email(&show, &catcher, "ann@example.com").await;
     let asks = [("authorization", &*thief), ("if-match", "*")];
     let change = json!({"email": "eve@example.org", "current_password": PASSWORD});
     let asked = show.send("PATCH", ACCOUNT_PATH, &asks, &change).await;
@@ -219,5 +226,18 @@ async fn sign_in_alert_is_sent_once_per_device_and_not_after_sign_up() {
     };
     tokio::time::timeout(Duration::from_secs(30), last).await.unwrap();
     assert_eq!(count_emails(&catcher, SUBJECT), 3, "{:?}", catcher.messages());
+    show.close().await;
+}
+
+#[tokio::test]
+async fn unconfirmed_email_address_is_free_as_soon_as_the_account_leaves_it() {
+    let (show, catcher) = start_with_mail().await;
+    let stranger = show.sign_up("ann@example.com", "Eve").await;
+    let change = json!({"email": "eve@example.org", "current_password": PASSWORD});
+    show.send("PATCH", ACCOUNT_PATH, &[("authorization", &stranger), ("if-match", "*")], &change).await;
+    let link = first_link(&wait_for_email(&catcher, "eve@example.org", "Confirm your address").await);
+    assert_eq!(verify_email(&mut sign_in_browser(&show, "ann@example.com").await, &link).await.status, 303);
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    assert_eq!(get_account(&show, &ann).await["name"], "Ann");
     show.close().await;
 }

@@ -3,15 +3,19 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use marquee_config::Settings;
+use marquee_config::{RateLimit, Settings};
+use marquee_mail::MailCatcher;
 use marquee_node::accounts::{Role, Roles, SessionId};
+use marquee_services::accounts::second_factor::ChangeRequest;
+use marquee_state::accounts::Password;
 use marquee_state::accounts::second_factor::TotpSecret;
 use marquee_state::levels;
 use serde_json::{Value, json};
 
 use crate::cluster::{self, create_and_sign_in, send_with_token};
+use crate::email_verification::confirm_email;
 use crate::pages::{Browser, body_text, field_value};
-use crate::sales_fixture::PASSWORD;
+use crate::sales_fixture::{PASSWORD, SalesFixture};
 use crate::test_cluster::{TestCluster, with_timeout};
 use crate::test_node::{TestResponse, build_request, send, with_json_body};
 use crate::transactional_email::{first_link, start_with_mail, start_with_mail_settings, wait_for_email};
@@ -89,6 +93,7 @@ async fn one_code_at_two_nodes_at_once_works_once() {
 async fn password_reset_asks_for_a_code() {
     let (show, catcher) = start_with_mail().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    confirm_email(&show, &catcher, "ann@example.com").await;
     let (code, _recovery) = enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
     wait_for_email(&catcher, "ann@example.com", "Two-factor authentication was turned on").await;
 
@@ -155,4 +160,91 @@ async fn staff_policy_withholds_roles_and_granted_roles_apply_at_once() {
     let (old, _claims) = house.app.tokens.issue(account_of(&operator), old_session, roles, now_ms);
     send_with_token(house, &old, "PUT", &path, &body).await.assert_problem(403, "staff-session-expired");
     show.close().await;
+}
+
+async fn request_reset_link(show: &SalesFixture, catcher: &MailCatcher, email: &str) -> String {
+    let mut browser = Browser::new(&show.house);
+    let form = browser.get("/forgotten-password").await;
+    browser.submit(&form, "/forgotten-password", &[("email", email)]).await;
+    first_link(&wait_for_email(catcher, email, "Choose a new password").await)
+}
+
+async fn choose_password(show: &SalesFixture, link: &str) -> TestResponse {
+    let (mut browser, (path, token)) = (Browser::new(&show.house), link.split_once("?token=").unwrap());
+    let form = browser.get(link).await;
+    browser.submit_once(&form, path, &[("token", token), ("password", "a staple of horses")]).await
+}
+
+#[tokio::test]
+async fn owner_of_the_email_address_takes_over_an_unconfirmed_account() {
+    const ACCOUNT: &str = "/v1/accounts/me";
+    const CHANGED: &str = "changed by the stranger";
+    let preferences = marquee_http::routes::NOTIFICATION_PREFERENCES.path;
+    let (show, catcher) = start_with_mail().await;
+    for (email, uses_reset) in [("ann@example.com", true), ("bob@example.com", false)] {
+        let stranger = show.sign_up(email, "Eve").await;
+        let headers = [("authorization", stranger.as_str()), ("if-match", "*")];
+        let key =
+            show.post(&format!("{TWO_FACTOR}/key"), &headers, &json!({"current_password": PASSWORD})).await;
+        key.assert_problem(409, "address-unproved");
+        let enrollment = json!({"current_password": PASSWORD, "code": "123456"});
+        show.post(TWO_FACTOR, &headers, &enrollment).await.assert_problem(409, "address-unproved");
+
+        let reset = request_reset_link(&show, &catcher, email).await;
+        let change = json!({"email": "eve@example.org", "password": CHANGED, "current_password": PASSWORD});
+        assert_eq!(show.send("PATCH", ACCOUNT, &headers, &change).await.status, 200);
+        let keep = first_link(&wait_for_email(&catcher, email, "Your e-mail address is being changed").await);
+        assert_eq!(show.send("PUT", preferences, &headers, &json!({"push": ["bookings"]})).await.status, 200);
+        // Enroll as earlier releases allowed.
+        let (app, password) = (&show.house.app, || Some(Password::new(CHANGED)));
+        let by = app.tokens.check(stranger.trim_start_matches("Bearer "), app.now_ms()).unwrap();
+        let code = app.accounts().enrollment_key(&by, password()).await.unwrap().0.code_at(app.now_ms());
+        let request = ChangeRequest { by: &by, key: None, code: Some(&code) };
+        app.accounts().enable_second_factor(request, password(), [1; 32]).await.unwrap();
+
+        let link = if uses_reset { &reset } else { &keep };
+        assert_eq!(choose_password(&show, link).await.header("location"), "/account?saved=password");
+        for link in [&reset, &keep] {
+            assert_eq!(choose_password(&show, link).await.status, 410);
+        }
+        show.get(ACCOUNT, &headers).await.assert_problem(401, "session-ended");
+        // Signing in ignores an invalid access token.
+        let session = show
+            .post("/v1/sessions", &headers, &json!({"email": email, "password": "a staple of horses"}))
+            .await;
+        let owner = format!("Bearer {}", session.json()["access_token"].as_str().unwrap());
+        let account = show.get(ACCOUNT, &[("authorization", &owner)]).await.json();
+        assert_eq!((&account["email_proved"], &account["next_email"]), (&json!(true), &Value::Null));
+        assert_eq!(show.get(preferences, &[("authorization", &owner)]).await.json()["push"], json!([]));
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn unconfirmed_operator_keeps_the_second_factor_after_a_password_reset() {
+    let (show, catcher) = start_with_mail().await;
+    let token = create_and_sign_in(&show.house, "ops@example.org", Some(Role::Operator)).await;
+    enroll(show.house.address, &format!("Bearer {token}"), cluster::PASSWORD, show.house.app.now_ms()).await;
+    let link = request_reset_link(&show, &catcher, "ops@example.org").await;
+    assert!(body_text(&choose_password(&show, &link).await).contains("action=\"/sign-in/code\""));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn customer_enrolls_without_confirmation_if_email_is_disabled() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let (_code, recovery) = enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
+    assert_eq!(recovery.len(), 10);
+    show.close().await;
+}
+
+#[test]
+fn known_browser_of_a_previous_holder_does_not_lock_out_the_owner() {
+    let sign_in = RateLimit { per_minute: 1, burst: 2 };
+    let limits = marquee_config::Limits { sign_in, ..marquee_config::Limits::default() };
+    let limiter = marquee_http::web::rate_limits::RateLimiter::new(&limits, &[]);
+    let may_try = |host: u8| limiter.start_auth_attempt("ann", [192, 0, 2, host].into(), true).is_ok();
+    assert_eq!((0..99).filter(|_guess| may_try(1)).count(), 4);
+    assert!(may_try(2));
 }

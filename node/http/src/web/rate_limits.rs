@@ -176,8 +176,10 @@ impl RateLimiter {
             return Ok(attempt);
         }
         let network = ClientNetwork::from_ip(address);
-        if is_known {
-            attempt.take_token(self.buckets(SharedLimit::SignIn), (who, None::<ClientNetwork>))?;
+        // A previous holder of the account can empty this bucket, so the other limits apply after it.
+        if is_known
+            && attempt.take_token(self.buckets(SharedLimit::SignIn), (who, None::<ClientNetwork>)).is_ok()
+        {
             return Ok(attempt);
         }
         attempt.take_token(self.buckets(SharedLimit::SignIn), (who, Some(network)))?;

@@ -9,12 +9,17 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
 use marquee_state::accounts::command::{Command, Outcome, Refusal};
 use marquee_state::accounts::{Account, Claims, EmailAddress, Password};
+use marquee_state::messages;
+use marquee_state::messages::command::ProfileChange;
+use marquee_state::messages::preferences::Preferences;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 
 use crate::accounts::signed_links::AccountLink;
-use crate::accounts::{AccountService, Error, check_email_available, load_account, unexpected_outcome};
+use crate::accounts::{
+    AccountService, Error, check_email_available, load_account, second_factor, unexpected_outcome,
+};
 use crate::messaging::email_preferences;
-use crate::messaging::queueing::queue_messages;
+use crate::messaging::queueing::{queue_messages, submit_message_command};
 
 /// The window in which repeated requests of one kind produce one e-mail.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
@@ -128,6 +133,7 @@ impl AccountService<'_> {
         let email = email_to_restore(&link, &account, self.replica.now_ms()).ok_or(Error::LinkOver)?.clone();
         password.validate_for_email(&email)?;
         let password = self.passwords.hash(password).await?;
+        self.remove_unclaimed_devices(&account).await?;
         email_preferences::before_email_change(self.replica, account.id, &account.email, &email).await;
         let command = Command::KeepAddress { account: account.id, email: email.clone(), password };
         match self.replica.submit_accounts(None, command).await? {
@@ -142,19 +148,38 @@ impl AccountService<'_> {
         }
     }
 
-    /// Marks an account's e-mail address as verified, because a link sent to it was used. A failure is only
-    /// logged.
-    pub(crate) async fn mark_email_verified(&self, account: &Account) {
+    /// Marks an account's e-mail address as verified, because a link sent to it was used.
+    pub(super) async fn mark_email_verified(&self, account: &Account) -> Result<(), Failure> {
         if account.address.is_proved {
-            return;
+            return Ok(());
         }
         let command = Command::ProveAddress { account: account.id, email: account.email.clone() };
         match self.replica.submit_accounts(None, command).await {
-            Ok(_) | Err(Failure::TooNew { .. }) => {}
-            Err(failure) => {
-                tracing::warn!(account = %account.id, %failure, "failed to mark an e-mail address as verified")
+            Ok(_) | Err(Failure::TooNew { .. }) => Ok(()),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// Removes the second factor, mobile number and SMS and push subscriptions of an unclaimed account. Call it
+    /// before the e-mail address becomes verified, so that another attempt repeats it after a failure.
+    pub(super) async fn remove_unclaimed_devices(&self, account: &Account) -> Result<(), Error> {
+        if !account.is_unclaimed() {
+            return Ok(());
+        }
+        let id = account.id;
+        if load_account(self.replica, id)?.has_second_factor {
+            second_factor::reset(self.replica, id, None).await?;
+            tracing::info!(account = %id, "removed the second factor of an unconfirmed account");
+        }
+        let profile = self.replica.snapshot()?.messages().phone_messages().profile(id)?;
+        if profile.phone.number.is_some() || !profile.preferences.wanted.is_empty() {
+            let preferences = Preferences { wanted: Default::default(), ..profile.preferences };
+            for change in [ProfileChange::RemovePhone, ProfileChange::Prefer(preferences)] {
+                submit_message_command(self.replica, messages::Command::Profile { account: id, change })
+                    .await?;
             }
         }
+        Ok(())
     }
 }
 

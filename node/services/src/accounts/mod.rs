@@ -37,7 +37,7 @@ use marquee_state::accounts::tokens::{AccessTokens, Claims, SessionId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::keys::SecretKey;
 use marquee_state::partition::Partition;
-use marquee_state::{messages, organizations, reviews, support};
+use marquee_state::{levels, messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
@@ -536,11 +536,14 @@ impl<'a> AccountService<'a> {
         let account = self.replica.snapshot()?.accounts().account(id)?;
         let account = account.filter(|account| link.was_sent_to(&account.email)).ok_or(Error::LinkOver)?;
         password.validate_for_email(&account.email)?;
+        // A stranger could invalidate every link by changing the password. Verification uses the link up instead.
+        let is_claim = account.is_unclaimed() && self.replica.group().level() >= levels::EMAIL_VERIFICATION;
         let update = UpdateAccount {
             account: id,
             version: None,
-            credential: Some(credential),
-            email: None,
+            credential: (!is_claim).then_some(credential),
+            // Setting the same e-mail address cancels a pending change.
+            email: is_claim.then(|| account.email.clone()),
             name: None,
             zip: None,
             password: Some(self.passwords.hash(password).await?),
@@ -549,7 +552,8 @@ impl<'a> AccountService<'a> {
         };
         match self.replica.submit_accounts(None, Command::Update(update)).await? {
             Ok(Outcome::Updated { .. }) => {
-                self.mark_email_verified(&account).await;
+                self.remove_unclaimed_devices(&account).await?;
+                self.mark_email_verified(&account).await?;
                 Ok(account.email)
             }
             Ok(other) => Err(unexpected_outcome(&other)),

@@ -9,7 +9,7 @@ use crate::accounts::authentication::limit_guesses;
 use crate::accounts::emails::queue_second_factor_notice;
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::quotas::Quotas;
-use crate::{Problem, RequestContext};
+use crate::{Problem, RequestContext, kinds};
 
 /// Returns the caller's account. Call it on the account's group.
 ///
@@ -86,6 +86,7 @@ pub async fn enrollment_key(
     context: &RequestContext,
     password: Option<Password>,
 ) -> Result<(TotpSecret, EmailAddress), Problem> {
+    check_may_enroll(context)?;
     limited(context, true, context.accounts().enrollment_key(context.account()?, password)).await
 }
 
@@ -100,6 +101,7 @@ pub async fn enable_second_factor(
     password: Option<Password>,
     seed: [u8; 32],
 ) -> Result<Vec<String>, Problem> {
+    check_may_enroll(context)?;
     let (accounts, request) = (context.accounts(), context.change_request(key)?);
     let codes = limited(context, true, accounts.enable_second_factor(request, password, seed)).await?;
     queue_second_factor_notice(context, context.account()?.account, SecondFactorNotice::Enabled);
@@ -156,6 +158,14 @@ pub async fn reset_second_factor(
     second_factor::reset(context.replica(), account, key).await?;
     tracing::info!(%account, by = %by.account, "operator reset two-factor authentication");
     queue_second_factor_notice(context, account, SecondFactorNotice::Disabled);
+    Ok(())
+}
+
+/// Refuses a second factor that a password reset would remove. Without e-mail, there is no such reset.
+fn check_may_enroll(context: &RequestContext) -> Result<(), Problem> {
+    if context.settings().cluster.mail.is_enabled() && own_account(context)?.is_unclaimed() {
+        return Err(Problem::new(kinds::ADDRESS_UNPROVED));
+    }
     Ok(())
 }
 

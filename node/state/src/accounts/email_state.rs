@@ -4,13 +4,14 @@
 //! An address is verified through a link sent to it. A new address replaces the current one, verified or not,
 //! once it is verified itself. An attacker with the user's session and password could do this too, so a link
 //! sent to the previous address can revert the change for [`REVERT_WINDOW_MS`]. During that time no other account
-//! can use the previous address.
+//! can use the previous address. From feature level 13, an [unclaimed](Account::is_unclaimed) account releases it at once.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::email::EmailAddress;
 use super::entity::Account;
+use super::roles::Roles;
 
 /// How long a change of e-mail address can be reverted, in milliseconds: one week.
 pub const REVERT_WINDOW_MS: u64 = 7 * 24 * 3_600_000;
@@ -47,6 +48,13 @@ impl EmailState {
 }
 
 impl Account {
+    /// Returns whether a stranger to the e-mail address may hold the account: the address is unverified, and no
+    /// operator has vouched for the account by granting it a role.
+    #[must_use]
+    pub fn is_unclaimed(&self) -> bool {
+        !self.address.is_proved && self.roles == Roles::default()
+    }
+
     /// Returns whether `folded` is this account's previous e-mail address and the period for reverting to it
     /// has ended, so that another account may use it.
     pub(crate) fn has_released_email(&self, folded: &str, now_ms: u64) -> bool {

@@ -22,6 +22,7 @@ use super::revocations::{Revocations, SessionRoles};
 use super::roles::Roles;
 use super::tables::{TableNames, Tables};
 use super::tokens::SessionId;
+use crate::levels;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
@@ -77,7 +78,7 @@ impl Part for Accounts {
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names)?;
-        let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
+        let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, level: entry.level, changes };
         step.sweep_expired_sessions()?;
         match step.apply(command) {
             Ok(outcome) => Ok(Ok(outcome)),
@@ -131,6 +132,7 @@ impl From<FatalError> for ApplyError {
 struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
+    level: Level,
     changes: &'s mut Vec<Change>,
 }
 
@@ -260,7 +262,10 @@ impl ApplyContext<'_, '_> {
         let next = before.address.next.clone().filter(is_it).ok_or(Refusal::OtherAddress)?;
         self.check_email_available(&next, Some(id))?;
         // No refusals past this point.
-        let account = before.with_new_email(next, self.now_ms);
+        let mut account = before.with_new_email(next, self.now_ms);
+        if self.level >= levels::UNCLAIMED_ACCOUNTS && before.is_unclaimed() {
+            account.address.left = None;
+        }
         self.tables.reindex_emails(&before, &account)?;
         self.save_account(account)
     }
