@@ -22,6 +22,10 @@ pub enum ExtendedCommand {
         command: MemberCommand,
         /// The acting account or API key.
         creator: AccountId,
+        /// The version of the venue's organization that authorized the creator.
+        #[stored(since = 13)]
+        #[serde(default)]
+        team_version: u64,
     },
 }
 

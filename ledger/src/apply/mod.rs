@@ -530,8 +530,8 @@ impl LedgerEntry<'_> {
 
     fn dispatch_extended(&mut self, command: &ExtendedCommand) -> ExtendedCommandResult {
         match command {
-            ExtendedCommand::WithCreator { office, command, creator } => {
-                self.enroll_with_creator(*office, command, *creator)
+            ExtendedCommand::WithCreator { office, command, creator, team_version } => {
+                self.enroll_with_creator(*office, command, *creator, *team_version)
             }
         }
     }

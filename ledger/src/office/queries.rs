@@ -28,9 +28,16 @@ impl Reader<'_> {
         self.read_office_records(office.0, |_number, member| member)
     }
 
-    /// Returns the account or API key that enrolled a member, or `None` if it was not recorded.
-    pub fn member_creator(&self, office: OfficeId, number: u64) -> Result<Option<AccountId>, FatalError> {
-        Ok(self.read_office_record(office.0, number.into())?.map(|MemberCreator(creator)| creator))
+    /// Returns the account or API key that enrolled a member, with the version of the organization that authorized
+    /// it, or `None` if they were not recorded.
+    pub fn member_creator(
+        &self,
+        office: OfficeId,
+        number: u64,
+    ) -> Result<Option<(AccountId, u64)>, FatalError> {
+        Ok(self
+            .read_office_record(office.0, number.into())?
+            .map(|MemberCreator { account, team_version }| (account, team_version)))
     }
 
     /// Returns a till's state, or the default if it was never opened.

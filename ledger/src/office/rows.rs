@@ -92,8 +92,11 @@ kinds! {
 
 /// The account or API key that enrolled an office member.
 #[derive(Stored, Deserialize)]
-#[stored(since = 13)]
-pub(crate) struct MemberCreator(pub(crate) AccountId);
+#[stored(since = 13, fields = 2)]
+pub(crate) struct MemberCreator {
+    pub(crate) account: AccountId,
+    pub(crate) team_version: u64,
+}
 
 /// Index entry for an order that has a debt or a receivable.
 #[derive(Stored, Deserialize)]

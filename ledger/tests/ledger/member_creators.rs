@@ -17,7 +17,12 @@ fn new_ledger() -> TestLedger {
 }
 
 fn with_creator(command: MemberCommand) -> ExtendedCommand {
-    ExtendedCommand::WithCreator { office: OfficeId::for_venue(VENUE), command, creator: CREATOR }
+    ExtendedCommand::WithCreator {
+        office: OfficeId::for_venue(VENUE),
+        command,
+        creator: CREATOR,
+        team_version: 3,
+    }
 }
 
 fn enroll_clerk() -> ExtendedCommand {
@@ -42,7 +47,7 @@ fn creator_moves_with_the_venue_and_is_deleted_with_the_member() {
     assert_eq!(to.apply_extended(Some(KEY), &enroll_clerk()), enrolled);
 
     let number = to.read(|ledger| ledger.members(office).unwrap()[0].number);
-    assert_eq!(to.read(|ledger| ledger.member_creator(office, number).unwrap()), Some(CREATOR));
+    assert_eq!(to.read(|ledger| ledger.member_creator(office, number).unwrap()), Some((CREATOR, 3)));
     to.apply_command(with_creator(MemberCommand::Dismiss(number)).fallback().unwrap()).unwrap();
     assert_eq!(to.read(|ledger| ledger.member_creator(office, number).unwrap()), None);
     to.audit();

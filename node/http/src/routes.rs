@@ -145,7 +145,7 @@ routes! {
     DELETE "/v1/tills/{id}/receipts/{number}/print"               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RECEIPT_PRINT_DELETE;
     POST   "/v1/checkins"                                         Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => CHECKINS;
     POST   "/v1/checkins/batch"                                   Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => CHECKINS_BATCH;
-    POST   "/v1/checkins/undo"                                    Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => CHECKINS_UNDO;
+    POST   "/v1/checkins/undo"                                    Door     Staff(EditOrders)           Usual Small Api  1 Never  NoStore Change => CHECKINS_UNDO;
     GET    "/v1/performances/{id}/door"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR;
     GET    "/v1/performances/{id}/door/names"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read   => DOOR_NAMES;
     GET    "/v1/performances/{id}/door/count"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_COUNT;
@@ -233,11 +233,17 @@ routes! {
     GET    "/v1/organizations/{id}/api-keys"                      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_API_KEYS;
     POST   "/v1/organizations/{id}/api-keys"                      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change => ORGANIZATION_API_KEYS_POST;
     DELETE "/v1/organizations/{id}/api-keys/{key}"                FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change => ORGANIZATION_API_KEY_DELETE;
+    GET    "/v1/organizations/{id}/credentials"                   FullNode Organizer(ManageTeam)       Usual Small Api  4 Never  NoStore Off    => ORGANIZATION_CREDENTIALS;
     GET    "/v1/organizations/{id}/payouts"                       FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_PAYOUTS;
     DELETE "/v1/organizations/{id}/payouts"                       FullNode Operator                    Usual Small Api  1 Never  NoStore Change => ORGANIZATION_PAYOUTS_DELETE;
     POST   "/v1/organizations/{id}/payouts/onboarding"            FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change => ORGANIZATION_ONBOARDING;
+    POST   "/v1/organizations/{id}/payouts/confirmation"          FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change => ORGANIZATION_PAYOUTS_CONFIRMATION;
+    POST   "/v1/organizations/{id}/payouts/replacement"           FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change => ORGANIZATION_PAYOUTS_REPLACEMENT;
+    GET    "/v1/organizations/{id}/shares"                        FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_SHARES;
     POST   "/v1/organizations/{id}/shares"                        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change => ORGANIZATION_SHARES_POST;
+    PUT    "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change => ORGANIZATION_SHARE_PUT;
     DELETE "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change => ORGANIZATION_SHARE_DELETE;
+    PUT    "/v1/organizations/{id}/till-consents/{venue}"         FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change => ORGANIZATION_TILL_CONSENT_PUT;
     PUT    "/v1/organizations/{id}/status"                        FullNode Operator                    Usual Small Api  1 Never  NoStore Change => ORGANIZATION_STATUS_PUT;
     PUT    "/v1/organizations/{id}/controls"                      FullNode Operator                    Usual Small Api  1 Never  NoStore Change => ORGANIZATION_CONTROLS_PUT;
     PUT    "/v1/organizations/{id}/fee"                           FullNode Operator                    Usual Small Api  1 Never  NoStore Change => ORGANIZATION_FEE_PUT;

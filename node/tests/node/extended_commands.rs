@@ -79,6 +79,8 @@ async fn extended_requests_are_forwarded_and_extensions_reach_every_node() {
         let replica = &cluster.app(node).replica;
         replica.submit_extended(None, add_endpoint(creator)).await.unwrap().unwrap();
         let creators = replica.context().query_extended(replica.id(), shard, query()).await.unwrap();
+        let creators: Vec<_> =
+            creators.iter().map(|(endpoint, origin)| (endpoint.id, origin.creator)).collect();
         assert_eq!(creators, [(ENDPOINT, Some(OWNER))], "the first creator stays");
     }
     let submitted = office.submit_extended(None, add_endpoint(OWNER)).await;

@@ -21,7 +21,7 @@ use crate::test_node::{build_request, try_send_unlogged};
 use crate::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 /// Sends a request to the sandbox, on a connected account if `account` is set.
-async fn call_gateway(
+pub(crate) async fn call_gateway(
     gateway: SocketAddr,
     method: &str,
     path: &str,

@@ -50,6 +50,7 @@ impl LedgerEntry<'_> {
         office: OfficeId,
         command: &MemberCommand,
         creator: AccountId,
+        team_version: u64,
     ) -> ExtendedCommandResult {
         if !matches!(command, MemberCommand::Enrol { .. }) {
             return Ok(Err(ExtendedRefusal::UnexpectedCreator));
@@ -58,7 +59,11 @@ impl LedgerEntry<'_> {
         if let Outcome::Office(enrolled) = &outcome
             && let OfficeOutcome::Member(number) = **enrolled
         {
-            self.tables.offices.put_record(office.0, number.into(), &MemberCreator(creator))?;
+            self.tables.offices.put_record(
+                office.0,
+                number.into(),
+                &MemberCreator { account: creator, team_version },
+            )?;
         }
         Ok(Ok(ExtendedOutcome::Base(outcome)))
     }

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use marquee_ledger::office::allotment::{
     Allotment, AllotmentGrant, AllotmentStatus, AutoAllotmentRule, Branch,
 };
+use marquee_ledger::office::member::Member;
 use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::promo_codes::PromoCode;
 use marquee_ledger::terms::{PerformanceStatus, Terms};
-use marquee_ledger::{AllotmentId, OfficeId, record};
+use marquee_ledger::{AccountId, AllotmentId, OfficeId, record};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -117,6 +118,27 @@ impl ReadQuery for AllotmentsQuery {
             news.open.push((allotment, is_wanted));
         }
         Ok(news)
+    }
+}
+
+/// Lists an office's members, each with its [creator](marquee_ledger::read::Reader::member_creator).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OfficeMembersQuery(pub OfficeId);
+
+impl ReadQuery for OfficeMembersQuery {
+    type Answer = Vec<(Member, Option<(AccountId, u64)>)>;
+
+    fn sold(&self) -> Vec<u32> {
+        if self.0.is_venue_office() { vec![self.0.venue()] } else { Vec::new() }
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let (ledger, mut members) = (state.ledger()?, Vec::new());
+        for member in ledger.members(self.0)? {
+            let creator = ledger.member_creator(self.0, member.number)?;
+            members.push((member, creator));
+        }
+        Ok(members)
     }
 }
 

@@ -62,6 +62,7 @@ macro_rules! extended_queries {
 // The names are sent between nodes of different versions and must not change.
 extended_queries! {
     EndpointCreators(super::webhooks::EndpointCreatorsQuery),
+    OfficeMembers(super::branches::OfficeMembersQuery),
 }
 
 impl ExtendedQuery {

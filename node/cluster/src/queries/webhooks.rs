@@ -1,7 +1,7 @@
 //! Webhook queries, answered by the leader of the account's shard.
 
 use marquee_ledger::AccountId;
-use marquee_state::webhooks::{EndpointId, WebhookEventType, WebhookEventTypes};
+use marquee_state::webhooks::{Endpoint, EndpointExtension, WebhookEventType, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -27,12 +27,12 @@ impl ReadQuery for SubscribedEventsQuery {
     }
 }
 
-/// Lists an account's webhook endpoints, oldest first, each with its creator if that is known.
+/// Lists an account's webhook endpoints, oldest first, each with the record of its creator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct EndpointCreatorsQuery(pub AccountId);
 
 impl ReadQuery for EndpointCreatorsQuery {
-    type Answer = Vec<(EndpointId, Option<AccountId>)>;
+    type Answer = Vec<(Endpoint, EndpointExtension)>;
 
     fn shards(&self) -> Vec<u32> {
         vec![self.0.partition()]
@@ -42,7 +42,10 @@ impl ReadQuery for EndpointCreatorsQuery {
         let webhooks = state.webhooks();
         let endpoints = webhooks.endpoints(self.0)?.into_iter();
         endpoints
-            .map(|endpoint| Ok((endpoint.id, webhooks.extension(self.0, endpoint.id)?.creator)))
+            .map(|endpoint| {
+                let extension = webhooks.extension(self.0, endpoint.id)?;
+                Ok((endpoint, extension))
+            })
             .collect()
     }
 }

@@ -16,10 +16,12 @@ use marquee_ledger::hall_schedule::HallSchedule;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
+use marquee_services::organizations::shares;
 use marquee_state::catalog::entity::{EventDetails, PriceCategory, Schedule};
 use marquee_state::catalog::seat_map::SeatColumns;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::catalog::{EntityKind, SeatMap};
+use marquee_state::organizations::{OrganizationId, VenueShare, share_terms};
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 use marquee_state::sanitize::normalize_to_ascii;
 
@@ -586,7 +588,7 @@ impl<'k> ImportBuilder<'k> {
         let index = self.checked.performances.len();
         if let Some(at_ms) = at_ms {
             let until_ms = at_ms + self.checked.events[wanted.event].facts.length_ms();
-            if !wanted.terms.shares_hall
+            if !self.check_share_terms(&wanted, [&key, &made_key], at_ms, &mut faults)
                 && let Some(other) = self.find_hall_conflict(&wanted, &[&key, &made_key], at_ms, until_ms)
             {
                 faults.add("/starts_at", other);
@@ -666,6 +668,30 @@ impl<'k> ImportBuilder<'k> {
         };
         let other = QuotedText(&other);
         Some(format!("the hall is in use by {other} at that time: choose another time, or set shares_hall"))
+    }
+
+    /// Checks a performance against the terms of a shared venue, and returns whether it may overlap others.
+    fn check_share_terms(
+        &self,
+        wanted: &ParsedPerformance,
+        keys: [&Option<String>; 2],
+        at_ms: u64,
+        faults: &mut FieldFaults,
+    ) -> bool {
+        let (catalog, owner) = (self.reader.replica.catalog_cache().read(), self.reader.owner);
+        let Some(hall) = self.checked.halls[wanted.hall].known.and_then(|id| catalog.hall(id)) else {
+            return wanted.terms.shares_hall;
+        };
+        let terms =
+            share_terms(&catalog, VenueShare { venue: hall.venue, guest: OrganizationId::from_owner(owner) });
+        let keyed = keys
+            .into_iter()
+            .flatten()
+            .find_map(|key| catalog.id_by_external_key(owner, EntityKind::Performance, key));
+        let before = wanted.id.or(keyed.map(PerformanceId)).and_then(|id| catalog.performance_or_draft(id));
+        shares::check_start(terms, before.map(AsRef::as_ref), at_ms, wanted.terms.shares_hall, faults);
+        wanted.terms.shares_hall
+            && (terms.allows_overlap || before.is_none_or(|before| before.schedule.starts_at_ms == at_ms))
     }
 
     /// Returns the validated contents of the file.

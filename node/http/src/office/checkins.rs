@@ -10,6 +10,7 @@ use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::door::{Denial, Scan, ScanResult, ScanUndo, Visitors};
 use marquee_ledger::office::till::DoorNote;
 use marquee_ledger::{BookingNumber, OfficeId, Order, PerformanceId, Refusal, TicketId};
+use marquee_services::RequestContext;
 use marquee_services::office::{door, read_ledger, staff};
 use marquee_services::selling::SalesError;
 use marquee_services::selling::codes::TicketClaims;
@@ -305,7 +306,8 @@ async fn check_in_batch(
 /// Undo a scan
 ///
 /// The scan no longer counts, but stays in the ticket's history with the caller's name. A ticket without other
-/// entries is unused again. Staff can undo their own scans; the organizer can undo any.
+/// entries is unused again. Staff can undo their own scans; members of the venue's organization who may edit
+/// orders can undo any.
 #[utoipa::path(
     post, path = routes::CHECKINS_UNDO.path, tag = "box office", request_body = UndoScanForm,
     responses((status = 200, description = "The performance's attendance without the scan", body = AttendanceBody)),
@@ -313,15 +315,20 @@ async fn check_in_batch(
 async fn undo_check_in(
     State(app): State<App>,
     who: StaffCredentials,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<UndoScanForm>,
 ) -> Result<axum::Json<AttendanceBody>, Problem> {
     let claimed = claimed_ticket_id(form.code.as_deref(), form.ticket_id)
         .ok_or_else(|| Problem::invalid("/code", "specify a ticket's \"code\" or \"ticket_id\""))?;
     let office = OfficeId::for_venue(claimed.partition());
-    let worker = who.authorize(&app, office, StaffPermission::Scanning)?;
+    let worker = if door::may_undo_any_scan(&context, office) {
+        None
+    } else {
+        Some(who.authorize(&app, office, StaffPermission::Scanning)?)
+    };
     // Otherwise a clerk could turn any used ticket into an unused one and return it.
-    if form.key.is_none() && worker.duty.is_some() {
+    if form.key.is_none() && worker.is_some() {
         return Err(Problem::forbidden(
             "send the \"key\" of your own scan; only the venue's organizer can undo other scans",
         ));
@@ -329,9 +336,15 @@ async fn undo_check_in(
     let TicketClaims { ticket, performance, .. } =
         verified_claims(&app, office, form.code.as_deref(), form.ticket_id)?
             .map_err(|_denial| Problem::not_found("ticket"))?;
-    let scan = form.key.map(|key| scan_idempotency_key(&worker.name, &key));
-    let undo = ScanUndo { ticket, performance, key: scan, by: worker.name };
-    Ok(axum::Json(door::undo_scan(&app.replica, key.key(), undo).await?.count.into()))
+    let scan_by = |name: &str| form.key.as_ref().map(|key| scan_idempotency_key(name, key));
+    let result = if let Some(worker) = worker {
+        let undo = ScanUndo { ticket, performance, key: scan_by(&worker.name), by: worker.name };
+        door::undo_scan(&app.replica, key.key(), undo).await?
+    } else {
+        let scan = scan_by(&context.account()?.account.to_string());
+        door::undo_any_scan(&context, key.key(), ticket, performance, scan).await?
+    };
+    Ok(axum::Json(result.count.into()))
 }
 
 /// Decides a batch of scans. Scans of one ticket run in order; different tickets run concurrently.

@@ -7,9 +7,10 @@ use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
-use marquee_services::accounts;
 use marquee_services::office::staff::MemberKey;
-use marquee_services::office::{members, read_ledger, staff};
+use marquee_services::office::{members, staff};
+use marquee_services::organizations::credentials::{Creators, CredentialCreator};
+use marquee_services::{RequestContext, accounts};
 use marquee_state::accounts::passwords::Password;
 use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
@@ -89,6 +90,8 @@ struct MemberBody {
     permissions: Vec<&'static str>,
     /// Whether the member's setup code is still unused.
     is_invited: bool,
+    /// The creator; null if unknown.
+    created_by: Option<CredentialCreator>,
     /// Returned only once, when a scanner or reseller is added.
     #[serde(skip_serializing_if = "Option::is_none")]
     setup: Option<DeviceSetupCode>,
@@ -173,12 +176,13 @@ fn parse_permissions(names: &[String]) -> Result<ClerkPermissions, Problem> {
     responses((status = 200, description = "All members", body = PagedList<MemberBody>)),
 )]
 async fn list_members(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<axum::Json<PagedList<MemberBody>>, Problem> {
-    require_manager(&app, &caller, id)?;
-    let items = read_ledger(&app.replica, |ledger| ledger.members(id))?.into_iter().map(|member| {
+    let members = members::list(&context, id)?;
+    let ids = members.iter().filter_map(|(_member, creator)| *creator).collect();
+    let creators = Creators::load(context.replica(), ids).await;
+    let items = members.into_iter().map(|(member, creator)| {
         let permissions = permission_names(Some(&member.duty), member.permissions);
         let (duty, gate, may_search) = describe_role(member.duty);
         MemberBody {
@@ -189,6 +193,7 @@ async fn list_members(
             may_search,
             permissions,
             is_invited: member.invitation.is_some(),
+            created_by: creators.get(creator),
             setup: None,
         }
     });
@@ -206,6 +211,7 @@ async fn list_members(
 async fn add_member(
     State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
+    context: RequestContext,
     caller: Caller,
     key: IdempotencyKey,
     Json(form): Json<MemberForm>,
@@ -227,9 +233,8 @@ async fn add_member(
         }
         MemberRole::Reseller => (OfficeRole::Reseller, Some(guest_tokens::new_secret(&key))),
     };
-    let number =
-        members::add(&app.replica, key.key(), office, name.clone(), duty.clone(), permissions, secret)
-            .await?;
+    let (number, creator) =
+        members::enroll(&context, key.key(), office, name.clone(), duty.clone(), permissions, secret).await?;
     let setup = secret
         .map(|secret| build_setup_code(&app, MemberKey { office, member: number, secret }))
         .transpose()?;
@@ -245,6 +250,7 @@ async fn add_member(
             may_search,
             permissions,
             is_invited: setup.is_some(),
+            created_by: Creators::load_one(&app.replica, creator).await,
             setup,
         }),
     ))

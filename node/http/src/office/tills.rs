@@ -10,6 +10,7 @@ use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
 use marquee_services::office::read_ledger;
 use marquee_services::office::tills::{self, Clerk};
+use marquee_services::organizations::shares::withheld_permissions;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -24,7 +25,7 @@ use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::{validate_contact, validate_line};
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
-use crate::{App, Problem, routes, selling::guest_tokens};
+use crate::{App, Problem, kinds, routes, selling::guest_tokens};
 
 /// Maximum number of queued print jobs reported.
 const LISTED_PRINT_JOBS_MAX: usize = 100;
@@ -276,13 +277,26 @@ impl TillContext {
         let Self { app, till, clerk, key, texts } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
         let (devices, language) = (configured_devices(&app, till), texts.language().tag());
-        let number =
-            tills::submit_operation(&app.replica, key.key(), till, clerk, operation, devices, language)
-                .await
-                .map_err(|not_done| match &shop {
-                    Some(shop) => shop.error_to_problem(not_done),
-                    None => not_done.into(),
-                })?;
+        let result = tills::submit_operation(
+            &app.replica,
+            key.key(),
+            till,
+            clerk,
+            operation.clone(),
+            devices,
+            language,
+        )
+        .await;
+        let result = result.map_err(|error| match &shop {
+            Some(shop) => shop.error_to_problem(error),
+            None => error.into(),
+        });
+        if result.as_ref().is_err_and(|problem| problem.code() == "permission-required")
+            && !withheld_permissions(&app.replica, till.office(), &operation)?.is_empty()
+        {
+            return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
+        }
+        let number = result?;
         app.devices.wake_workers();
         Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load_with_booking(&app, till, number, texts)?)))
     }
@@ -361,6 +375,8 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 /// Returning a sale of the till's current session needs the permission `void`, and any other return needs `refund`, as
 /// does `is_exchange`.
 /// Tickets that were used for entry also need `return_used`. The tender `free` needs `comp`.
+///
+/// For the event of a guest organization, comps and returns of orders that were not paid at a till need its consent.
 #[utoipa::path(
     post, operation_id = "trade", path = routes::TILL_TRADES.path, tag = "box office", request_body = TransactionForm,
     params(("id" = String, Path, description = "The till's id")),

@@ -5,6 +5,7 @@ use jiff::Timestamp;
 use marquee_ledger::VenueId;
 use marquee_services::organizations::Error;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
+use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::use_cases;
 use marquee_state::organizations::{ApiKey, Edit, Permission, Refusal};
 use serde::{Deserialize, Serialize};
@@ -57,6 +58,8 @@ struct ApiKeyBody {
     venues: Vec<String>,
     /// Creation time.
     created_at: String,
+    /// The creator; null if unknown.
+    created_by: Option<CredentialCreator>,
     /// When the key stops working.
     expires_at: Option<String>,
     /// The last use, updated at most once an hour.
@@ -66,8 +69,8 @@ struct ApiKeyBody {
     key: Option<String>,
 }
 
-impl From<&ApiKey> for ApiKeyBody {
-    fn from(key: &ApiKey) -> Self {
+impl ApiKeyBody {
+    fn new(key: &ApiKey, created_by: Option<CredentialCreator>) -> Self {
         Self {
             id: format_id(key.id),
             name: key.name.clone(),
@@ -76,6 +79,7 @@ impl From<&ApiKey> for ApiKeyBody {
             created_at: format_timestamp(key.created_ms),
             expires_at: key.expires_ms.map(format_timestamp),
             last_used_at: key.last_used_ms.map(format_timestamp),
+            created_by,
             key: None,
         }
     }
@@ -89,7 +93,9 @@ impl From<&ApiKey> for ApiKeyBody {
 )]
 async fn list_api_keys(request: OrganizationRequest) -> Result<axum::Json<PagedList<ApiKeyBody>>, Problem> {
     let record = use_cases::load(&request.context, request.record.id, Permission::ManageTeam).await?;
-    Ok(axum::Json(PagedList::new(record.api_keys.iter().map(ApiKeyBody::from).collect(), None::<()>)))
+    let mut creators = api_key_creators(request.context.replica(), record.id).await;
+    let items = record.api_keys.iter().map(|key| ApiKeyBody::new(key, creators.remove(&key.id)));
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
 }
 
 /// Create an API key
@@ -117,7 +123,11 @@ async fn create_api_key(
     };
     let (created, text) =
         use_cases::create_api_key(&request.context, key.key(), request.record.id, new).await?;
-    Ok((StatusCode::CREATED, axum::Json(ApiKeyBody { key: Some(text), ..ApiKeyBody::from(&created) })))
+    let creator = api_key_creators(request.context.replica(), request.record.id).await.remove(&created.id);
+    Ok((
+        StatusCode::CREATED,
+        axum::Json(ApiKeyBody { key: Some(text), ..ApiKeyBody::new(&created, creator) }),
+    ))
 }
 
 /// Revoke an API key

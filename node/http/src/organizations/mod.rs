@@ -3,8 +3,10 @@
 mod api_keys;
 mod compat;
 mod controls;
+mod credentials;
 mod logo;
 pub mod payouts;
+mod shares;
 pub mod team;
 
 use std::collections::BTreeMap;
@@ -43,8 +45,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ORGANIZATION, routes!(read_organization))
         .api_route(&routes::ORGANIZATION_PATCH, routes!(update_organization))
         .api_route(&routes::ORGANIZATION_POLICY_PUT, routes!(set_security_policy))
-        .api_route(&routes::ORGANIZATION_SHARES_POST, routes!(share_venue))
-        .api_route(&routes::ORGANIZATION_SHARE_DELETE, routes!(unshare_venue))
         .api_route(&routes::ORGANIZATION_STATUS_PUT, routes!(set_organization_status))
         .api_route(&routes::ORGANIZATION_FEE_PUT, routes!(set_organization_fee))
         .api_route(&routes::ORGANIZATION_FEE_DELETE, routes!(reset_organization_fee))
@@ -53,6 +53,8 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(team::router(app))
         .merge(api_keys::router(app))
         .merge(payouts::router(app))
+        .merge(shares::router(app))
+        .merge(credentials::router(app))
 }
 
 /// An API request about the organization in its path.
@@ -396,43 +398,6 @@ async fn set_security_policy(
     let session_max_ms = form.session_max_minutes.map(|minutes| minutes.saturating_mul(60_000));
     let policy = SecurityPolicy { requires_second_factor: form.requires_second_factor, session_max_ms };
     request.change_and_show(None, Edit::Policy(policy)).await
-}
-
-/// Share a venue with another organization
-///
-/// The other organization can then schedule its own events in the venue's halls.
-#[utoipa::path(
-    post, path = routes::ORGANIZATION_SHARES_POST.path, tag = "organizing", request_body = ShareBody,
-    params(("id" = String, Path, description = "The organization that owns the venue")),
-    responses((status = 200, description = "The organization with its shares", body = OrganizationBody)),
-)]
-async fn share_venue(
-    request: OrganizationRequest,
-    key: IdempotencyKey,
-    Json(form): Json<ShareBody>,
-) -> OrganizationResult {
-    let share = VenueShare { venue: form.venue_id, guest: form.organization_id };
-    request.change_and_show(key.key(), Edit::Share(share)).await
-}
-
-/// Stop sharing a venue
-///
-/// Performances that are already scheduled stay on sale.
-#[utoipa::path(
-    delete, path = routes::ORGANIZATION_SHARE_DELETE.path, tag = "organizing",
-    params(
-        ("id" = String, Path, description = "The organization that owns the venue"),
-        ("venue" = String, Path, description = "The venue"),
-        ("guest" = String, Path, description = "The other organization"),
-    ),
-    responses((status = 204, description = "The venue is not shared with the other organization")),
-)]
-async fn unshare_venue(request: OrganizationRequest) -> Result<StatusCode, Problem> {
-    let venue = request.parameter("venue").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE))?;
-    let guest =
-        request.parameter("guest").parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_ORGANIZATION))?;
-    request.apply(None, Edit::Unshare(VenueShare { venue, guest })).await?;
-    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Approve, decline, suspend or reinstate an organization

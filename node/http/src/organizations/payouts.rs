@@ -1,8 +1,9 @@
 //! Routes for an organization's own account at the payment gateway.
 
 use axum::http::StatusCode;
-use marquee_services::organizations::payouts;
+use marquee_services::organizations::credentials::{Creators, CredentialCreator};
 pub use marquee_services::organizations::payouts::PayoutStatus;
+use marquee_services::organizations::{payouts, record_or_implicit};
 use marquee_state::organizations::Edit;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -19,6 +20,8 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::ORGANIZATION_PAYOUTS, routes!(read_payouts))
         .api_route(&routes::ORGANIZATION_PAYOUTS_DELETE, routes!(disconnect_payouts))
         .api_route(&routes::ORGANIZATION_ONBOARDING, routes!(start_payout_onboarding))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_CONFIRMATION, routes!(confirm_payout_account))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_REPLACEMENT, routes!(replace_payout_account))
 }
 
 /// An organization's account at the payment gateway.
@@ -30,6 +33,12 @@ struct PayoutsBody {
     status: &'static str,
     /// The gateway's id for the account.
     account: Option<String>,
+    /// The member who connected the account; null if unknown.
+    created_by: Option<CredentialCreator>,
+    /// Whether someone who set up the account no longer manages payouts, so an owner should confirm or replace it.
+    needs_confirmation: bool,
+    /// The gateway's id for the account that takes over once its onboarding is complete.
+    replacement: Option<String>,
 }
 
 /// A link to the payment gateway's onboarding page.
@@ -50,9 +59,17 @@ struct OnboardingBody {
 )]
 async fn read_payouts(request: OrganizationRequest) -> Result<axum::Json<PayoutsBody>, Problem> {
     let status = payouts::check_payouts(&request.context, request.record.id).await?.name();
-    let account =
-        payouts::payout_account(request.context.node(), &request.record).map(|payout| payout.account.clone());
-    Ok(axum::Json(PayoutsBody { status, account }))
+    let (node, id) = (request.context.node(), request.record.id);
+    let record = record_or_implicit(&node.replica().catalog_cache().read(), id);
+    let origin = payouts::payout_origin(node, id);
+    let created_by = Creators::load_one(node.replica(), origin.creator).await;
+    Ok(axum::Json(PayoutsBody {
+        status,
+        account: payouts::payout_account(node, &record).map(|payout| payout.account.clone()),
+        created_by,
+        needs_confirmation: origin.needs_confirmation(&record),
+        replacement: origin.replacement.map(|(payout, _owner)| payout.account),
+    }))
 }
 
 /// Start or resume payout onboarding
@@ -70,6 +87,41 @@ async fn start_payout_onboarding(
 ) -> Result<axum::Json<OnboardingBody>, Problem> {
     let return_url = storefront_url + routes::ORGANIZER_PAYOUTS.path;
     let url = payouts::start_onboarding(&request.context, key.key(), request.record.id, &return_url).await?;
+    Ok(axum::Json(OnboardingBody { url }))
+}
+
+/// Confirm the payout account
+///
+/// An owner confirms that the account belongs to the organization. This also cancels an unfinished replacement.
+#[utoipa::path(
+    post, path = routes::ORGANIZATION_PAYOUTS_CONFIRMATION.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 204, description = "The account is confirmed")),
+)]
+async fn confirm_payout_account(
+    request: OrganizationRequest,
+    key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    payouts::confirm_account(&request.context, key.key(), request.record.id).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Replace the payout account
+///
+/// An owner starts or resumes the onboarding of another account. The current one stays in use until a read of the
+/// payouts finds the new one ready.
+#[utoipa::path(
+    post, path = routes::ORGANIZATION_PAYOUTS_REPLACEMENT.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The link to the gateway's page", body = OnboardingBody)),
+)]
+async fn replace_payout_account(
+    request: OrganizationRequest,
+    StorefrontUrl(storefront_url): StorefrontUrl,
+    key: IdempotencyKey,
+) -> Result<axum::Json<OnboardingBody>, Problem> {
+    let return_url = storefront_url + routes::ORGANIZER_PAYOUTS.path;
+    let url = payouts::start_replacement(&request.context, key.key(), request.record.id, &return_url).await?;
     Ok(axum::Json(OnboardingBody { url }))
 }
 

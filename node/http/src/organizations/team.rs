@@ -6,7 +6,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{AccountId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::Error;
-use marquee_services::organizations::use_cases;
+use marquee_services::organizations::{team, use_cases};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal};
@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{IdempotencyKey, Json, PagedList};
+use crate::extract::{IdempotencyKey, Json, PagedList, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -43,6 +43,14 @@ struct MembershipForm {
     /// The only venues that the role applies to. Defaults to the whole organization.
     #[schema(value_type = Option<Vec<String>>)]
     venues: Option<Vec<VenueId>>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RevocationQuery {
+    /// For owners: also revoke the API keys, devices and webhooks that the member created and could no longer create.
+    /// Clerk passwords and unused setup codes always end.
+    revoke_credentials: Option<bool>,
 }
 
 /// Details of a new invitation.
@@ -174,16 +182,16 @@ async fn list_team_members(
     params(
         ("id" = String, Path, description = "The organization"),
         ("member" = String, Path, description = "The member's account, or `me`"),
+        RevocationQuery,
     ),
     responses((status = 204, description = "The member has the role")),
 )]
 async fn set_team_member_role(
     request: OrganizationRequest,
+    Query(query): Query<RevocationQuery>,
     Json(form): Json<MembershipForm>,
 ) -> Result<StatusCode, Problem> {
-    let edit = Edit::SetMembership(member_in_path(&request)?, parse_membership(&form.role, form.venues)?);
-    request.apply(None, edit).await?;
-    Ok(StatusCode::NO_CONTENT)
+    set_access(&request, Some(parse_membership(&form.role, form.venues)?), &query).await
 }
 
 /// Remove a member, or leave an organization
@@ -194,12 +202,24 @@ async fn set_team_member_role(
     params(
         ("id" = String, Path, description = "The organization"),
         ("member" = String, Path, description = "The member's account, or `me`"),
+        RevocationQuery,
     ),
     responses((status = 204, description = "The member was removed")),
 )]
-async fn remove_team_member(request: OrganizationRequest) -> Result<StatusCode, Problem> {
-    let member = member_in_path(&request)?;
-    request.apply(None, Edit::RemoveMember(member)).await?;
+async fn remove_team_member(
+    request: OrganizationRequest,
+    Query(query): Query<RevocationQuery>,
+) -> Result<StatusCode, Problem> {
+    set_access(&request, None, &query).await
+}
+
+async fn set_access(
+    request: &OrganizationRequest,
+    access: Option<Membership>,
+    query: &RevocationQuery,
+) -> Result<StatusCode, Problem> {
+    let (member, revokes) = (member_in_path(request)?, query.revoke_credentials == Some(true));
+    team::set_access(&request.context, None, request.record.id, member, access, revokes).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

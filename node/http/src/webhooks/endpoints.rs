@@ -1,20 +1,20 @@
 //! Organizers' webhook endpoints. They are stored in the organization's shard, so the leader of that
 //! shard's Raft group handles these requests.
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
-use marquee_config::AllowedEndpoints;
-use marquee_services::webhooks::{EndpointPatch, Error, WebhookEndpoints};
+use marquee_services::RequestContext;
+use marquee_services::organizations::credentials::CredentialCreator;
+use marquee_services::webhooks::WebhookEndpoints;
+use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
+pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id, parse_event_types};
 use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
-use marquee_state::sanitize::strip_invisible;
-use marquee_state::webhooks::command::URL_BYTES_MAX;
 use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryCursor, DeliveryId, DeliveryStatus as Fate, Endpoint, EndpointId,
-    EndpointStatus, Refusal, Secret, WebhookEventType, WebhookEventTypes,
+    Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, Secret, WebhookEventType,
 };
-use marquee_webhooks::{DestinationPolicy, format_secret};
+use marquee_webhooks::format_secret;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -23,7 +23,7 @@ use crate::extract::{Access, Caller, IdempotencyKey, Json, PagedList, Pagination
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -90,6 +90,8 @@ pub(crate) struct EndpointBody {
     status: &'static str,
     /// Creation time.
     added_at: String,
+    /// The creator; null if unknown.
+    created_by: Option<CredentialCreator>,
     /// The signing secret. Returned only when it is created or rotated.
     #[serde(skip_serializing_if = "Option::is_none")]
     secret: Option<String>,
@@ -148,15 +150,22 @@ impl From<Endpoint> for EndpointBody {
             },
             added_at: format_timestamp(endpoint.added_ms),
             url: endpoint.url,
+            created_by: None,
             secret: None,
         }
     }
 }
 
+impl From<AttributedEndpoint> for EndpointBody {
+    fn from((endpoint, created_by): AttributedEndpoint) -> Self {
+        Self { created_by, ..endpoint.into() }
+    }
+}
+
 impl EndpointBody {
-    fn with_secret(endpoint: Endpoint) -> Self {
+    fn with_secret((endpoint, created_by): AttributedEndpoint) -> Self {
         let secret = Some(format_secret(&endpoint.secret.0));
-        Self { secret, ..endpoint.into() }
+        Self { secret, created_by, ..endpoint.into() }
     }
 }
 
@@ -184,16 +193,6 @@ impl From<Delivery> for DeliveryBody {
     }
 }
 
-/// Returns the network destinations that the configuration allows, or `None` if webhooks are disabled.
-#[must_use]
-pub const fn allowed_destinations(receivers: AllowedEndpoints) -> Option<DestinationPolicy> {
-    match receivers {
-        AllowedEndpoints::Public => Some(DestinationPolicy::Public),
-        AllowedEndpoints::Any => Some(DestinationPolicy::Any),
-        AllowedEndpoints::None => None,
-    }
-}
-
 /// Returns the webhook service for an organizer's own organization.
 ///
 /// # Errors
@@ -208,37 +207,13 @@ pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEn
 /// # Errors
 /// `not-found` if webhooks are disabled.
 pub fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookEndpoints<'a>, Problem> {
-    if allowed_destinations(app.settings.cluster.webhooks.receivers).is_none() {
-        return Err(Problem::new(kinds::NOT_FOUND).detail("webhooks are disabled in the configuration"));
-    }
+    use_cases::require_enabled(app)?;
     Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
 }
 
-/// Validates and normalizes an endpoint URL.
-///
-/// # Errors
-/// `invalid` if the URL is malformed or not allowed.
+#[doc(hidden)]
 pub fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
-    let url = strip_invisible(url).trim().to_owned();
-    if url.len() > URL_BYTES_MAX {
-        return Err(Problem::invalid("/url", &format!("must have at most {URL_BYTES_MAX} characters")));
-    }
-    let reach =
-        allowed_destinations(app.settings.cluster.webhooks.receivers).unwrap_or(DestinationPolicy::Public);
-    marquee_webhooks::check_url(&url, reach).map_err(|unfit| Problem::invalid("/url", &unfit.to_string()))?;
-    Ok(url)
-}
-
-/// Parses a list of event type names.
-///
-/// # Errors
-/// `invalid` if the list is empty or contains an unknown name.
-pub fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem> {
-    let known = WebhookEventType::ALL.map(WebhookEventType::as_str).join(", ");
-    let kinds: Option<WebhookEventTypes> =
-        words.iter().map(|word| WebhookEventType::from_name(word)).collect();
-    let kinds = kinds.filter(|kinds| !kinds.is_empty() && words.len() <= WebhookEventType::ALL.len());
-    kinds.ok_or_else(|| Problem::invalid("/kinds", &format!("must list one or more of: {known}")))
+    use_cases::validate_url(app, url)
 }
 
 /// List webhook endpoints
@@ -248,10 +223,11 @@ pub fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem>
     responses((status = 200, description = "The endpoints, oldest first", body = PagedList<EndpointBody>)),
 )]
 async fn list_endpoints(
-    State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
 ) -> Result<axum::Json<PagedList<EndpointBody>>, Problem> {
-    let items = organization_webhooks(&app, &grant)?.list()?.into_iter().map(EndpointBody::from).collect();
+    let items =
+        use_cases::list(&context, grant.organization).await?.into_iter().map(EndpointBody::from).collect();
     Ok(axum::Json(PagedList::new(items, None::<()>)))
 }
 
@@ -265,23 +241,16 @@ async fn list_endpoints(
     responses((status = 201, description = "The endpoint with its secret", body = EndpointBody)),
 )]
 async fn create_endpoint(
-    State(app): State<App>,
+    context: RequestContext,
     Access(grant): Access,
     idempotency: IdempotencyKey,
     Json(form): Json<EndpointForm>,
 ) -> Result<Response, Problem> {
-    let url = validate_url(&app, &form.url)?;
-    let wanted = form.kinds.as_deref().map_or_else(
-        || Ok(WebhookEventType::available_at(app.replica.group().level()).collect()),
-        parse_event_types,
-    )?;
     let mut id = [0; 16];
     id.copy_from_slice(&idempotency.derive_secret("endpoint")[..16]);
-    let secret = Secret(marquee_state::keys::random_bytes());
-    let added = organization_webhooks(&app, &grant)?
-        .add(EndpointId(u128::from_be_bytes(id)), url, wanted, secret)
-        .await?;
-    let location = format!("{}/{}", routes::WEBHOOK_ENDPOINTS.path, added.id);
+    let id = EndpointId(u128::from_be_bytes(id));
+    let added = use_cases::create(&context, grant.organization, id, &form.url, form.kinds.as_deref()).await?;
+    let location = format!("{}/{id}", routes::WEBHOOK_ENDPOINTS.path);
     let body = axum::Json(EndpointBody::with_secret(added));
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], body).into_response())
 }
@@ -294,11 +263,11 @@ async fn create_endpoint(
     responses((status = 200, description = "The endpoint", body = EndpointBody)),
 )]
 async fn read_endpoint(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
-    Ok(axum::Json(organization_webhooks(&app, &grant)?.find(parse_endpoint_id(&id)?)?.into()))
+    Ok(axum::Json(use_cases::find(&context, grant.organization, parse_endpoint_id(&id)?).await?.into()))
 }
 
 /// Update a webhook endpoint
@@ -309,18 +278,14 @@ async fn read_endpoint(
     responses((status = 200, description = "The updated endpoint", body = EndpointBody)),
 )]
 async fn update_endpoint(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
     Json(patch): Json<EndpointPatchBody>,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
-    let changes = EndpointPatch {
-        url: patch.url.map(|url| validate_url(&app, &url)).transpose()?,
-        kinds: patch.kinds.as_deref().map(parse_event_types).transpose()?,
-        is_on: patch.enabled,
-    };
+    let (id, url, kinds) = (parse_endpoint_id(&id)?, patch.url.as_deref(), patch.kinds.as_deref());
     Ok(axum::Json(
-        organization_webhooks(&app, &grant)?.change(parse_endpoint_id(&id)?, changes).await?.into(),
+        use_cases::update(&context, grant.organization, id, url, kinds, patch.enabled).await?.into(),
     ))
 }
 
@@ -334,11 +299,11 @@ async fn update_endpoint(
     responses((status = 204, description = "The endpoint was deleted")),
 )]
 async fn delete_endpoint(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
-    organization_webhooks(&app, &grant)?.remove(parse_endpoint_id(&id)?).await?;
+    use_cases::delete(&context, grant.organization, parse_endpoint_id(&id)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -351,14 +316,14 @@ async fn delete_endpoint(
     responses((status = 200, description = "The endpoint with its new secret", body = EndpointBody)),
 )]
 async fn rotate_secret(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
     let secret = Secret(idempotency.derive_secret("webhooks"));
     let endpoint =
-        organization_webhooks(&app, &grant)?.rotate_secret(parse_endpoint_id(&id)?, secret).await?;
+        use_cases::rotate_secret(&context, grant.organization, parse_endpoint_id(&id)?, secret).await?;
     Ok(axum::Json(EndpointBody::with_secret(endpoint)))
 }
 
@@ -371,11 +336,11 @@ async fn rotate_secret(
     responses((status = 202, description = "The test is queued")),
 )]
 async fn send_test_event(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
-    organization_webhooks(&app, &grant)?.send_test_event(parse_endpoint_id(&id)?).await?;
+    use_cases::send_test_event(&context, grant.organization, parse_endpoint_id(&id)?).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -389,21 +354,19 @@ async fn send_test_event(
     responses((status = 200, description = "The deliveries, newest first", body = PagedList<DeliveryBody>)),
 )]
 async fn list_deliveries(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<DeliveryBody>>, Problem> {
-    let webhooks = organization_webhooks(&app, &grant)?;
-    let mut told = webhooks.delivery_log(
+    let (deliveries, next) = use_cases::deliveries(
+        &context,
+        grant.organization,
         parse_endpoint_id(&id)?,
-        page.decode_cursor::<DeliveryCursor>()?,
-        page.limit + 1,
+        page.decode_cursor()?,
+        page.limit,
     )?;
-    let has_more = told.len() > page.limit;
-    told.truncate(page.limit);
-    let next = told.last().filter(|_last| has_more).map(|last| (last.told_ms, last.id));
-    Ok(axum::Json(PagedList::new(told.into_iter().map(DeliveryBody::from).collect(), next)))
+    Ok(axum::Json(PagedList::new(deliveries.into_iter().map(DeliveryBody::from).collect(), next)))
 }
 
 /// Replay a webhook delivery
@@ -418,13 +381,11 @@ async fn list_deliveries(
     responses((status = 202, description = "The delivery is queued")),
 )]
 async fn replay_delivery(
-    State(app): State<App>,
+    context: RequestContext,
     Path((id, delivery)): Path<(String, String)>,
     Access(grant): Access,
 ) -> Result<StatusCode, Problem> {
-    let unknown = |_no_id| Problem::from(Error::Refused(Refusal::UnknownDelivery));
-    let delivery: DeliveryId = delivery.parse().map_err(unknown)?;
-    organization_webhooks(&app, &grant)?.replay(parse_endpoint_id(&id)?, delivery).await?;
+    use_cases::replay(&context, grant.organization, parse_endpoint_id(&id)?, &delivery).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -437,7 +398,7 @@ async fn replay_delivery(
     responses((status = 202, description = "The deliveries are queued", body = ReplayResultBody)),
 )]
 async fn replay_deliveries_since(
-    State(app): State<App>,
+    context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
     Json(form): Json<ReplayForm>,
@@ -446,14 +407,7 @@ async fn replay_deliveries_since(
         Problem::invalid("/since", "must be a timestamp such as 2026-12-05T19:30:00Z")
     })?;
     let since_ms = u64::try_from(since.as_millisecond()).unwrap_or_default();
-    let count = organization_webhooks(&app, &grant)?.replay_since(parse_endpoint_id(&id)?, since_ms).await?;
+    let count =
+        use_cases::replay_since(&context, grant.organization, parse_endpoint_id(&id)?, since_ms).await?;
     Ok((StatusCode::ACCEPTED, axum::Json(ReplayResultBody { count })))
-}
-
-/// Parses the endpoint id in a path.
-///
-/// # Errors
-/// `not-found` if the text is not an endpoint id.
-pub fn parse_endpoint_id(id: &str) -> Result<EndpointId, Problem> {
-    id.parse().map_err(|_no_id| Error::Refused(Refusal::UnknownEndpoint).into())
 }

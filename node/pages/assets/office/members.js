@@ -24,6 +24,7 @@ export function members(office, duties) {
         member.gate && `${t("office-gate")}: ${member.gate}`,
         member.gate && member.may_search && t("office-may-search"),
         ...member.permissions.map(permissionLabel),
+        member.created_by ? t("office-created-by", { name: member.created_by.name ?? member.created_by.id }) : t("office-creator-unknown"),
       ];
       return entry(member.name, details, member.is_invited ? make("span", { class: "tag warn" }, t("office-invited")) : null, edit, revoke);
     });

@@ -111,7 +111,7 @@ export class Connection {
         } catch (error) {
           if (!(error instanceof Refused)) throw error;
           // Who is turned away has not heard what became of an earlier attempt. The next one to sign in is told so.
-          isSettled = !(mayHaveArrived && [401, 403].includes(error.status) && error.code !== "permission-required");
+          isSettled = !(mayHaveArrived && [401, 403].includes(error.status) && !["permission-required", "guest-consent-required"].includes(error.code));
           if (!isSettled) break;
           if (error.status < 500 && ![0, 408, 429].includes(error.status)) throw error;
         }

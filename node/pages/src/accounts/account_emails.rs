@@ -5,6 +5,7 @@ use marquee_http::accounts::second_factor::notice_title_key;
 use marquee_http::messaging::notification_text::describe_device;
 use marquee_ledger::OrganizationId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::organizations::owner_notices::OwnerNotice;
 use marquee_services::organizations::record_or_implicit;
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::{Message, MessageSubject};
@@ -17,6 +18,9 @@ use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
 impl MessageComposer {
     /// Composes an account e-mail. Returns `None` for other kinds of message, or if the link has expired.
     pub(crate) fn compose_account_email(&self, texts: Texts, message: &Message) -> Option<EmailContent> {
+        if let Some((notice, organization)) = OwnerNotice::from_draft(&message.draft) {
+            return Some(self.compose_owner_notice(texts, notice, organization, message.written_ms));
+        }
         let (account, right, path, [title, words, does, foot]) = match &message.draft.about {
             MessageSubject::Address { account } => (
                 account,
@@ -128,6 +132,26 @@ impl MessageComposer {
             facts: vec![record.profile.name.clone().into()],
             action: Some((texts.t("sell-continue").into_owned(), page)),
             ..EmailContent::with_title(texts, texts.word("decision-title", status.name()))
+        }
+    }
+
+    fn compose_owner_notice(
+        &self,
+        texts: Texts,
+        notice: OwnerNotice,
+        id: OrganizationId,
+        at_ms: u64,
+    ) -> EmailContent {
+        let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
+        let page = format!("{}/organizer/team?credentials#credentials", self.0.public_url);
+        EmailContent {
+            paragraphs: vec![texts.word("owner-notice-text", notice.name())],
+            facts: vec![
+                record.profile.name.clone().into(),
+                texts.format_time(at_ms, &TimeZone::UTC, 0).text.into(),
+            ],
+            action: Some((texts.t("credentials-review").into_owned(), page)),
+            ..EmailContent::with_title(texts, texts.word("owner-notice-title", notice.name()))
         }
     }
 

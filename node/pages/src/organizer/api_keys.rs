@@ -8,11 +8,13 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_http::{Problem, routes};
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
+use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::use_cases;
 use marquee_state::organizations::{ApiKey, Edit};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::credentials::describe_creator;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
 use super::organization_forms::{OrganizationContext, read_membership};
@@ -41,6 +43,7 @@ struct KeyRow {
     id: String,
     name: String,
     access: String,
+    creator: String,
     last_used: Option<FormattedTime>,
     expires: Option<FormattedTime>,
     is_expired: bool,
@@ -49,7 +52,7 @@ struct KeyRow {
 pub(super) async fn show_api_keys(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(visit).await?;
     let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
-    context.desk.visit.render(&build_page(&context, revoked, &FormState::default()))
+    context.desk.visit.render(&build_page(&context, revoked, &FormState::default()).await)
 }
 
 /// Creates or revokes a key.
@@ -64,7 +67,7 @@ pub(super) async fn update_api_keys(
         .record_result(Box::pin(apply_change(&context, revoked, &posted)).await, first_pointer_segment)?
     {
         Some(response) => Ok(response),
-        None => context.desk.show_rejected_form(&filled, &build_page(&context, revoked, &filled)),
+        None => context.desk.show_rejected_form(&filled, &build_page(&context, revoked, &filled).await),
     }
 }
 
@@ -86,12 +89,8 @@ async fn apply_change(
         expires_ms: days.map(|days| context.desk.say.now_ms() + u64::from(days) * DAY_MS),
         secret: posted.derive_secret(),
     };
-    let (created, text) = use_cases::create_api_key(&context.caller, key, context.record.id, new).await?;
-    let mut page = build_page(context, None, &FormState::default());
-    // The record was loaded before the change, unless the form was resubmitted.
-    if context.record.api_keys.iter().all(|known| known.id != created.id) {
-        page.keys.push(key_row(context, &created));
-    }
+    let (_created, text) = use_cases::create_api_key(&context.caller, key, context.record.id, new).await?;
+    let page = build_page(context, None, &FormState::default()).await;
     context.desk.visit.render(&ApiKeysPage { secret: Some(text), ..page })
 }
 
@@ -104,7 +103,13 @@ fn selected_key<'c>(
     key.map(Some).ok_or_else(|| Problem::not_found("API key"))
 }
 
-fn build_page(context: &OrganizationContext, revoked: Option<&ApiKey>, filled: &FormState) -> ApiKeysPage {
+async fn build_page(
+    context: &OrganizationContext,
+    revoked: Option<&ApiKey>,
+    filled: &FormState,
+) -> ApiKeysPage {
+    let record = context.current_record();
+    let creators = api_key_creators(context.caller.replica(), record.id).await;
     let (say, path) = (&context.desk.say, routes::ORGANIZER_API_KEYS.path);
     let editor = if let Some(key) = revoked {
         context
@@ -123,25 +128,26 @@ fn build_page(context: &OrganizationContext, revoked: Option<&ApiKey>, filled: &
         let group = FieldGroup::new(say.t("api-keys-create"), fields);
         context.sensitive_form(path, group, filled).with_submit_label(say.t("api-keys-create"))
     };
-    let shown = revoked.map_or(context.record.api_keys.as_slice(), std::slice::from_ref);
+    let shown = revoked.map_or(record.api_keys.as_slice(), std::slice::from_ref);
     ApiKeysPage {
         frame: context.desk.visit.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(say)],
         heading: say.t("api-keys-title"),
         problem: filled.problem_view(),
         secret: None,
-        keys: shown.iter().map(|key| key_row(context, key)).collect(),
+        keys: shown.iter().map(|key| key_row(context, key, creators.get(&key.id))).collect(),
         is_revoking: revoked.is_some(),
         editor,
     }
 }
 
-fn key_row(context: &OrganizationContext, key: &ApiKey) -> KeyRow {
+fn key_row(context: &OrganizationContext, key: &ApiKey, creator: Option<&CredentialCreator>) -> KeyRow {
     let say = &context.desk.say;
     KeyRow {
         id: format_id(key.id),
         name: key.name.clone(),
         access: context.describe_access(&key.membership),
+        creator: describe_creator(say, creator),
         last_used: key.last_used_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
         expires: key.expires_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
         is_expired: key.expires_ms.is_some_and(|ms| ms <= say.now_ms()),

@@ -5,11 +5,11 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::dashboard::{BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
-use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_ledger::{OfficeId, VenueId, levels};
 use marquee_services::office::office_level;
-use marquee_services::organizations::record_or_implicit;
+use marquee_services::organizations::{credentials, record_or_implicit};
 use marquee_services::support::list_for_agent;
+use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::ConversationStatus;
@@ -64,6 +64,14 @@ fn organization_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<Attent
         items.push(AttentionItem::new("payouts", say.t("dashboard-payouts"), "/organizer/payouts"));
     }
     if frame.may_open("/organizer/api-keys") {
+        let known = credentials::in_catalog(&desk.visit.app.replica.catalog_cache().read(), &record);
+        if known.iter().any(|credential| credential.needs_review(&record)) {
+            items.push(AttentionItem::new(
+                "credentials",
+                say.t("credentials-attention"),
+                "/organizer/team?credentials#credentials",
+            ));
+        }
         let soon = say.now_ms()..say.now_ms() + KEY_EXPIRY_WARNING_MS;
         for key in
             record.api_keys.iter().filter(|key| key.expires_ms.is_some_and(|at_ms| soon.contains(&at_ms)))

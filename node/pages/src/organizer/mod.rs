@@ -59,6 +59,7 @@ mod bulk_form;
 mod cancellation;
 mod change_buyer;
 mod comps;
+mod credentials;
 mod csv_exports;
 mod customers;
 mod dashboard;

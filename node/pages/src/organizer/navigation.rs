@@ -7,7 +7,7 @@ use marquee_http::Problem;
 use marquee_http::extract::ORGANIZATION_COOKIE;
 use marquee_http::routing::find_route;
 use marquee_http::web::cookies;
-use marquee_http::webhooks::endpoints::allowed_destinations;
+use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_state::organizations::{
     Authority, Grant, OrganizationId, OrganizationStatus, Permission, Resource,
 };

@@ -8,7 +8,7 @@ use marquee_http::extract::{Id, StorefrontUrl};
 use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::gateway_calls::GatewayCall;
-use marquee_ledger::office::door::{ScanUndo, TicketAttendance};
+use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus};
 use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
@@ -148,15 +148,11 @@ pub(super) async fn undo_scan(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let (stored, details) = desk.load_order(id)?;
-    // As in the API, the door's records belong to the venue's organizer.
-    desk.load_venue(details.venue.id)?;
+    let performance = desk.load_order(id)?.0.order.performance;
     let ticket = posted.form.get("ticket").parse::<TicketId>().ok().filter(|ticket| ticket.order() == id);
     let scan = posted.form.get("scan").parse::<u128>().ok();
     let (ticket, scan) = ticket.zip(scan).ok_or_else(|| Problem::not_found("ticket"))?;
-    let by = desk.grant.account.to_string();
-    let undo = ScanUndo { ticket, performance: stored.order.performance, key: Some(scan), by };
-    door::undo_scan(&desk.visit.app.replica, None, undo).await?;
+    door::undo_any_scan(&desk.visit.context(), None, ticket, performance, Some(scan)).await?;
     Ok(redirect_to(&desk.order_path(id)))
 }
 
@@ -267,18 +263,24 @@ pub(super) async fn show_order(
         exchanges: ExchangeLink::list(&desk.visit, order, |other, _is_newer| Some(desk.order_path(other))),
         letters: letters.collect(),
         // A guest's link shows the ticket codes and can cancel the order.
-        link: if can_edit { booking_url(order, &storefront) } else { String::new() },
+        link: if can_edit { booking_url(&desk, order, &storefront) } else { String::new() },
         when,
     };
     desk.visit.render(&page)
 }
 
 /// Returns the booking URL. A guest's includes the token; account holders sign in instead.
-fn booking_url(order: &Order, storefront: &StorefrontUrl) -> String {
+fn booking_url(desk: &OrganizerContext, order: &Order, storefront: &StorefrontUrl) -> String {
     let here = format!("{}/bookings/{}", storefront.0, order.id);
-    match order.buyer.account {
-        Some(_account) => here,
-        None => format!("{here}?key={}", guest_tokens::encode(order.secret)),
+    let is_platform_staff = desk.is_support_agent() || desk.is_operator();
+    let token = if is_platform_staff {
+        Some(order.secret)
+    } else {
+        desk.visit.app.selling.member_link_token(order, desk.grant.account)
+    };
+    match token.filter(|_token| order.buyer.account.is_none()) {
+        Some(token) => format!("{here}?key={}", guest_tokens::encode(token)),
+        None => here,
     }
 }
 

@@ -6,7 +6,7 @@ use marquee_http::organizations::team::parse_membership;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{RequestKey, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::organizations::use_cases;
+use marquee_services::organizations::{record_or_implicit, use_cases};
 use marquee_state::organizations::{Edit, MemberRole, Membership, Organization, Permission};
 
 use super::super::web::visit::PageContext;
@@ -39,6 +39,11 @@ impl OrganizationContext {
                 .detail("you have switched to another organization; open the page again"));
         }
         Ok(Self { caller: context.caller.with_code(form.get_non_empty("code").as_deref()), ..context })
+    }
+
+    /// Returns the organization with this request's changes.
+    pub(super) fn current_record(&self) -> Arc<Organization> {
+        record_or_implicit(&self.caller.replica().catalog_cache().read(), self.record.id)
     }
 
     pub(super) async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<(), Problem> {

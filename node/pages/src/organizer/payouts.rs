@@ -3,10 +3,13 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::{Problem, routes};
+use marquee_services::organizations::credentials::Creators;
 use marquee_services::organizations::fee_for;
 use marquee_services::organizations::payouts::{self, PayoutStatus};
+use marquee_state::organizations::Permission;
 
-use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
+use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::credentials::describe_creator;
 use super::form::{FieldGroup, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
 use super::organization_forms::OrganizationContext;
@@ -25,7 +28,12 @@ struct PayoutsPage {
     fee: String,
     /// Whether paid online sales wait for a connected account.
     is_required: bool,
-    connect: Option<FormView>,
+    creator: String,
+    needs_confirmation: bool,
+    is_being_replaced: bool,
+    can_replace: bool,
+    actions: Option<FormView>,
+    connect_label: Option<String>,
     /// The gateway's page. It is opened by a refresh, because `form-action` forbids a redirect to another origin.
     onboarding_url: Option<String>,
 }
@@ -34,10 +42,10 @@ struct PayoutsPage {
 pub(super) async fn show_payouts(visit: PageContext) -> Result<Response, Problem> {
     let context = OrganizationContext::load(visit).await?;
     let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-    context.desk.visit.render(&build_page(&context, status, &FormState::default()))
+    context.desk.visit.render(&build_page(&context, status, &FormState::default()).await)
 }
 
-/// Starts or resumes onboarding.
+/// Starts or resumes onboarding, or confirms or replaces the account.
 pub(super) async fn start_onboarding(
     visit: PageContext,
     posted: PostedForm<FormValues>,
@@ -45,19 +53,28 @@ pub(super) async fn start_onboarding(
     let context = OrganizationContext::load_for(visit, &posted.form).await?;
     let mut filled = FormState::from_submission(&posted);
     let return_url = context.desk.visit.absolute_url(routes::ORGANIZER_PAYOUTS.path);
-    let started =
-        payouts::start_onboarding(&context.caller, posted.idempotency_key(), context.record.id, &return_url)
-            .await;
+    let (caller, key, id) = (&context.caller, posted.idempotency_key(), context.record.id);
+    let started = match posted.form.get("do").as_str() {
+        "confirm" => payouts::confirm_account(caller, key, id).await.map(|()| None),
+        "replace" => payouts::start_replacement(caller, key, id, &return_url).await.map(Some),
+        _connect => payouts::start_onboarding(caller, key, id, &return_url).await.map(Some),
+    };
     let Some(url) = filled.record_result(started, first_pointer_segment)? else {
         let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-        return context.desk.show_rejected_form(&filled, &build_page(&context, status, &filled));
+        return context.desk.show_rejected_form(&filled, &build_page(&context, status, &filled).await);
     };
-    let page = build_page(&context, PayoutStatus::Onboarding, &filled);
+    let Some(url) = url else { return Ok(redirect_to(routes::ORGANIZER_PAYOUTS.path)) };
+    let page = build_page(&context, PayoutStatus::Onboarding, &filled).await;
     context.desk.visit.render(&PayoutsPage { onboarding_url: Some(url), ..page })
 }
 
-fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
+async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
     let (say, visit) = (&context.desk.say, &context.desk.visit);
+    let (record, origin) = (context.current_record(), payouts::payout_origin(&visit.app, context.record.id));
+    let creator = Creators::load_one(&visit.app.replica, origin.creator).await;
+    let account = payouts::payout_account(&visit.app, &record).map(|payout| payout.account.clone());
+    let can_replace =
+        account.is_some() && record.permits(context.desk.grant.account, Permission::ManageTeam, None);
     let fee = fee_for(&context.record, &visit.app.settings.cluster.organizations);
     let percent = say.texts().percentage(u16::try_from(fee.basis_points).unwrap_or(u16::MAX));
     let button = match status {
@@ -72,16 +89,24 @@ fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &Form
         heading: say.t("payouts-title"),
         problem: filled.problem_view(),
         status: status.name(),
-        account: payouts::payout_account(&visit.app, &context.record).map(|payout| payout.account.clone()),
+        account,
+        creator: describe_creator(say, creator.as_ref()),
+        needs_confirmation: origin.needs_confirmation(&record),
+        is_being_replaced: origin.replacement.is_some(),
+        can_replace,
         fee: match (fee.basis_points, fee.fixed) {
             (0, 0) => say.t("payouts-fee-none"),
             (_, 0) => say.with("payouts-fee-percent", "percent", &percent),
             (_, fixed) => say.with2("payouts-fee-both", "percent", &percent, "fixed", &fixed.to_string()),
         },
-        connect: button.map(|label| {
-            let group = FieldGroup::new(String::new(), Vec::new());
-            context.sensitive_form(routes::ORGANIZER_PAYOUTS.path, group, filled).with_submit_label(label)
+        actions: (button.is_some() || can_replace).then(|| {
+            context.sensitive_form(
+                routes::ORGANIZER_PAYOUTS.path,
+                FieldGroup::new(String::new(), Vec::new()),
+                filled,
+            )
         }),
+        connect_label: button,
         onboarding_url: None,
     }
 }

@@ -6,9 +6,12 @@ use axum::response::Response;
 use marquee_http::organizations::parse_color;
 use marquee_http::{Problem, routes};
 use marquee_ledger::OrganizationId;
+use marquee_services::organizations::shares;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::validation::DESCRIPTION_CHARS_MAX;
-use marquee_state::organizations::{Edit, Permission, ProfileField, SecurityPolicy, VenueShare};
+use marquee_state::organizations::{
+    Edit, Permission, ProfileField, SecurityPolicy, ShareTerms, TillConsent, VenueShare,
+};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -40,6 +43,8 @@ struct SettingsPage {
 
 struct ShareRow {
     ids: VenueShare,
+    terms: ShareTerms,
+    is_host: bool,
     venue: String,
     guest: String,
 }
@@ -65,21 +70,34 @@ pub(super) async fn show_settings(visit: PageContext, uri: Uri) -> Result<Respon
     context.desk.visit.render(&SettingsPage { is_saved, ..build_page(&context, None) })
 }
 
-/// Saves the profile, or starts or ends a share.
+/// Saves the profile, or starts, changes or ends a share.
 pub(super) async fn update_settings(
     visit: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(visit, &posted.form).await?;
     let (form, filled) = (&posted.form, FormState::from_submission(&posted));
-    let (section, edit) = match form.get("do").as_str() {
-        "share" => (Section::Share, read_share(form).map(Edit::Share)),
-        "unshare" => (Section::Share, read_share(form).map(Edit::Unshare)),
-        _profile => (Section::Profile, read_profile(form).map(Edit::Profile)),
-    };
+    let action = form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
-    let result = async { context.change(None, edit?).await }.await;
-    show_result(&context, section, filled, result)
+    if matches!(action.as_str(), "share" | "unshare" | "overlap" | "consent") {
+        let result = change_share(&context, &action, form).await;
+        return show_result(&context, Section::Share, filled, result);
+    }
+    let result = async { context.change(None, Edit::Profile(read_profile(form)?)).await }.await;
+    show_result(&context, Section::Profile, filled, result)
+}
+
+async fn change_share(context: &OrganizationContext, action: &str, form: &FormValues) -> Result<(), Problem> {
+    let (caller, id, share) = (&context.caller, context.record.id, read_share(form)?);
+    match action {
+        "share" => context.change(None, Edit::Share(share)).await,
+        "unshare" => context.change(None, Edit::Unshare(share)).await,
+        "overlap" => shares::allow_overlap(caller, id, share, form.contains("allows_overlap")).await,
+        _consent => {
+            let consent = TillConsent::new(form.contains("refunds"), form.contains("comps"));
+            shares::set_till_consent(caller, id, share.venue, consent).await
+        }
+    }
 }
 
 pub(super) async fn update_policy(
@@ -139,10 +157,10 @@ fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
 fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
     let (desk, record, stored) = (&context.desk, &context.record, stored_values(context));
     let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
-    let share_row = |share: &VenueShare| {
+    let share_row = |(share, terms): (VenueShare, ShareTerms)| {
         let venue = context.venue_name(share.venue);
         let guest = organization_name(&desk.visit.app.replica.catalog_cache().read(), share.guest);
-        ShareRow { ids: *share, venue, guest }
+        ShareRow { ids: share, terms, is_host: share.guest != record.id, venue, guest }
     };
     SettingsPage {
         frame: desk.visit.layout(NavItem::Organize),
@@ -157,7 +175,7 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
             .has(Permission::ManageTeam)
             .then(|| policy_form(context, state(Section::Policy))),
         share_form: share_form(context, state(Section::Share)),
-        shares: record.shares.iter().map(share_row).collect(),
+        shares: shares::list(&context.caller, record.id).into_iter().flatten().map(share_row).collect(),
         guest_performances: guest_performances(context),
     }
 }

@@ -1,4 +1,5 @@
 //! `/organizer/team`: members and open invitations. With `?member=`, the page edits one member.
+//! With `?credentials`, it also lists all credentials.
 
 use askama::Template;
 use axum::http::Uri;
@@ -7,13 +8,14 @@ use futures_util::future::try_join_all;
 use jiff::tz::TimeZone;
 use marquee_http::{Problem, routes};
 use marquee_ledger::AccountId;
-use marquee_services::organizations::use_cases;
+use marquee_services::organizations::{team, use_cases};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::organizations::{Edit, Member, MemberRole, Permission, Resource};
+use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Permission, Resource};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
-use super::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
+use super::credentials::CredentialSection;
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
 use super::organization_forms::{OrganizationContext, read_membership};
 use super::view_models::Breadcrumb;
@@ -35,6 +37,7 @@ struct TeamPage {
     is_editing: bool,
     members: Vec<MemberRow>,
     invitations: Vec<InvitationRow>,
+    credentials: Option<CredentialSection>,
     editor: Option<FormView>,
     /// The form's second button, which removes the member: its target and label.
     removal: Option<(&'static str, String)>,
@@ -66,7 +69,10 @@ pub(super) async fn show_team(visit: PageContext, uri: Uri) -> Result<Response, 
         filled.fields.push("role", member.membership.role.name());
         member.membership.venues.iter().for_each(|venue| filled.fields.push("venues", venue.to_string()));
     }
-    let page = build_page(&context, member, &filled).await?;
+    let mut page = build_page(&context, member, &filled).await?;
+    if member.is_none() && query.contains("credentials") {
+        page.credentials = Some(CredentialSection::load(&context, None).await?);
+    }
     context.desk.visit.render(&TeamPage { is_invited: query.contains("invited"), ..page })
 }
 
@@ -93,7 +99,7 @@ pub(super) async fn remove_member(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(visit, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
-    let removed = context.change(posted.idempotency_key(), Edit::RemoveMember(member.account));
+    let removed = set_access(&context, member, None, &posted);
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(removed.await, first_pointer_segment)? {
         Some(()) if member.account == context.desk.grant.account => Ok(redirect_to("/account")),
@@ -115,7 +121,7 @@ async fn apply_change(
     }
     let membership = read_membership(&posted.form)?;
     if let Some(member) = member {
-        context.change(key, Edit::SetMembership(member.account, membership)).await?;
+        set_access(context, member, Some(membership), posted).await?;
         return Ok(redirect_to(routes::ORGANIZER_TEAM.path));
     }
     let email = posted.form.get("email").parse::<EmailAddress>();
@@ -128,6 +134,26 @@ async fn apply_change(
     }
     let page = build_page(context, None, &FormState::default()).await?;
     context.desk.visit.render(&TeamPage { link, ..page })
+}
+
+async fn set_access(
+    context: &OrganizationContext,
+    member: &Member,
+    access: Option<Membership>,
+    posted: &PostedForm<FormValues>,
+) -> Result<(), Problem> {
+    let revokes =
+        context.desk.grant.has(Permission::ManageTeam) && !posted.form.contains("keep_integrations");
+    team::set_access(
+        &context.caller,
+        posted.idempotency_key(),
+        context.record.id,
+        member.account,
+        access,
+        revokes,
+    )
+    .await
+    .map(drop)
 }
 
 fn selected_member<'c>(
@@ -159,6 +185,10 @@ async fn build_page(
             expires: say.format_time(open.expires_ms, &TimeZone::UTC),
         }));
     }
+    let credentials = match selected.filter(|_member| can_manage) {
+        Some(member) => Some(CredentialSection::load(context, Some(member.account)).await?),
+        None => None,
+    };
     let removal = selected.map(|member| {
         let is_caller = member.account == context.desk.grant.account;
         (
@@ -179,6 +209,7 @@ async fn build_page(
         is_editing: selected.is_some(),
         members,
         invitations,
+        credentials,
         editor: build_form(context, selected, filled),
         removal,
         roles: MemberRole::ALL.into_iter().map(describe).collect(),
@@ -195,6 +226,14 @@ fn build_form(
     let can_manage = context.desk.grant.has(Permission::ManageTeam);
     let mut fields = if can_manage { context.membership_fields() } else { Vec::new() };
     if let Some(member) = selected {
+        if can_manage {
+            let options = vec![FieldOption::new("yes", say.t("credentials-keep"))];
+            let keep = Field {
+                options,
+                ..Field::with_kind("checks", "keep_integrations", say.t("credentials-integrations"))
+            };
+            fields.push(keep.with_hint(say.t("credentials-keep-hint")).full_width());
+        }
         let form = context.sensitive_form(path, FieldGroup::new(String::new(), fields), filled);
         return Some(form.with_hidden_field("member", member.account.to_string()));
     }

@@ -106,6 +106,8 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must be a color such as #1a2b3c", "settings-color-hint", &[]),
     ("must be from 5 minutes to one year", "settings-fault-session", &[]),
     ("must be an organization's id", "settings-fault-guest", &[]),
+    ("only the venue's host can allow an overlap", "settings-fault-overlap", &[]),
+    ("cannot change, because the host no longer shares the venue", "settings-fault-share-ended", &[]),
     ("must be another organization", "settings-fault-guest", &[]),
     ("an owner cannot be limited to venues", "team-fault-limited-owner", &[]),
     ("must be in the future", "org-fault-past", &[]),

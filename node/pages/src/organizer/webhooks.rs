@@ -8,13 +8,9 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_http::Problem;
 use marquee_http::extract::Query;
-use marquee_http::webhooks::endpoints::{
-    organization_webhooks, parse_endpoint_id, parse_event_types, validate_url,
-};
-use marquee_services::webhooks::{EndpointPatch, WebhookEndpoints};
+use marquee_services::webhooks::use_cases::{self, AttributedEndpoint, parse_endpoint_id};
 use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryCursor, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus,
-    Secret, WebhookEventType,
+    Attempt, Delivery, DeliveryCursor, DeliveryStatus, EndpointId, EndpointStatus, Secret, WebhookEventType,
 };
 use marquee_texts::FormattedTime;
 use marquee_webhooks::format_secret;
@@ -22,6 +18,7 @@ use serde::Deserialize;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 use super::access::OrganizerContext;
+use super::credentials::describe_creator;
 use super::form::FormValues;
 use super::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
@@ -63,6 +60,7 @@ struct EndpointPage {
 struct EndpointRow {
     id: String,
     url: String,
+    creator: String,
     is_on: bool,
     is_gone: bool,
 }
@@ -103,7 +101,7 @@ pub(super) struct EndpointPageQuery {
 /// Lists the endpoints and shows the form for a new one.
 pub(super) async fn list_endpoints(visit: PageContext) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    desk.visit.render(&build_list_page(&desk, None, &FormValues::default())?)
+    desk.visit.render(&build_list_page(&desk, None, &FormValues::default()).await?)
 }
 
 /// Adds an endpoint and shows its signing secret.
@@ -113,21 +111,15 @@ pub(super) async fn add_endpoint(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let form = &posted.form;
-    let added = async {
-        let (url, kinds) =
-            (validate_url(&desk.visit.app, &form.get("url"))?, parse_event_types(&form.get_all("kinds"))?);
-        let (id, secret) = (EndpointId(posted.derive_token().0), Secret(marquee_state::keys::random_bytes()));
-        Ok(organization_webhooks(&desk.visit.app, &desk.grant)?.add(id, url, kinds, secret).await?)
-    };
-    match added.await {
-        Ok(endpoint) => {
-            let secret = Some(format_secret(&endpoint.secret.0));
-            desk.visit.render(&EndpointPage {
-                secret,
-                ..build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?
-            })
+    let (context, id) = (desk.visit.context(), EndpointId(posted.derive_token().0));
+    let (url, kinds) = (form.get("url"), form.get_all("kinds"));
+    match use_cases::create(&context, desk.grant.organization, id, &url, Some(&kinds)).await {
+        Ok(endpoint) => show_secret(&desk, &endpoint),
+        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem) => {
+            let page = build_list_page(&desk, Some(ProblemView::for_form(&problem)), form).await?;
+            desk.visit.render_with_status(problem.status(), &page)
         }
-        Err(problem) => show_rejected_form(&desk, problem, |view| build_list_page(&desk, Some(view), form)),
     }
 }
 
@@ -135,11 +127,12 @@ pub(super) async fn add_endpoint(
 pub(super) async fn show_endpoint(
     visit: PageContext,
     Path(id): Path<String>,
-    Query(asked): Query<EndpointPageQuery>,
+    Query(query): Query<EndpointPageQuery>,
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
-    let endpoint = organization_webhooks(&desk.visit.app, &desk.grant)?.find(parse_endpoint_id(&id)?)?;
-    desk.visit.render(&build_endpoint_page(&desk, &endpoint, &asked)?)
+    let endpoint =
+        use_cases::find(&desk.visit.context(), desk.grant.organization, parse_endpoint_id(&id)?).await?;
+    desk.visit.render(&build_endpoint_page(&desk, &endpoint, &query)?)
 }
 
 /// Handles the buttons on the endpoint page.
@@ -150,74 +143,58 @@ pub(super) async fn submit_endpoint_action(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let id = parse_endpoint_id(&id)?;
-    let webhooks = organization_webhooks(&desk.visit.app, &desk.grant)?;
-    if posted.form.contains("secret") {
-        let endpoint = webhooks.rotate_secret(id, Secret(posted.derive_secret())).await?;
-        let secret = Some(format_secret(&endpoint.secret.0));
-        let page = build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?;
-        return desk.visit.render(&EndpointPage { secret, ..page });
-    }
-    match run_endpoint_action(&desk, webhooks, id, &posted.form).await {
-        Ok(Some(done)) => Ok(redirect_to(&format!("/organizer/webhooks/{id}?done={done}"))),
-        Ok(None) => Ok(redirect_to("/organizer/webhooks")),
-        Err(problem) => show_rejected_form(&desk, problem, |view| {
-            let page = build_endpoint_page(&desk, &webhooks.find(id)?, &EndpointPageQuery::default())?;
-            Ok(EndpointPage { problem: Some(view), ..page })
-        }),
+    match run_endpoint_action(&desk, id, &posted).await {
+        Err(problem) if problem.status().is_client_error() => {
+            let endpoint = use_cases::find(&desk.visit.context(), desk.grant.organization, id).await?;
+            let page = build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?;
+            let page = EndpointPage { problem: Some(ProblemView::for_form(&problem)), ..page };
+            desk.visit.render_with_status(problem.status(), &page)
+        }
+        result => result,
     }
 }
 
-/// Performs the action that the form requests. Returns `saved` or `sent` to select the success message, or
-/// `None` if the endpoint was deleted.
 async fn run_endpoint_action(
     desk: &OrganizerContext,
-    webhooks: WebhookEndpoints<'_>,
     id: EndpointId,
-    form: &FormValues,
-) -> Result<Option<&'static str>, Problem> {
+    posted: &PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let (context, organization, form) = (desk.visit.context(), desk.grant.organization, &posted.form);
+    if form.contains("secret") {
+        let secret = Secret(posted.derive_secret());
+        return show_secret(desk, &use_cases::rotate_secret(&context, organization, id, secret).await?);
+    }
     if form.contains("remove") {
-        webhooks.remove(id).await?;
-        return Ok(None);
+        use_cases::delete(&context, organization, id).await?;
+        return Ok(redirect_to("/organizer/webhooks"));
     }
     if form.contains("test") {
-        webhooks.send_test_event(id).await?;
+        use_cases::send_test_event(&context, organization, id).await?;
     } else if let Some(delivery) = form.get_non_empty("delivery") {
-        let unknown = |_no_id| Problem::not_found("delivery");
-        webhooks.replay(id, delivery.parse::<DeliveryId>().map_err(unknown)?).await?;
+        use_cases::replay(&context, organization, id, &delivery).await?;
     } else if let Some(hours) = form.get_non_empty("hours") {
         let hours: u64 = hours.parse().map_err(|_garbage| Problem::invalid("/hours", "must be a number"))?;
-        let since_ms = desk.visit.app.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
-        webhooks.replay_since(id, since_ms).await?;
+        let since_ms = context.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
+        use_cases::replay_since(&context, organization, id, since_ms).await?;
     } else {
-        let changes = EndpointPatch {
-            url: Some(validate_url(&desk.visit.app, &form.get("url"))?),
-            kinds: Some(parse_event_types(&form.get_all("kinds"))?),
-            is_on: Some(form.contains("enabled")),
-        };
-        webhooks.change(id, changes).await?;
-        return Ok(Some("saved"));
+        let (url, kinds, is_on) = (form.get("url"), form.get_all("kinds"), form.contains("enabled"));
+        use_cases::update(&context, organization, id, Some(&url), Some(&kinds), Some(is_on)).await?;
+        return Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=saved")));
     }
-    Ok(Some("sent"))
+    Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=sent")))
 }
 
-/// Shows a rejected form again with its error.
-fn show_rejected_form<P: Template>(
-    desk: &OrganizerContext,
-    problem: Problem,
-    page: impl FnOnce(ProblemView) -> Result<P, Problem>,
-) -> Result<Response, Problem> {
-    if problem.status().is_server_error() {
-        return Err(problem);
-    }
-    desk.visit.render_with_status(problem.status(), &page(ProblemView::for_form(&problem))?)
+fn show_secret(desk: &OrganizerContext, endpoint: &AttributedEndpoint) -> Result<Response, Problem> {
+    let page = build_endpoint_page(desk, endpoint, &EndpointPageQuery::default())?;
+    desk.visit.render(&EndpointPage { secret: Some(format_secret(&endpoint.0.secret.0)), ..page })
 }
 
-fn build_list_page(
+async fn build_list_page(
     desk: &OrganizerContext,
     problem: Option<ProblemView>,
     form: &FormValues,
 ) -> Result<EndpointListPage, Problem> {
-    let endpoints = organization_webhooks(&desk.visit.app, &desk.grant)?.list()?;
+    let endpoints = use_cases::list(&desk.visit.context(), desk.grant.organization).await?;
     let typed = form.get_all("kinds");
     // A blank form has all event types selected.
     let is_chosen =
@@ -226,7 +203,7 @@ fn build_list_page(
         frame: desk.visit.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&desk.say)],
         problem,
-        endpoints: endpoints.iter().map(EndpointRow::new).collect(),
+        endpoints: endpoints.iter().map(|endpoint| EndpointRow::new(desk, endpoint)).collect(),
         url: form.get("url"),
         kinds: event_type_checkboxes(desk, is_chosen),
         request: random_token(),
@@ -235,17 +212,18 @@ fn build_list_page(
 
 fn build_endpoint_page(
     desk: &OrganizerContext,
-    endpoint: &Endpoint,
-    asked: &EndpointPageQuery,
+    attributed: &AttributedEndpoint,
+    query: &EndpointPageQuery,
 ) -> Result<EndpointPage, Problem> {
-    let webhooks = organization_webhooks(&desk.visit.app, &desk.grant)?;
-    let mut told =
-        webhooks.delivery_log(endpoint.id, parse_delivery_cursor(&asked.before), DELIVERIES_PER_PAGE + 1)?;
-    let has_more = told.len() > DELIVERIES_PER_PAGE;
-    told.truncate(DELIVERIES_PER_PAGE);
-    let last = told.last().filter(|_last| has_more);
-    let next =
-        last.map(|last| format!("/organizer/webhooks/{}?before={}.{}", endpoint.id, last.told_ms, last.id));
+    let (endpoint, before) = (&attributed.0, parse_delivery_cursor(&query.before));
+    let (deliveries, next) = use_cases::deliveries(
+        &desk.visit.context(),
+        desk.grant.organization,
+        endpoint.id,
+        before,
+        DELIVERIES_PER_PAGE,
+    )?;
+    let next = next.map(|(at_ms, id)| format!("/organizer/webhooks/{}?before={at_ms}.{id}", endpoint.id));
     let trail = vec![
         Breadcrumb::dashboard(&desk.say),
         Breadcrumb::new("/organizer/webhooks", desk.say.t("webhooks-title")),
@@ -255,10 +233,10 @@ fn build_endpoint_page(
         trail,
         problem: None,
         kinds: event_type_checkboxes(desk, |kind| endpoint.kinds.has(kind)),
-        endpoint: EndpointRow::new(endpoint),
+        endpoint: EndpointRow::new(desk, attributed),
         secret: None,
-        done: asked.done.clone(),
-        deliveries: told.into_iter().map(|delivery| DeliveryRow::new(desk, delivery)).collect(),
+        done: query.done.clone(),
+        deliveries: deliveries.into_iter().map(|delivery| DeliveryRow::new(desk, delivery)).collect(),
         next,
         request: random_token(),
     })
@@ -287,10 +265,11 @@ fn event_type_label(desk: &OrganizerContext, kind: WebhookEventType) -> String {
 }
 
 impl EndpointRow {
-    fn new(endpoint: &Endpoint) -> Self {
+    fn new(desk: &OrganizerContext, (endpoint, creator): &AttributedEndpoint) -> Self {
         Self {
             id: endpoint.id.to_string(),
             url: endpoint.url.clone(),
+            creator: describe_creator(&desk.say, creator.as_ref()),
             is_on: endpoint.standing == EndpointStatus::On,
             is_gone: matches!(endpoint.standing, EndpointStatus::Gone(_)),
         }

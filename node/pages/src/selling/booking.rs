@@ -316,7 +316,12 @@ fn build_page(
         brand: selling.seller_presentation(&details.event).brand,
         is_pending: needs_auto_refresh(order),
         payment: view.payment_status,
-        guest_link: is_guest.then(|| format!("{here}?key={}", guest_tokens::encode(order.secret))),
+        // The caller may have a team member's link, which must not reveal the buyer's.
+        guest_link: visit
+            .credentials()
+            .token
+            .filter(|_token| is_guest)
+            .map(|token| format!("{here}?key={}", guest_tokens::encode(token))),
         has_valid: tickets.iter().any(|ticket| ticket.qr.is_some()),
         keep_until_ms: if tickets.iter().any(|ticket| ticket.qr.is_some()) {
             details.performance.schedule.ticket_expiry_ms()

@@ -32,6 +32,7 @@ use marquee_state::sanitize::strip_invisible_in_place;
 use marquee_state::{directory, levels};
 use quotas::QuotaExceeded;
 
+use crate::organizations::shares;
 use crate::selling::promo_codes::copy_to_venues;
 
 /// The maximum length of a cancellation reason, in characters.
@@ -124,7 +125,8 @@ impl CatalogWriter {
         self.withhold_reason(&mut action);
         self.omit_empty_formats(&mut action);
         self.omit_empty_rules(&mut action);
-        let action = self.complete_action(key, action).await?;
+        let mut action = self.complete_action(key, action).await?;
+        self.check_share_terms(&mut action)?;
         let new_venue = self.new_venue_of_event(&action);
         let (context, command) = (self.replica.context(), Command { by, action });
         let is_own_group =
@@ -178,6 +180,13 @@ impl CatalogWriter {
             if Resource::Event(*event).organization(&catalog) == Some(organization)
                 && is_hall_shared_with(&catalog, *hall, organization));
         Ok(Actor { operator: self.by.operator || is_guest, ..self.by })
+    }
+
+    fn check_share_terms(&self, action: &mut Action) -> Result<(), WriteError> {
+        let (organization, mut faults) =
+            (OrganizationId::from_owner(self.by.account), FieldFaults::default());
+        shares::check_schedule(&self.replica.catalog_cache().read(), organization, action, &mut faults);
+        faults.finish().map_err(WriteError::Invalid)
     }
 
     fn check_prices(&self, offer: &PerformanceOffer, faults: &mut FieldFaults) {

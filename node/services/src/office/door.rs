@@ -3,6 +3,7 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use jiff::tz::TimeZone;
+use marquee_cluster::audit_notes::note_change;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::office::closing::CLOSING_AFTER_END_MS;
@@ -10,10 +11,11 @@ use marquee_ledger::office::door::{AdmissionRules, Denial, DoorCommand, Scan, Sc
 use marquee_ledger::office::till::{DeskCommand, DoorNote};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey};
+use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 use marquee_state::levels;
+use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
 
@@ -24,6 +26,7 @@ pub use crate::compat::office::door::*;
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{SalesError, unexpected_outcome};
 use crate::webhooks::delivery::timestamp_from_ms;
+use crate::{Problem, RequestContext};
 
 /// A scanner that is not assigned to specific performances accepts tickets for those that start within this
 /// time before or after now, and for those that are running.
@@ -144,6 +147,31 @@ pub async fn submit_scan(replica: &Replica, mut scan: Scan) -> Result<ScanResult
         (scan.by, scan.day) = (String::new(), None);
     }
     submit_door_command(replica, None, office, DoorCommand::Scan(scan)).await
+}
+
+/// Returns whether the caller may undo every scan at an office. The door's records belong to the venue's organization.
+#[must_use]
+pub fn may_undo_any_scan(context: &RequestContext, office: OfficeId) -> bool {
+    staff::office_venue(context.replica(), office)
+        .is_some_and(|venue| context.is_allowed(Permission::EditOrders, Resource::Venue(venue.id)))
+}
+
+/// Undoes a scan for a member of the venue's organization. Without `scan`, it undoes the ticket's last one.
+#[compile_once]
+pub async fn undo_any_scan(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    ticket: TicketId,
+    performance: PerformanceId,
+    scan: Option<u128>,
+) -> Result<ScanResult, Problem> {
+    let venue = staff::office_venue(context.replica(), performance.office())
+        .ok_or_else(|| Problem::not_found("office"))?;
+    let grant = context.authorize(Permission::EditOrders, Resource::Venue(venue.id))?;
+    let undo = ScanUndo { ticket, performance, key: scan, by: grant.account.to_string() };
+    let result = undo_scan(context.replica(), key, undo).await?;
+    note_change(Some(grant.organization), format!("undid scan ticket={ticket}"));
+    Ok(result)
 }
 
 /// Undoes a scan and returns the attendance without it.

@@ -1,16 +1,90 @@
 //! Adds and removes the members of a box office, and issues their keys. The ledger stores only hashes of secrets.
 
+use marquee_cluster::audit_notes::note_change;
+use marquee_cluster::queries::ReadQuery as _;
+use marquee_cluster::queries::branches::OfficeMembersQuery;
 use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
-use marquee_ledger::office::member::{ClerkPermissions, MemberCommand, OfficeRole};
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{OfficeId, RequestKey};
+use marquee_ledger::office::member::{ClerkPermissions, Member, MemberCommand, OfficeRole};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::{
+    AccountId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OfficeId, OrganizationId, Outcome, Refusal,
+    RequestKey,
+};
+use marquee_state::organizations::{Permission, Resource};
 
-use super::staff::{MemberKey, hash_secret};
-use super::submit_action;
+use super::staff::{MemberKey, active_member, hash_secret, is_revoked, office_venue};
+use super::{read_ledger, submit_action};
+use crate::organizations::credentials::creator_for;
+use crate::organizations::record_or_implicit;
 use crate::selling::{SalesError, unexpected_outcome};
+use crate::{Problem, RequestContext};
 
-/// Adds a member and returns its number. `invitation` is the secret of a device's setup code.
+/// Lists the members that have access to an office, each with its creator if that is known.
+pub fn list(context: &RequestContext, office: OfficeId) -> Result<Vec<(Member, Option<AccountId>)>, Problem> {
+    let replica = context.replica();
+    let venue = office_venue(replica, office).ok_or_else(|| Problem::not_found("office"))?;
+    context.authorize(Permission::ManageBoxOffice, Resource::Venue(venue.id))?;
+    let mut members = OfficeMembersQuery(office).read(replica, &replica.snapshot()?)?;
+    members.retain(|(member, origin)| !is_revoked(replica, office, member, *origin));
+    Ok(members
+        .into_iter()
+        .map(|(member, origin)| (member, origin.map(|(creator, _version)| creator)))
+        .collect())
+}
+
+/// Adds a member on the caller's behalf, and returns its number and its recorded creator. `invitation` is the secret
+/// of a device's setup code.
+#[compile_once]
+pub async fn enroll(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    office: OfficeId,
+    name: String,
+    duty: OfficeRole,
+    permissions: ClerkPermissions,
+    invitation: Option<Secret>,
+) -> Result<(u64, Option<AccountId>), Problem> {
+    let (replica, caller) = (context.replica(), context.account()?.account);
+    let venue = office_venue(replica, office).ok_or_else(|| Problem::not_found("office"))?;
+    let host = OrganizationId::from_owner(venue.stamp.owner);
+    // Read these before authorizing, so that a concurrent removal of the caller also revokes the new member.
+    let (creator, team_version) = {
+        let catalog = replica.catalog_cache().read();
+        (creator_for(&catalog, caller), record_or_implicit(&catalog, host).version)
+    };
+    context.authorize(Permission::ManageBoxOffice, Resource::Venue(venue.id))?;
+    // Members that were revoked while the office was offline still occupy their names.
+    let stored = OfficeMembersQuery(office).read(replica, &replica.snapshot()?)?;
+    for (member, origin) in stored {
+        if is_revoked(replica, office, &member, origin) {
+            remove(replica, office, member.number).await?;
+        }
+    }
+    let detail = format!("added {} \"{name}\"", role_name(&duty));
+    let command = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
+    let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
+    let outcome = match replica.submit_extended(key, command).await?.result {
+        Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) => *outcome,
+        Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
+        other => return Err(unexpected_outcome(&other).into()),
+    };
+    let OfficeOutcome::Member(number) = outcome else { return Err(unexpected_outcome(&outcome).into()) };
+    note_change(Some(host), format!("{detail} number={number}"));
+    let origin = read_ledger(replica, |ledger| ledger.member_creator(office, number))?;
+    Ok((number, origin.map(|(creator, _version)| creator)))
+}
+
+pub(crate) const fn role_name(duty: &OfficeRole) -> &'static str {
+    match duty {
+        OfficeRole::Clerk { .. } => "clerk",
+        OfficeRole::Scanner { .. } => "scanner",
+        OfficeRole::Reseller => "reseller",
+    }
+}
+
+/// Like [`enroll`], but without a caller, so the member's creator is unknown.
 pub async fn add(
     replica: &Replica,
     key: Option<RequestKey>,
@@ -53,6 +127,9 @@ pub async fn issue_key(
     invitation: Option<Secret>,
 ) -> Result<(), SalesError> {
     let MemberKey { office, member, secret } = issued;
+    if invitation.is_some() && active_member(replica, office, member)?.is_none() {
+        return Err(Refusal::Office(OfficeRefusal::InvitationSpent).into());
+    }
     let sign_in =
         MemberCommand::SignIn { member, invitation: invitation.map(hash_secret), key: hash_secret(secret) };
     submit_action(replica, key, office, OfficeCommand::Member(sign_in)).await.map(drop)

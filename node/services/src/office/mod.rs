@@ -6,7 +6,7 @@
 //! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes.
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
 //!
-//! The caller authorizes a request before it calls a service.
+//! A function that takes a [`RequestContext`](crate::RequestContext) authorizes the request. For the others, the caller does.
 
 pub mod allotments;
 pub mod branches;

@@ -6,15 +6,16 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::migration::Blob;
 use marquee_ledger::office::member::{Member, OfficeRole};
+use marquee_ledger::{AccountId, OfficeId, OrganizationId};
 use marquee_state::accounts::passwords::{Password, PasswordCheck, PasswordHash};
 use marquee_state::accounts::{Claims, PasswordHasher, Role};
 use marquee_state::catalog::entity::Venue;
 use marquee_state::organizations::{Permission, Resource};
 
+use super::read_ledger;
 use crate::access;
 use crate::accounts;
 #[doc(hidden)]
@@ -66,7 +67,7 @@ impl FromStr for MemberKey {
 /// Returns the member that a key authenticates, or `None` if the key is invalid, expired or revoked.
 pub fn member_by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>, Failure> {
     let (hash, now_ms) = (hash_secret(key.secret), replica.now_ms());
-    let member = replica.snapshot()?.ledger()?.member(key.office, key.member)?;
+    let member = active_member(replica, key.office, key.member)?;
     Ok(member.filter(|member| member.keys.iter().any(|pass| pass.is_valid_for(hash, now_ms))))
 }
 
@@ -80,7 +81,7 @@ pub fn clerk_by_account(
         return Ok(None);
     }
     let is_theirs = |member: &Member| matches!(member.duty, OfficeRole::Clerk { account, .. } if account == Some(claims.account));
-    Ok(replica.snapshot()?.ledger()?.members(office)?.into_iter().find(is_theirs))
+    find_active_member(replica, office, is_theirs)
 }
 
 /// Returns the clerk with this name and password. An unknown name takes as long as a wrong password.
@@ -91,8 +92,7 @@ pub async fn clerk_by_password(
     name: &str,
     password: Password,
 ) -> Result<Member, accounts::Error> {
-    let members = replica.snapshot()?.ledger()?.members(office).map_err(Failure::from)?;
-    let member = members.into_iter().find(|member| member.name.eq_ignore_ascii_case(name));
+    let member = find_active_member(replica, office, |member| member.name.eq_ignore_ascii_case(name))?;
     let hash = member.as_ref().and_then(|member| match &member.duty {
         OfficeRole::Clerk { password, .. } => rmp_serde::from_slice(&password.as_ref()?.0).ok(),
         OfficeRole::Scanner { .. } | OfficeRole::Reseller => None,
@@ -101,6 +101,40 @@ pub async fn clerk_by_password(
         (PasswordCheck::Right { .. }, Some(member)) => Ok(member),
         (PasswordCheck::Wrong, _) | (_, None) => Err(accounts::Error::CredentialsWrong),
     }
+}
+
+/// Returns whether a member has lost its access together with its creator.
+pub(crate) fn is_revoked(
+    replica: &Replica,
+    office: OfficeId,
+    member: &Member,
+    origin: Option<(AccountId, u64)>,
+) -> bool {
+    let Some((creator, team_version)) = origin else { return false };
+    let Some(venue) = office_venue(replica, office) else { return false };
+    let (catalog, host) = (replica.catalog_cache().read(), OrganizationId::from_owner(venue.stamp.owner));
+    catalog.organizations().extension(host).has_revoked(office.venue(), member, creator, team_version)
+}
+
+/// Returns a member, unless it was removed or revoked.
+pub(super) fn active_member(
+    replica: &Replica,
+    office: OfficeId,
+    number: u64,
+) -> Result<Option<Member>, Failure> {
+    let (member, origin) = read_ledger(replica, |ledger| {
+        Ok((ledger.member(office, number)?, ledger.member_creator(office, number)?))
+    })?;
+    Ok(member.filter(|member| !is_revoked(replica, office, member, origin)))
+}
+
+fn find_active_member(
+    replica: &Replica,
+    office: OfficeId,
+    matches: impl Fn(&Member) -> bool,
+) -> Result<Option<Member>, Failure> {
+    let mut candidates = read_ledger(replica, |ledger| ledger.members(office))?.into_iter().filter(matches);
+    candidates.find_map(|member| active_member(replica, office, member.number).transpose()).transpose()
 }
 
 /// Encodes a password hash for storage in the ledger.

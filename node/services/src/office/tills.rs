@@ -10,6 +10,7 @@ use marquee_ledger::{Money, RequestKey, TillId};
 
 use super::terminal::{self, CardResult};
 use super::{has_after_sales_rules, read_ledger, submit_action};
+use crate::organizations::shares::withheld_permissions;
 use crate::selling::{SalesError, unexpected_outcome};
 
 /// The clerk who performs an operation.
@@ -50,6 +51,10 @@ pub async fn submit_operation(
         signs: devices.signer.is_some(),
         prints: devices.printer.map(|_address| language.to_owned()),
     });
+    // The ledger then rejects a new operation, but still answers the retry of one that had the guest's consent.
+    let withheld = withheld_permissions(replica, till.office(), &operation)?;
+    clerk.permissions =
+        clerk.permissions.iter().filter(|permission| !withheld.contains(permission)).collect();
     if !has_after_sales_rules(replica, till.office()) {
         clerk.permissions = ClerkPermissions::default();
         if let Operation::Trade(trade) = &mut operation

@@ -13,7 +13,7 @@ pub(super) fn describe(command: &Command) -> String {
     }
 }
 
-fn describe_edit(edit: &Edit) -> String {
+pub(super) fn describe_edit(edit: &Edit) -> String {
     match edit {
         Edit::Profile(_) => "changed profile".to_owned(),
         Edit::Policy(policy) => format!(

@@ -6,11 +6,16 @@
 pub mod api_keys;
 pub mod applications;
 mod audit_detail;
+pub mod credentials;
 mod decisions;
+mod extended_edits;
 pub mod invitations;
 pub mod moderation;
+pub mod owner_notices;
 pub mod payouts;
+pub mod shares;
 pub mod suspension;
+pub mod team;
 pub mod use_cases;
 
 use std::collections::BTreeSet;

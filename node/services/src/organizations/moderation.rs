@@ -1,14 +1,10 @@
 //! The operator's measures for one organization: takedowns, freezes, its quota and its use of the operator's account.
 
-use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_state::accounts::Role;
-use marquee_state::organizations::{
-    ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, OperatorControls, Resource,
-};
+use marquee_state::organizations::{ExtendedEdit, OperatorControls, Resource};
 
-use super::{Error, await_outcome};
 use crate::{Problem, RequestContext, kinds};
 
 /// Hides an event and stops its sales and announcements, or restores it. Its tickets stay valid.
@@ -24,9 +20,13 @@ pub async fn set_takedown(
     context.require(Role::Operator)?;
     let id = Resource::Event(event).organization(&context.replica().catalog_cache().read());
     let id = id.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
-    submit(context, id, ExtendedEdit::Takedown(event, is_taken_down)).await?;
-    audit_notes::note_change(Some(id), format!("event={event} taken_down={is_taken_down}"));
-    Ok(())
+    submit(
+        context,
+        id,
+        ExtendedEdit::Takedown(event, is_taken_down),
+        format!("event={event} taken_down={is_taken_down}"),
+    )
+    .await
 }
 
 /// Replaces the operator's settings for an organization.
@@ -40,7 +40,6 @@ pub async fn set_controls(
     controls: OperatorControls,
 ) -> Result<(), Problem> {
     context.require(Role::Operator)?;
-    submit(context, id, ExtendedEdit::Controls(controls)).await?;
     let detail = format!(
         "refunds_frozen={} exports_frozen={} may_use_operator_account={} catalog_bytes_max={}",
         controls.refunds_frozen,
@@ -48,8 +47,7 @@ pub async fn set_controls(
         controls.may_use_operator_account,
         controls.catalog_bytes_max.map_or_else(|| "default".to_owned(), |bytes| bytes.to_string())
     );
-    audit_notes::note_change(Some(id), detail);
-    Ok(())
+    submit(context, id, ExtendedEdit::Controls(controls), detail).await
 }
 
 /// Lets an operator's own new organization sell on the operator's account.
@@ -60,17 +58,15 @@ pub(super) async fn exempt_if_operator(context: &RequestContext, id: Organizatio
     }
     let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
     controls.may_use_operator_account = true;
-    submit(context, id, ExtendedEdit::Controls(controls)).await
+    submit(context, id, ExtendedEdit::Controls(controls), "may_use_operator_account=true".to_owned()).await
 }
 
-async fn submit(context: &RequestContext, id: OrganizationId, edit: ExtendedEdit) -> Result<(), Problem> {
-    let record = context.organizations().find(None, id).await?;
-    let implicit_name = (record.version == 0).then(|| record.profile.name.clone());
-    let command = ExtendedCommand::Change { organization: id, implicit_name, by: None, edit: Box::new(edit) };
-    match context.replica().submit_extended(None, command).await? {
-        Ok(ExtendedOutcome::Base(outcome)) => await_outcome(context.replica(), &outcome).await,
-        Err(ExtendedRefusal::Base(refusal)) => return Err(Error::Refused(refusal).into()),
-        other => return Err(Problem::unexpected(&other)),
-    }
+async fn submit(
+    context: &RequestContext,
+    id: OrganizationId,
+    edit: ExtendedEdit,
+    detail: String,
+) -> Result<(), Problem> {
+    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
     Ok(())
 }

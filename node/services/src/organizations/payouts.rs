@@ -6,8 +6,12 @@ use futures_util::future::join_all;
 use http::Uri;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, RequestKey};
-use marquee_state::organizations::{Capability, Edit, Organization, PayoutAccount, Permission};
+use marquee_state::organizations::{
+    Capability, Edit, ExtendedEdit, Organization, PayoutAccount, PayoutOrigin, Permission,
+};
 
+use super::audit_detail::describe_edit;
+use super::owner_notices::OwnerNotice;
 use super::use_cases::{confirm, load};
 use crate::outbox::Onboarding;
 use crate::{NodeServices, Problem, RequestContext, kinds};
@@ -44,14 +48,29 @@ pub fn payout_account<'r>(node: &dyn NodeServices, record: &'r Organization) -> 
     record.payout_account.as_ref().filter(|payout| payout.gateway == node.selling().gateway_name())
 }
 
-/// Asks the gateway for the account's state, and stores that onboarding has finished. Returns the stored state
-/// if the gateway does not respond.
+/// Returns the record of who set up the organization's account.
+#[must_use]
+pub fn payout_origin(node: &dyn NodeServices, id: OrganizationId) -> PayoutOrigin {
+    node.replica().catalog_cache().read().organizations().extension(id).payout.clone()
+}
+
+/// Asks the gateway for the account's state, and stores that onboarding or a replacement has finished. Returns the
+/// stored state if the gateway does not respond.
 ///
 /// # Errors
 /// If the change cannot be stored.
 #[compile_once]
 pub async fn check_payouts(context: &RequestContext, id: OrganizationId) -> Result<PayoutStatus, Problem> {
     let record = load(context, id, Permission::ManagePayouts).await?;
+    if let Some((next, _owner)) = payout_origin(context.node(), id).replacement
+        && matches!(context.outbox().is_account_ready(&next.gateway, &next.account).await, Ok(true))
+    {
+        let edit = ExtendedEdit::FinishPayoutReplacement(next.account.clone());
+        let detail = format!("payout_account={} ready=true", next.account);
+        context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+        announce_account(context.node(), id, &next).await;
+        return Ok(PayoutStatus::Ready);
+    }
     let Some(payout) = payout_account(context.node(), &record) else { return Ok(PayoutStatus::NotConnected) };
     let accepts_charges = match context.outbox().is_account_ready(&payout.gateway, &payout.account).await {
         Ok(is_ready) => is_ready,
@@ -87,29 +106,103 @@ pub async fn start_onboarding(
     let record = load(context, id, Permission::ManagePayouts).await?;
     context.require_capability(Capability::ConnectPayouts, id)?;
     confirm(context, key).await?;
-    let by = context.account()?;
-    let (replica, gateway) = (context.replica(), context.selling().gateway_name());
-    let caller = Box::pin(replica.context().account(replica.id(), by.account)).await?;
-    let email =
-        caller.map_or_else(|| record.profile.contact_email.clone(), |caller| caller.email.to_string());
-    let stored = payout_account(context.node(), &record).map(|payout| payout.account.as_str());
-    // An expired link also leads to `return_url`, because another link needs another one-time code.
-    let onboarding =
-        Onboarding { account: stored, organization: id, email: &email, return_url, refresh_url: return_url };
-    let (account, url) = Box::pin(context.outbox().start_onboarding(gateway, onboarding)).await?;
-    if stored.is_none() {
-        let payout = PayoutAccount { gateway: gateway.to_owned(), account: account.clone(), is_ready: false };
-        let record =
-            context.organizations().change(None, Some(by), id, Edit::PayoutAccount(Some(payout))).await?;
-        if record.payout_account.as_ref().is_none_or(|payout| payout.account != account) {
-            return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
-                .detail("another member has just started onboarding; try again to resume it"));
-        }
+    let (by, service) = (context.account()?, context.organizations());
+    let (payout, url) =
+        open_gateway_form(context, &record, payout_account(context.node(), &record), return_url).await?;
+    let edit = Edit::PayoutAccount(Some(payout.clone()));
+    let detail = describe_edit(&edit);
+    let edit = ExtendedEdit::WithCreator { edit: Box::new(edit), creator: by.account };
+    let record = service.changed_record(&service.apply_extended(None, by, id, edit, detail).await?)?;
+    if record.payout_account.as_ref().is_none_or(|stored| stored.account != payout.account) {
+        return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
+            .detail("another member has just started onboarding; try again to resume it"));
     }
+    OwnerNotice::PayoutChanged.send(context.node(), id, &record.version.to_be_bytes()).await;
     Ok(url)
 }
 
-/// Stores an account that has finished onboarding, and registers the nodes' domains for its payment wallets.
+/// Starts or resumes the onboarding of another account, and returns the URL of the gateway's page. The current account
+/// stays in use until [`check_payouts`] finds the new one ready.
+///
+/// # Errors
+/// If the caller is no owner or lacks the one-time code, the organization has no account, or the gateway fails.
+#[compile_once]
+pub async fn start_replacement(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrganizationId,
+    return_url: &str,
+) -> Result<String, Problem> {
+    let record = load(context, id, Permission::ManageTeam).await?;
+    context.require_capability(Capability::ConnectPayouts, id)?;
+    let current = require_account(context, &record)?;
+    confirm(context, key).await?;
+    let (by, service) = (context.account()?, context.organizations());
+    let pending = payout_origin(context.node(), id)
+        .replacement
+        .and_then(|(payout, owner)| (owner == by.account).then_some(payout));
+    let (payout, url) = open_gateway_form(context, &record, pending.as_ref(), return_url).await?;
+    if payout.account == current.account {
+        return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
+            .detail("you opened the current account recently; change its details at the gateway, or ask another owner"));
+    }
+    let detail = format!("replacement payout_account={}", payout.account);
+    let edit = ExtendedEdit::StartPayoutReplacement(payout, by.account);
+    let changed = service.changed_record(&service.apply_extended(None, by, id, edit, detail).await?)?;
+    OwnerNotice::PayoutChanged.send(context.node(), id, &changed.version.to_be_bytes()).await;
+    Ok(url)
+}
+
+/// Confirms that the current account is the organization's, and cancels its replacement.
+///
+/// # Errors
+/// If the caller is no owner or lacks the one-time code, or the organization has no account.
+#[compile_once]
+pub async fn confirm_account(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrganizationId,
+) -> Result<(), Problem> {
+    let record = load(context, id, Permission::ManageTeam).await?;
+    let detail = format!("confirmed payout_account={}", require_account(context, &record)?.account);
+    confirm(context, key).await?;
+    context
+        .organizations()
+        .apply_extended(key, context.account()?, id, ExtendedEdit::ConfirmPayoutAccount, detail)
+        .await?;
+    Ok(())
+}
+
+fn require_account<'r>(
+    context: &RequestContext,
+    record: &'r Organization,
+) -> Result<&'r PayoutAccount, Problem> {
+    payout_account(context.node(), record).ok_or_else(|| {
+        Problem::new(kinds::ORGANIZATION_CONFLICT).detail("the organization has no payout account")
+    })
+}
+
+/// Returns the `existing` account or a new one, with the URL of its onboarding page.
+async fn open_gateway_form(
+    context: &RequestContext,
+    record: &Organization,
+    existing: Option<&PayoutAccount>,
+    return_url: &str,
+) -> Result<(PayoutAccount, String), Problem> {
+    let (replica, gateway) = (context.replica(), context.selling().gateway_name());
+    let caller = Box::pin(replica.context().account(replica.id(), context.account()?.account)).await?;
+    let email =
+        caller.map_or_else(|| record.profile.contact_email.clone(), |caller| caller.email.to_string());
+    let account = existing.map(|payout| payout.account.as_str());
+    // An expired link also leads to `return_url`, because another link needs another one-time code.
+    let onboarding =
+        Onboarding { account, organization: record.id, email: &email, return_url, refresh_url: return_url };
+    let (account, url) = Box::pin(context.outbox().start_onboarding(gateway, onboarding)).await?;
+    let is_ready = existing.is_some_and(|payout| payout.is_ready);
+    Ok((PayoutAccount { gateway: gateway.to_owned(), account, is_ready }, url))
+}
+
+/// Stores an account that has finished onboarding.
 ///
 /// # Errors
 /// If the change cannot be stored.
@@ -121,6 +214,13 @@ pub async fn activate_account(
 ) -> Result<(), Problem> {
     let edit = Edit::PayoutAccount(Some(payout.clone()));
     Box::pin(node.organizations().change(None, None, organization, edit)).await?;
+    announce_account(node, organization, &payout).await;
+    Ok(())
+}
+
+/// Notifies the owners of a ready account, and registers the nodes' domains for its payment wallets.
+async fn announce_account(node: &dyn NodeServices, organization: OrganizationId, payout: &PayoutAccount) {
+    OwnerNotice::PayoutChanged.send(node, organization, payout.account.as_bytes()).await;
     tracing::info!(%organization, account = %payout.account, "payout account is ready");
     let mut domains: BTreeSet<String> =
         node.geo().all_nodes().iter().filter_map(|node| https_host(&node.url)).collect();
@@ -132,7 +232,6 @@ pub async fn activate_account(
     for error in join_all(calls).await.into_iter().filter_map(Result::err) {
         tracing::warn!(%organization, %error, "failed to register a wallet domain; run `marquee payments domains`");
     }
-    Ok(())
 }
 
 /// Returns the host of an HTTPS URL, or `None` for other schemes.

@@ -12,6 +12,8 @@ use marquee_state::organizations::{
 
 use super::api_keys::NewApiKey;
 use super::invitations::NewInvitation;
+use super::owner_notices::OwnerNotice;
+use super::team;
 use crate::quotas::Quotas;
 use crate::{Problem, RequestContext};
 
@@ -66,11 +68,17 @@ pub async fn change(
     match &edit {
         Edit::Profile(_) | Edit::RevokeInvitation(_) | Edit::Unshare(_) | Edit::Fee(_) => {}
         Edit::Share(_) => context.require_capability(Capability::Publish, id)?,
-        Edit::Policy(_)
-        | Edit::SetMembership(..)
-        | Edit::RemoveMember(_)
-        | Edit::RevokeApiKey(_)
-        | Edit::PayoutAccount(None) => confirm(context, key).await?,
+        Edit::Policy(_) | Edit::RevokeApiKey(_) => confirm(context, key).await?,
+        Edit::SetMembership(member, access) => {
+            return team::set_access(context, key, id, *member, Some(access.clone()), false).await;
+        }
+        Edit::RemoveMember(member) => return team::set_access(context, key, id, *member, None, false).await,
+        Edit::PayoutAccount(None) => {
+            confirm(context, key).await?;
+            let record = service.change(key, Some(by), id, edit).await?;
+            OwnerNotice::PayoutChanged.send(context.node(), id, &record.version.to_be_bytes()).await;
+            return Ok(record);
+        }
         Edit::Status(status) => {
             let sends_email = context.settings().cluster.mail.is_enabled();
             return Ok(service.set_status(by, id, *status, sends_email).await?);
@@ -162,7 +170,9 @@ pub async fn create_api_key(
     authorize(context, id, Permission::ManageTeam)?;
     context.require_capability(Capability::Invite, id)?;
     confirm(context, key).await?;
-    Ok(context.organizations().create_api_key(key, context.account()?, id, new).await?)
+    let (created, text) = context.organizations().create_api_key(key, context.account()?, id, new).await?;
+    OwnerNotice::ApiKeyCreated.send(context.node(), id, &created.id.0.to_be_bytes()).await;
+    Ok((created, text))
 }
 
 /// Admits a sensitive change: the caller must be a person, with a fresh code if the account has a second factor.

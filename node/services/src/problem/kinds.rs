@@ -287,6 +287,8 @@ kinds! {
         "Check the id, and sign in as the buyer or send the order's token.";
     UNKNOWN_OFFICE = 404 "unknown-office", "Box office not found",
         "Ask the venue's organizer for its URL.";
+    GUEST_CONSENT_REQUIRED = 403 "guest-consent-required", "The event's organizer has not allowed this at the venue's tills",
+        "Ask the event's organizer to do it, or to give its consent in its settings.";
     KEY_ENDED = 401 "key-ended", "The key was revoked or its shift has ended",
         "Sign in again; a device needs a new setup code.";
     INVITATION_SPENT = 410 "invitation-spent", "The setup code has expired or was already used",

@@ -28,6 +28,7 @@ mod guest_linking;
 pub mod hall;
 pub mod holds;
 pub mod live;
+mod member_links;
 pub mod mirror;
 pub mod order_lists;
 pub mod order_view;

@@ -105,7 +105,7 @@ impl SalesService {
     #[must_use]
     pub fn order_role(&self, order: &Order, asker: &CallerCredentials) -> Option<OrderRole> {
         // A guest's link keeps working after the order is linked to an account.
-        if asker.token == Some(order.secret) || asker.is_account(order.buyer.account) {
+        if self.is_buyer(order, asker) {
             return Some(OrderRole::Buyer);
         }
         self.staff_role(order, asker)
@@ -162,7 +162,7 @@ impl SalesService {
     #[must_use]
     pub fn ticket_role(&self, order: &Order, index: u8, asker: &CallerCredentials) -> Option<TicketRole> {
         let ticket = order.tickets.get(usize::from(index))?;
-        if is_holder(order, ticket, asker) {
+        if self.is_holder(order, ticket, asker) {
             return Some(TicketRole::Holder);
         }
         let is_invited = asker.ticket_token.is_some() && asker.ticket_token == transfer_token(order, index);
@@ -184,7 +184,7 @@ impl SalesService {
     /// may.
     pub(super) fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
         let party = match order.tickets.get(index) {
-            Some(ticket) if is_holder(order, ticket, asker) => Some(Party::Holder),
+            Some(ticket) if self.is_holder(order, ticket, asker) => Some(Party::Holder),
             Some(ticket) if ticket.gift.is_none() => self
                 .order_role(order, asker)
                 .filter(|role| self.may_see_codes(order, *role, asker))
@@ -194,15 +194,20 @@ impl SalesService {
         // A used ticket keeps its code, because the door may admit it again.
         party.is_some_and(|party| order.permits(Action::Reprint, party, index, false).is_ok())
     }
-}
 
-fn is_holder(order: &Order, ticket: &Ticket, asker: &CallerCredentials) -> bool {
-    match &ticket.gift {
-        Some(TicketTransfer { holder, secret, .. }) => {
-            let by_token = holder.account.is_none() && asker.ticket_token == Some(*secret);
-            by_token || asker.is_account(holder.account)
+    fn is_buyer(&self, order: &Order, caller: &CallerCredentials) -> bool {
+        caller.is_account(order.buyer.account)
+            || caller.token.is_some_and(|token| token == order.secret || self.is_member_link(order, token))
+    }
+
+    fn is_holder(&self, order: &Order, ticket: &Ticket, asker: &CallerCredentials) -> bool {
+        match &ticket.gift {
+            Some(TicketTransfer { holder, secret, .. }) => {
+                let by_token = holder.account.is_none() && asker.ticket_token == Some(*secret);
+                by_token || asker.is_account(holder.account)
+            }
+            None => self.is_buyer(order, asker),
         }
-        None => asker.token == Some(order.secret) || asker.is_account(order.buyer.account),
     }
 }
 

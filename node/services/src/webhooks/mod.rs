@@ -5,6 +5,7 @@
 
 pub mod delivery;
 mod prices;
+pub mod use_cases;
 
 #[doc(hidden)]
 pub use crate::compat::webhooks::*;

@@ -138,6 +138,12 @@ pub enum Edit {
 }
 
 impl Edit {
+    /// Returns the edit that changes a member's access, or removes the member for `None`.
+    #[must_use]
+    pub fn for_access(account: AccountId, access: Option<Membership>) -> Self {
+        access.map_or(Self::RemoveMember(account), |access| Self::SetMembership(account, access))
+    }
+
     /// Returns the permission that a member needs, or `None` if no member may make this change.
     #[must_use]
     pub const fn permission(&self) -> Option<Permission> {

@@ -1,13 +1,15 @@
 //! The organizations part's commands and results from feature level 13 on; see `docs/compatibility.md`.
 
-use marquee_ledger::{AccountId, EventId, OrganizationId};
+use marquee_ledger::{AccountId, EventId, OrganizationId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::command::{Command, Edit, Outcome, Refusal};
+use super::entity::{Membership, PayoutAccount, VenueShare};
 use super::extension::OperatorControls;
 use super::part::Organizations;
 use super::permissions::Permission;
+use super::shares::TillConsent;
 use crate::partition::Partition;
 
 /// A command that the exhaustive [`Command`] lacks.
@@ -64,7 +66,7 @@ pub enum ExtendedEdit {
     /// Creates a credential and records its creator. A plain [`Edit`] records the acting member, but no operator.
     #[stored(since = 13, fields = 2)]
     WithCreator {
-        /// An [`Edit::CreateApiKey`].
+        /// An [`Edit::CreateApiKey`], or an [`Edit::PayoutAccount`] that starts or resumes onboarding.
         edit: Box<Edit>,
         /// The acting account.
         creator: AccountId,
@@ -75,6 +77,25 @@ pub enum ExtendedEdit {
     /// Takes one of the organization's events down, or restores it with `false`.
     #[stored(since = 13, fields = 2)]
     Takedown(EventId, bool),
+    /// Changes a member's access, or removes the member for `None`. Also revokes the API keys and office members that
+    /// the member created and could no longer create.
+    #[stored(since = 13, fields = 2)]
+    RevokeAccess(AccountId, Option<Membership>),
+    /// Confirms that the payout account is the organization's, and cancels its replacement.
+    #[stored(since = 13)]
+    ConfirmPayoutAccount,
+    /// Stores the gateway account that this owner is setting up to replace the payout account.
+    #[stored(since = 13, fields = 2)]
+    StartPayoutReplacement(PayoutAccount, AccountId),
+    /// Switches to the replacement with this gateway id, unless it was canceled.
+    #[stored(since = 13)]
+    FinishPayoutReplacement(String),
+    /// Sets whether a guest's performances may overlap others. Has no effect on a share that has ended.
+    #[stored(since = 13, fields = 2)]
+    AllowOverlap(VenueShare, bool),
+    /// Sets the rights of another organization's tills over this one's sales.
+    #[stored(since = 13, fields = 2)]
+    TillConsent(VenueId, TillConsent),
 }
 
 impl ExtendedEdit {
@@ -84,13 +105,26 @@ impl ExtendedEdit {
         match self {
             Self::WithCreator { edit, .. } => edit.permission(),
             Self::Controls(_) | Self::Takedown(..) => None,
+            Self::RevokeAccess(..) | Self::ConfirmPayoutAccount | Self::StartPayoutReplacement(..) => {
+                Some(Permission::ManageTeam)
+            }
+            Self::FinishPayoutReplacement(_) => Some(Permission::ManagePayouts),
+            Self::AllowOverlap(share, _allows) => Edit::Share(*share).permission(),
+            Self::TillConsent(..) => Some(Permission::EditCatalog),
         }
     }
 
     fn fallback(&self) -> Option<Edit> {
         match self {
             Self::WithCreator { edit, .. } => Some(Edit::clone(edit)),
-            Self::Controls(_) | Self::Takedown(..) => None,
+            Self::RevokeAccess(account, access) => Some(Edit::for_access(*account, access.clone())),
+            Self::ConfirmPayoutAccount
+            | Self::StartPayoutReplacement(..)
+            | Self::FinishPayoutReplacement(_)
+            | Self::AllowOverlap(..)
+            | Self::Controls(_)
+            | Self::Takedown(..)
+            | Self::TillConsent(..) => None,
         }
     }
 }

@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::{AccountId, EventId};
+use marquee_ledger::{AccountId, EventId, OrganizationId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use super::credentials::{PayoutOrigin, Revocation};
 use super::entity::Organization;
+use super::shares::TillConsent;
 
 /// More fields of an [`Organization`]. Both are stored and published together, and share its `version`. Every node has
 /// a copy, including confined box offices, so it contains no secrets or personal data.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 13, fields = 4)]
+#[stored(since = 13, fields = 8)]
 #[non_exhaustive]
 pub struct OrganizationExtension {
     /// The account that created each API key, by the key's id. Keys with an unknown creator have no entry.
@@ -22,6 +24,14 @@ pub struct OrganizationExtension {
     pub taken_down: BTreeSet<EventId>,
     /// The last change of an unapproved organization, in Unix milliseconds. `None` if it was before feature level 13.
     pub application_changed_ms: Option<u64>,
+    /// The losses of access that end office members, oldest first.
+    pub(super) revocations: Vec<Revocation>,
+    /// The people who set up the payout account.
+    pub payout: PayoutOrigin,
+    /// As a host: whether each current or former guest may overlap. A share from before terms existed has no entry.
+    pub(super) overlaps: BTreeMap<(VenueId, OrganizationId), bool>,
+    /// As a guest: the consent given to the tills of each venue.
+    pub(super) till_consents: BTreeMap<VenueId, TillConsent>,
 }
 
 /// The settings of one organization that only an operator changes. They outlast changes of status.
@@ -47,5 +57,6 @@ impl OrganizationExtension {
     /// Drops the data about everything that `record` no longer has. Runs before every write.
     pub(super) fn prune(&mut self, record: &Organization) {
         self.api_key_creators.retain(|id, _creator| record.api_keys.iter().any(|key| key.id == *id));
+        self.payout.prune(record);
     }
 }

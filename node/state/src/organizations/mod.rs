@@ -7,6 +7,7 @@
 mod access;
 mod capabilities;
 pub mod command;
+mod credentials;
 mod entity;
 mod extended;
 mod extension;
@@ -14,6 +15,7 @@ mod index;
 mod part;
 mod permissions;
 mod profile;
+mod shares;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -24,6 +26,7 @@ pub use access::{
 };
 pub use capabilities::{Capability, Restriction};
 pub use command::{Command, Edit, Invitation, Outcome, Refusal};
+pub use credentials::PayoutOrigin;
 pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
@@ -35,4 +38,5 @@ pub use marquee_ledger::OrganizationId;
 pub use part::Organizations;
 pub use permissions::{MemberRole, Permission};
 pub use profile::ProfileField;
+pub use shares::{ShareTerms, TillConsent, share_terms};
 pub use tables::Snapshot;

@@ -12,6 +12,7 @@ use super::command::{
     API_KEYS_MAX, Command, Edit, INVITATION_LIFETIME_MS, INVITATIONS_MAX, Invitation, KEY_USE_INTERVAL_MS,
     MEMBERS_MAX, ORGANIZATIONS_PER_ACCOUNT_MAX, Outcome, Refusal, SHARES_MAX,
 };
+use super::credentials::PayoutOrigin;
 use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile};
 use super::extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::extension::OrganizationExtension;
@@ -205,11 +206,52 @@ impl ApplyContext<'_, '_> {
                     ExtendedEdit::Takedown(event, true) => _ = extension.taken_down.insert(*event),
                     ExtendedEdit::Takedown(event, false) => _ = extension.taken_down.remove(event),
                     ExtendedEdit::WithCreator { edit, creator } => {
-                        if !matches!(**edit, Edit::CreateApiKey { .. }) {
+                        if !matches!(**edit, Edit::CreateApiKey { .. } | Edit::PayoutAccount(Some(_))) {
                             return Ok(Err(ExtendedRefusal::UnexpectedCreator));
                         }
+                        let previous_payout = record.payout_account.clone();
                         self.edit(&mut record, &mut invitations, *by, edit)?;
                         self.record_creator(&mut extension, *creator);
+                        if record.payout_account != previous_payout {
+                            extension.payout = PayoutOrigin::created_by(*creator);
+                        } else if matches!(**edit, Edit::PayoutAccount(_)) {
+                            extension.payout.editors.insert(*creator);
+                        }
+                    }
+                    ExtendedEdit::RevokeAccess(account, access) => {
+                        self.edit(
+                            &mut record,
+                            &mut invitations,
+                            *by,
+                            &Edit::for_access(*account, access.clone()),
+                        )?;
+                        extension.revoke_integrations(&mut record, *account);
+                    }
+                    ExtendedEdit::ConfirmPayoutAccount => extension.payout.confirm(&record),
+                    ExtendedEdit::StartPayoutReplacement(payout, owner) => {
+                        ensure(record.permits(*owner, Permission::ManageTeam, None), Refusal::NotAllowed)?;
+                        extension.payout.replacement = Some((payout.clone(), *owner));
+                    }
+                    ExtendedEdit::FinishPayoutReplacement(account) => {
+                        let pending =
+                            extension.payout.replacement.take_if(|pending| pending.0.account == *account);
+                        if let Some((mut payout, owner)) = pending {
+                            ensure(
+                                self.tables.payout_owner(&payout)?.is_none(),
+                                Refusal::PayoutAccountTaken,
+                            )?;
+                            payout.is_ready = true;
+                            record.payout_account = Some(payout);
+                            extension.payout = PayoutOrigin::created_by(owner);
+                        }
+                    }
+                    ExtendedEdit::AllowOverlap(share, allows) => {
+                        if record.shares.contains(share) {
+                            extension.overlaps.insert((share.venue, share.guest), *allows);
+                        }
+                    }
+                    ExtendedEdit::TillConsent(venue, consent) => {
+                        extension.set_till_consent(*venue, *consent)?;
                     }
                 }
                 self.store(record, extension, invitations)?;
@@ -385,8 +427,15 @@ impl ApplyContext<'_, '_> {
             record.member(account).is_some_and(|member| member.membership.role == MemberRole::Owner)
         };
         invitations.retain(|open| open.by.is_none_or(is_owner));
-        self.tables.put_invitations(record.id, &invitations)?;
         let before = self.tables.get(record.id)?;
+        if self.level >= levels::EXTENSIONS {
+            let shares = before.as_ref().map(|before| before.shares.as_slice()).unwrap_or_default();
+            extension.reset_share_terms(shares, &record.shares)?;
+            if let Some(before) = &before {
+                extension.revoke_sign_ins(before, &record);
+            }
+        }
+        self.tables.put_invitations(record.id, &invitations)?;
         extension.prune(&record);
         if self.level >= levels::EXTENSIONS {
             let earlier_ms = extension.application_changed_ms.filter(|_ms| before.as_ref() == Some(&record));

@@ -11,10 +11,10 @@ use crate::partition::Partition;
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[non_exhaustive]
 pub enum ExtendedCommand {
-    /// Adds an endpoint and records its creator. An endpoint that already exists is unchanged.
+    /// Records who adds an endpoint, changes its URL or rotates its secret.
     #[stored(since = 13, fields = 2)]
     WithCreator {
-        /// A [`Command::Add`].
+        /// A [`Command::Add`], [`Command::Change`] or [`Command::Roll`].
         command: Box<Command>,
         /// The acting account or API key.
         creator: AccountId,
@@ -77,4 +77,12 @@ pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
 pub struct EndpointExtension {
     /// The account or API key that added the endpoint, or `None` if it is unknown.
     pub creator: Option<AccountId>,
+    /// The account or API key that last changed the URL.
+    #[stored(since = 13)]
+    #[serde(default)]
+    pub url_changed_by: Option<AccountId>,
+    /// The account or API key that last rotated the secret, and so has seen it.
+    #[stored(since = 13)]
+    #[serde(default)]
+    pub rotated_by: Option<AccountId>,
 }

@@ -13,7 +13,7 @@ use super::command::{
 use super::entity::{
     Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, WebhookEvent,
 };
-use super::extended::{EndpointExtension, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
+use super::extended::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::tables::{DeliveryCursor, TableNames, Tables};
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -228,14 +228,23 @@ impl ApplyContext<'_> {
     fn apply_extended(&mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
         match command {
             ExtendedCommand::WithCreator { command, creator } => {
-                let Command::Add { account, id, .. } = **command else {
+                let (Command::Add { account, id, .. }
+                | Command::Change { account, id, .. }
+                | Command::Roll { account, id, .. }) = **command
+                else {
                     return Ok(Err(ExtendedRefusal::UnexpectedCreator));
                 };
-                let is_new = self.tables.endpoint(account, id)?.is_none();
+                let before = self.tables.endpoint(account, id)?;
                 let outcome = self.apply_command(command)?;
-                if is_new {
-                    self.tables.put_extension(account, id, &EndpointExtension { creator: Some(*creator) })?;
+                let (after, mut extension) =
+                    (self.endpoint(account, id)?, self.tables.extension(account, id)?);
+                match before {
+                    None => extension.creator = Some(*creator),
+                    Some(before) if before.url != after.url => extension.url_changed_by = Some(*creator),
+                    Some(before) if before.secret != after.secret => extension.rotated_by = Some(*creator),
+                    Some(_unchanged) => {}
                 }
+                self.tables.put_extension(account, id, &extension)?;
                 Ok(Ok(ExtendedOutcome::Base(outcome)))
             }
         }

@@ -124,6 +124,16 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
+    pub(super) fn extension(
+        &self,
+        account: AccountId,
+        id: EndpointId,
+    ) -> Result<EndpointExtension, FatalError> {
+        let row =
+            self.extensions.as_ref().map(|table| table.get(endpoint_key(account, id))).transpose()?.flatten();
+        Ok(row.map(|row| decode(row.value())).transpose()?.unwrap_or_default())
+    }
+
     pub(super) fn put_extension(
         &mut self,
         account: AccountId,

@@ -82,7 +82,7 @@ async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
     show.close().await;
 }
 
-fn operator_client(trio: &ThreeNodeCluster, node: u64) -> OfficeClient {
+pub(super) fn operator_client(trio: &ThreeNodeCluster, node: u64) -> OfficeClient {
     OfficeClient { at: trio.town.address(node), bearer: format!("Bearer {}", trio.town.operator_token()) }
 }
 

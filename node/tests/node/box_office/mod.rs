@@ -1,6 +1,7 @@
 //! The box office API.
 
 mod branches;
+mod credentials;
 mod devices;
 mod doors;
 mod exchanges;
@@ -8,6 +9,7 @@ mod order_pages;
 mod prices;
 mod reports;
 mod returns;
+mod shared_venue;
 mod tills;
 
 use std::net::SocketAddr;

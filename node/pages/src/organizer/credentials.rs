@@ -1,0 +1,64 @@
+//! The list of credentials on the team page.
+
+use marquee_http::{Problem, routes};
+use marquee_ledger::AccountId;
+use marquee_services::organizations::credentials::{self, Credential, CredentialCreator};
+
+use super::localizer::Localizer;
+use super::organization_forms::OrganizationContext;
+
+pub(super) struct CredentialSection {
+    pub(super) rows: Vec<CredentialRow>,
+    pub(super) is_partial: bool,
+}
+
+pub(super) struct CredentialRow {
+    pub(super) name: String,
+    /// The kind, venue and creator.
+    pub(super) details: String,
+    pub(super) href: String,
+    pub(super) needs_review: bool,
+}
+
+impl CredentialSection {
+    /// Lists the credentials that concern a member, or else all.
+    pub(super) async fn load(
+        context: &OrganizationContext,
+        member: Option<AccountId>,
+    ) -> Result<Self, Problem> {
+        let (say, record) = (&context.desk.say, &context.record);
+        let (mut list, creators) = credentials::list(&context.caller, record.id).await?;
+        list.items.retain(|credential| member.is_none_or(|member| credential.concerns(record, member)));
+        list.items.sort_by_key(|credential| !credential.needs_review(record));
+        let rows = list.items.iter().map(|credential| {
+            let mut details = vec![say.texts().word("credential-kind", credential.kind)];
+            details.extend(credential.venue.map(|venue| context.venue_name(venue)));
+            details.push(describe_creator(say, creators.get(credential.creator).as_ref()));
+            CredentialRow {
+                name: credential.name.clone(),
+                details: details.join(" · "),
+                href: page_of(credential),
+                needs_review: credential.needs_review(record),
+            }
+        });
+        Ok(Self { rows: rows.collect(), is_partial: list.is_partial })
+    }
+}
+
+pub(super) fn describe_creator(say: &Localizer, creator: Option<&CredentialCreator>) -> String {
+    match creator {
+        Some(creator) => {
+            say.with("credentials-created-by", "name", creator.name.as_ref().unwrap_or(&creator.id))
+        }
+        None => say.t("credentials-creator-unknown"),
+    }
+}
+
+fn page_of(credential: &Credential) -> String {
+    match (credential.venue, credential.kind) {
+        (Some(venue), _) => format!("/organizer/venues/{venue}/office"),
+        (None, "api_key") => routes::ORGANIZER_API_KEYS.path.to_owned(),
+        (None, "webhook") => routes::ORGANIZER_WEBHOOKS.path.to_owned(),
+        (None, _) => routes::ORGANIZER_PAYOUTS.path.to_owned(),
+    }
+}

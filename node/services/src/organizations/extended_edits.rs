@@ -1,0 +1,44 @@
+//! Submits the edits that need feature level 13.
+
+use marquee_cluster::audit_notes;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{FatalError, OrganizationId, RequestKey};
+use marquee_state::accounts::{Claims, Role};
+use marquee_state::organizations::{
+    ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Outcome,
+};
+
+use super::{Error, OrganizationService, await_outcome};
+
+impl OrganizationService<'_> {
+    /// Applies a validated edit, and waits for it to reach this node's catalog copy. `detail` goes to the audit log.
+    #[compile_once]
+    pub(super) async fn apply_extended(
+        &self,
+        key: Option<RequestKey>,
+        by: &Claims,
+        id: OrganizationId,
+        edit: ExtendedEdit,
+        detail: String,
+    ) -> Result<Outcome, Error> {
+        let record = self.find(Some(by), id).await?;
+        let command = ExtendedCommand::Change {
+            organization: id,
+            implicit_name: (record.version == 0).then(|| record.profile.name.clone()),
+            by: (!by.roles.contains(Role::Operator)).then_some(by.account),
+            edit: Box::new(edit),
+        };
+        let outcome = match self.replica.submit_extended(key, command).await? {
+            Ok(ExtendedOutcome::Base(outcome)) => outcome,
+            Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
+            other => {
+                let what = format!("an edit of {id} returned an unexpected result: {other:?}");
+                return Err(Failure::Broken(FatalError::Contradiction { what }).into());
+            }
+        };
+        audit_notes::note_change(Some(id), detail);
+        await_outcome(self.replica, &outcome).await;
+        Ok(outcome)
+    }
+}

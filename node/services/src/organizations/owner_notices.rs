@@ -1,0 +1,81 @@
+//! Security e-mails to an organization's owners.
+//!
+//! [`MessageSubject`] is released and exhaustive. A notice is therefore stored as an `OrganizationDecision` without an
+//! account, and the last byte of its id holds the kind.
+
+use futures_util::future::join_all;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::OrganizationId;
+use marquee_state::levels;
+use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::organizations::{OrganizationStatus, Permission};
+
+use super::recipients;
+use crate::NodeServices;
+use crate::messaging::queueing::{SHARD_TIMEOUT, account_contact, queue_messages};
+
+const KIND_MASK: u128 = 0xff;
+
+/// A change that every owner must know about. The numbers are stored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum OwnerNotice {
+    /// An API key was created.
+    ApiKeyCreated = 1,
+    /// The payout account was opened for setup, activated, replaced or disconnected.
+    PayoutChanged = 2,
+    /// A member who may have created or seen credentials was removed or demoted.
+    AccessReduced = 3,
+}
+
+impl OwnerNotice {
+    /// Returns the notice that a message stands for, with its organization.
+    #[must_use]
+    pub fn from_draft(draft: &MessageDraft) -> Option<(Self, OrganizationId)> {
+        let (MessageSubject::OrganizationDecision { organization, status: OrganizationStatus::Active }, None) =
+            (&draft.about, draft.account)
+        else {
+            return None;
+        };
+        let mut kinds = [Self::ApiKeyCreated, Self::PayoutChanged, Self::AccessReduced].into_iter();
+        Some((kinds.find(|kind| *kind as u128 == draft.id.0 & KIND_MASK)?, *organization))
+    }
+
+    /// Returns the notice's name in translation keys.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::ApiKeyCreated => "api-key",
+            Self::PayoutChanged => "payouts",
+            Self::AccessReduced => "access",
+        }
+    }
+
+    /// E-mails each owner once per `cause`. A failure is logged, and the change stands.
+    #[compile_once]
+    pub(super) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {
+        let replica = node.replica();
+        if !node.settings().cluster.mail.is_enabled() || replica.group().level() < levels::EXTENSIONS {
+            return;
+        }
+        let mut sends = Vec::new();
+        for owner in recipients(replica, organization, Permission::ManageTeam) {
+            sends.push(tokio::time::timeout(SHARD_TIMEOUT, async move {
+                let Some((to, language)) = account_contact(replica, owner).await? else { return Ok(()) };
+                let hash =
+                    MessageId::from_cause(&to, &[b"owner notice", &organization.0.to_be_bytes(), cause]);
+                let id = MessageId((hash.0 & !KIND_MASK) | self as u128);
+                let about =
+                    MessageSubject::OrganizationDecision { organization, status: OrganizationStatus::Active };
+                let draft = MessageDraft { id, to, account: None, language, about, performance: None };
+                queue_messages(replica, vec![draft]).await
+            }));
+        }
+        for result in join_all(sends).await {
+            if let Err(failure) = result.unwrap_or(Err(Failure::OutcomeUnknown)) {
+                tracing::warn!(%organization, notice = ?self, %failure, "failed to notify an owner; the e-mail is not retried");
+            }
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! Sets and enforces the terms of shared venues. The checks read this node's catalog copy, so they work offline.
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
+use marquee_ledger::office::member::ClerkPermission;
+use marquee_ledger::office::till::{Operation, Tender};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{OfficeId, Order, OrganizationId, PerformanceId, VenueId};
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::command::{Action, PerformanceOffer};
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::organizations::{
+    ExtendedEdit, Permission, Resource, ShareTerms, TillConsent, VenueShare, share_terms,
+};
+
+use super::use_cases::load;
+use crate::office::read_ledger;
+use crate::{Problem, RequestContext};
+
+const OVERLAP_FAULT: &str = "only the venue's host can allow an overlap";
+
+/// Lists the shares in which an organization is the host or the guest. A guest also sees ended shares at whose venues
+/// it has performances.
+///
+/// # Errors
+/// If the caller is not a member.
+pub fn list(context: &RequestContext, id: OrganizationId) -> Result<Vec<(VenueShare, ShareTerms)>, Problem> {
+    context.authorize(Permission::View, Resource::Organization(id))?;
+    let catalog = context.replica().catalog_cache().read();
+    let mut shares = Vec::new();
+    for host in catalog.organizations().all() {
+        shares.extend(host.shares.iter().copied().filter(|share| host.id == id || share.guest == id));
+    }
+    for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == id.owner()) {
+        for performance in catalog.performances_of(event.id) {
+            let share = VenueShare { venue: performance.venue, guest: id };
+            if Resource::Venue(share.venue).organization(&catalog) != Some(id) && !shares.contains(&share) {
+                shares.push(share);
+            }
+        }
+    }
+    Ok(shares.into_iter().map(|share| (share, share_terms(&catalog, share))).collect())
+}
+
+/// As the host, sets whether a guest's performances may overlap others.
+///
+/// # Errors
+/// If the caller may not edit the catalog, or the share does not exist.
+#[compile_once]
+pub async fn allow_overlap(
+    context: &RequestContext,
+    id: OrganizationId,
+    share: VenueShare,
+    allows: bool,
+) -> Result<(), Problem> {
+    if !load(context, id, Permission::EditCatalog).await?.shares.contains(&share) {
+        return Err(Problem::not_found("share"));
+    }
+    let detail = format!("venue={} guest={} allows_overlap={allows}", share.venue, share.guest);
+    let edit = ExtendedEdit::AllowOverlap(share, allows);
+    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+    Ok(())
+}
+
+/// As a guest, sets the rights of a venue's tills.
+///
+/// # Errors
+/// If the caller may not edit the catalog, or the organization is not a guest at the venue.
+#[compile_once]
+pub async fn set_till_consent(
+    context: &RequestContext,
+    id: OrganizationId,
+    venue: VenueId,
+    consent: TillConsent,
+) -> Result<(), Problem> {
+    context.authorize(Permission::EditCatalog, Resource::Organization(id))?;
+    if !list(context, id)?.iter().any(|(share, _terms)| (share.venue, share.guest) == (venue, id)) {
+        return Err(Problem::not_found("share"));
+    }
+    let detail = format!("venue={venue} till_refunds={} till_comps={}", consent.refunds, consent.comps);
+    let edit = ExtendedEdit::TillConsent(venue, consent);
+    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+    Ok(())
+}
+
+/// Returns the permissions that no clerk has for a till operation, because it concerns a guest that has not consented.
+///
+/// # Errors
+/// If storage fails.
+pub fn withheld_permissions(
+    replica: &Replica,
+    office: OfficeId,
+    operation: &Operation,
+) -> Result<Vec<ClerkPermission>, Failure> {
+    let mut withheld = Vec::new();
+    let (Operation::Trade(trade) | Operation::Exchange(trade)) = operation else { return Ok(withheld) };
+    let consent = |id: PerformanceId| {
+        let catalog = replica.catalog_cache().read();
+        let (venue, guest) =
+            (catalog.performance_or_draft(id)?.venue, Resource::Performance(id).organization(&catalog)?);
+        Some(share_terms(&catalog, VenueShare { venue, guest }).consent)
+    };
+    if let (Some(sale), Tender::Free { .. }) = (&trade.sale, &trade.tender)
+        && consent(sale.performance).is_some_and(|consent| !consent.comps)
+    {
+        withheld.push(ClerkPermission::Comp);
+    }
+    // A branch can return only its own sales.
+    if let Some(back) =
+        trade.back.as_ref().filter(|back| office == OfficeId::for_venue(back.order.partition()))
+        && let Some(purchase) = read_ledger(replica, |ledger| ledger.purchase(back.order))?
+    {
+        // After an exchange, a refund can draw on any payment of the purchase.
+        let needs_consent = |order: &Order| {
+            !order.is_paid_at_counter() && consent(order.performance).is_some_and(|consent| !consent.refunds)
+        };
+        if purchase.orders.iter().any(needs_consent) {
+            withheld.extend([ClerkPermission::Refund, ClerkPermission::Void]);
+        }
+    }
+    Ok(withheld)
+}
+
+/// Checks the start and `shares_hall` of a new or changed performance against the host's terms.
+pub fn check_start(
+    terms: ShareTerms,
+    before: Option<&Performance>,
+    starts_at_ms: u64,
+    shares_hall: bool,
+    faults: &mut FieldFaults,
+) {
+    if shares_hall && !terms.allows_overlap && before.is_none_or(|before| !before.schedule.shares_hall()) {
+        faults.add("/shares_hall", OVERLAP_FAULT);
+    }
+    if terms.has_ended && before.is_some_and(|before| before.schedule.starts_at_ms != starts_at_ms) {
+        faults.add("/starts_at", "cannot change, because the host no longer shares the venue");
+    }
+}
+
+/// Applies the host's terms to an action of `guest` whose hall occupancy is already set.
+pub(crate) fn check_schedule(
+    catalog: &CatalogIndex,
+    guest: OrganizationId,
+    action: &mut Action,
+    faults: &mut FieldFaults,
+) {
+    let (venue, before, schedule) = if let Action::CreatePerformance { hall, offer, .. } = action {
+        (catalog.hall(*hall).map(|hall| hall.venue), None, &mut offer.schedule)
+    } else if let Action::UpdatePerformance {
+        performance, offer: PerformanceOffer { schedule, .. }, ..
+    }
+    | Action::Reschedule { performance, schedule, .. } = action
+    {
+        let before = catalog.performance_or_draft(*performance);
+        (before.map(|before| before.venue), before, schedule)
+    } else {
+        return;
+    };
+    let Some(venue) = venue else { return };
+    let terms = share_terms(catalog, VenueShare { venue, guest });
+    check_start(terms, before.map(AsRef::as_ref), schedule.starts_at_ms, schedule.shares_hall(), faults);
+    let Some(before) = before.filter(|_before| !terms.allows_overlap) else { return };
+    if before.schedule.starts_at_ms == schedule.starts_at_ms {
+        // The ledger checks only a new start, but a longer event also takes more of the hall's time.
+        let added = before.schedule.occupied_until_ms()..schedule.occupied_until_ms();
+        let overlaps = catalog
+            .upcoming_at_venue(venue, schedule.starts_at_ms)
+            .take_while(|other| other.schedule.starts_at_ms < added.end)
+            .any(|other| {
+                other.hall == before.hall
+                    && other.status == PerformanceStatus::Scheduled
+                    && added.contains(&other.schedule.starts_at_ms)
+            });
+        if overlaps {
+            faults.add("/starts_at", OVERLAP_FAULT);
+        }
+    } else if let Some(occupancy) = &mut schedule.occupancy {
+        // An earlier permission does not cover the new time.
+        occupancy.is_shared = false;
+    }
+}
