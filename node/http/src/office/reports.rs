@@ -1,22 +1,18 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
-use std::collections::BTreeMap;
-
-use axum::extract::State;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{Currency, OfficeId, OrganizationId, PerformanceId, TillId, VenueId};
-use marquee_services::office::read_ledger;
-use marquee_services::office::reports::{OfficeReport, RECORDS_MAX};
+use marquee_ledger::{Currency, OfficeId, OrganizationId, TillId, VenueId};
+use marquee_services::RequestContext;
+use marquee_services::office::reports::OfficeReport;
+use marquee_services::office::venue_report::{self, PeriodReport};
 pub use marquee_services::report_params::{ReportPeriod, time_of_days};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::venues::invalid_param;
-use crate::extract::{Access, Id, Query};
+use crate::extract::{Id, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -45,30 +41,7 @@ impl VenueReport {
     /// `invalid-query` if the period is invalid or has too many records.
     #[compile_once]
     pub async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
-        let (zone, sellers) = {
-            let catalog = app.replica.catalog_cache().read();
-            catalog.venue(venue).ok_or_else(|| Problem::not_found("venue"))?;
-            let sellers: BTreeMap<PerformanceId, OrganizationId> = catalog
-                .upcoming_at_venue(venue, 0)
-                .filter_map(|performance| {
-                    let owner = catalog.event_or_draft(performance.event)?.stamp.owner;
-                    Some((performance.id, OrganizationId::from_owner(owner)))
-                })
-                .collect();
-            (catalog.time_zone(venue), sellers)
-        };
-        let (from, to) = period.days(&zone, app.now_ms())?;
-        let span = time_of_days(from, to, &zone);
-        let replica = app.replica.clone();
-        let read = move || {
-            read_ledger(&replica, |ledger| OfficeReport::read(ledger, venue.partition(), &sellers, &span))
-        };
-        let figures = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
-        let figures = figures.ok_or_else(|| {
-            let detail =
-                format!("the period has over {RECORDS_MAX} receipts and orders; choose a shorter one");
-            invalid_param("from", &detail)
-        })?;
+        let PeriodReport { from, to, zone, figures, .. } = venue_report::read(app, venue, period).await?;
         Ok(Self { from, to, zone, figures })
     }
 }
@@ -199,12 +172,11 @@ struct ResellerTotalsBody {
     responses((status = 200, description = "The report", body = VenueReportBody)),
 )]
 async fn read_venue_report(
-    State(app): State<App>,
-    _access: Access,
+    context: RequestContext,
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
 ) -> Result<axum::Json<VenueReportBody>, Problem> {
-    let VenueReport { from, to, figures, .. } = VenueReport::load(&app, id, &period).await?;
+    let PeriodReport { from, to, figures, .. } = venue_report::load(&context, id, &period).await?;
     let closings = figures.closings.into_iter().map(|closing| TillClosingBody {
         till_id: closing.till,
         session: closing.receipt.session,

@@ -4,9 +4,10 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_http::extract::{Id, Query};
-use marquee_http::office::reports::{ReportPeriod, VenueReport};
 use marquee_http::{App, Problem};
 use marquee_ledger::{OrganizationId, VenueId};
+use marquee_services::office::venue_report::{self, PeriodReport};
+use marquee_services::report_params::ReportPeriod;
 use marquee_state::catalog::entity::Venue;
 use serde::Deserialize;
 
@@ -71,7 +72,7 @@ pub(super) async fn show_reports(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
-    let report = VenueReport::load(app, id, &period).await?;
+    let report = venue_report::load(&desk.visit.context(), id, &period).await?;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
         .map(|kind| ReportSection::new(&desk.say, kind.table(), &kind.rows(app, &venue, &report)));
     let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
@@ -96,7 +97,7 @@ pub(super) async fn export_report(
 ) -> Result<Response, Problem> {
     let desk = OrganizerContext::authorize(visit)?;
     let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
-    let report = VenueReport::load(app, id, &period).await?;
+    let report = venue_report::load(&desk.visit.context(), id, &period).await?;
     Ok(kind.table().respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
 }
 
@@ -140,7 +141,7 @@ impl ReportKind {
         }
     }
 
-    fn rows(self, app: &App, venue: &Venue, report: &VenueReport) -> Vec<Row> {
+    fn rows(self, app: &App, venue: &Venue, report: &PeriodReport) -> Vec<Row> {
         let (figures, mut rows) = (&report.figures, Vec::new());
         match self {
             Self::Closings => {

@@ -20,6 +20,7 @@ pub mod signer;
 pub mod staff;
 pub mod terminal;
 pub mod tills;
+pub mod venue_report;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;

@@ -1,0 +1,75 @@
+//! Reads a venue's box office report for a period, on the venue's home node.
+
+use std::collections::BTreeMap;
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
+use marquee_state::organizations::{Permission, Resource};
+
+use super::read_ledger;
+use super::reports::{OfficeReport, RECORDS_MAX};
+use crate::report_params::{ReportPeriod, invalid_param, time_of_days};
+use crate::{NodeServices, Problem, RequestContext};
+
+/// A box office report with its period.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct PeriodReport {
+    /// First day of the period.
+    pub from: Date,
+    /// Last day of the period.
+    pub to: Date,
+    /// The venue's time zone.
+    pub zone: TimeZone,
+    /// The figures for the period.
+    pub figures: OfficeReport,
+}
+
+/// Returns the report to a caller who may see the venue's sales.
+///
+/// # Errors
+/// The reason for a denial, or `invalid-query` if the period is invalid or has too many records.
+pub async fn load(
+    context: &RequestContext,
+    venue: VenueId,
+    period: &ReportPeriod,
+) -> Result<PeriodReport, Problem> {
+    context.authorize(Permission::ViewSales, Resource::Venue(venue))?;
+    read(context.node(), venue, period).await
+}
+
+#[doc(hidden)]
+#[compile_once]
+pub async fn read(
+    node: &dyn NodeServices,
+    venue: VenueId,
+    period: &ReportPeriod,
+) -> Result<PeriodReport, Problem> {
+    let (zone, sellers) = {
+        let catalog = node.replica().catalog_cache().read();
+        catalog.venue(venue).ok_or_else(|| Problem::not_found("venue"))?;
+        let sellers: BTreeMap<PerformanceId, OrganizationId> = catalog
+            .upcoming_at_venue(venue, 0)
+            .filter_map(|performance| {
+                let owner = catalog.event_or_draft(performance.event)?.stamp.owner;
+                Some((performance.id, OrganizationId::from_owner(owner)))
+            })
+            .collect();
+        (catalog.time_zone(venue), sellers)
+    };
+    let (from, to) = period.days(&zone, node.replica().clock_ms())?;
+    let span = time_of_days(from, to, &zone);
+    let replica = node.replica().clone();
+    let read = move || {
+        read_ledger(&replica, |ledger| OfficeReport::read(ledger, venue.partition(), &sellers, &span))
+    };
+    let figures = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let figures = figures.ok_or_else(|| {
+        let detail = format!("the period has over {RECORDS_MAX} receipts and orders; choose a shorter one");
+        invalid_param("from", &detail)
+    })?;
+    Ok(PeriodReport { from, to, zone, figures })
+}
