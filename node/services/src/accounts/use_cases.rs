@@ -8,6 +8,7 @@ use marquee_state::accounts::{Account, EmailAddress, Password, Role, Roles};
 use crate::accounts::authentication::limit_guesses;
 use crate::accounts::emails::queue_second_factor_notice;
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
+use crate::organizations::team;
 use crate::quotas::Quotas;
 use crate::{Problem, RequestContext, kinds};
 
@@ -56,8 +57,10 @@ pub async fn delete(
     password: Option<Password>,
 ) -> Result<(), Problem> {
     context.confirm(key).await?;
+    let teams = team::teams_of(context.node(), id);
     limited(context, password.is_some(), context.accounts().delete(context.account()?, id, password)).await?;
     context.outbox().trigger_anonymization();
+    team::after_account_deletion(context.node(), id, teams).await;
     Ok(())
 }
 

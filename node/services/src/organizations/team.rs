@@ -54,8 +54,7 @@ pub async fn set_access(
 }
 
 /// Returns the organizations to pass to [`after_account_deletion`].
-#[must_use]
-pub fn teams_of(node: &dyn NodeServices, account: AccountId) -> Vec<Arc<Organization>> {
+pub(crate) fn teams_of(node: &dyn NodeServices, account: AccountId) -> Vec<Arc<Organization>> {
     let (catalog, own) = (node.replica().catalog_cache().read(), OrganizationId::from_owner(account));
     let mut teams: Vec<_> = catalog.organizations().of_member(account).cloned().collect();
     if catalog.organizations().get(own).is_none() && catalog.owners().any(|owner| owner == account) {
@@ -66,7 +65,7 @@ pub fn teams_of(node: &dyn NodeServices, account: AccountId) -> Vec<Arc<Organiza
 
 /// Treats the credentials of a deleted account like those of a member who has left.
 #[compile_once]
-pub async fn after_account_deletion(
+pub(crate) async fn after_account_deletion(
     node: &dyn NodeServices,
     account: AccountId,
     teams: Vec<Arc<Organization>>,

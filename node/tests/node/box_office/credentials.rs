@@ -217,10 +217,11 @@ async fn a_confined_office_that_missed_the_removal_revokes_when_it_reconnects() 
     let clerk = new_clerk(&leaver, branch, "Kim").await;
     let members = leaver.get(&format!("offices/{branch}/members")).await;
     let creator: AccountId = expect_str(&members["items"][0]["created_by"]["id"]).parse().unwrap();
-    join(trio.town.app(2), creator, AccountId(creator.0 + 1), MemberRole::Owner).await;
+    let owner = trio.town.app(2).replica.catalog_cache().read().venue(on_sale.venue).unwrap().stamp.owner;
+    join(trio.town.app(2), owner, creator, MemberRole::Manager).await;
 
     trio.town.stop(3).await;
-    let organization = format!("organizations/{}", OrganizationId::from_owner(creator));
+    let organization = format!("organizations/{}", OrganizationId::from_owner(owner));
     leaver.send_ok("DELETE", &format!("{organization}/members/me"), Value::Null).await;
     assert_eq!(leaver.get(&format!("{organization}/credentials")).await["is_partial"], true);
     trio.town.start(3).await;

@@ -3,11 +3,14 @@
 use marquee_config::Settings;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
+use marquee_state::levels;
+use marquee_state::organizations::{Command, Edit, Organizations, VenueShare, share_terms};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::organizer::signed_in_browser;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::unpaid_seat_limits::SellingFixture;
 
 struct Share {
     guest: OfficeClient,
@@ -116,4 +119,20 @@ async fn only_the_host_allows_an_overlap() {
     host.send_ok("DELETE", &path, Value::Null).await;
     move_to("2099-06-20T14:00", "\"2\"", false).await.assert_problem(422, "invalid");
     show.close().await;
+}
+
+#[tokio::test]
+async fn a_share_from_before_terms_existed_has_all_rights() {
+    for (level, has_rights) in [(levels::ORDER_LINES, true), (levels::EXTENSIONS, false)] {
+        let fixture = SellingFixture::at_level(level).await;
+        let catalog = fixture.replica.catalog_cache();
+        let venue = catalog.read().venues_all().next().cloned().unwrap();
+        let share = VenueShare { venue: venue.id, guest: OrganizationId::from_owner(STRANGER) };
+        let (organization, edit) =
+            (OrganizationId::from_owner(venue.stamp.owner), Box::new(Edit::Share(share)));
+        let command = Command::Change { organization, implicit_name: Some("Fox".to_owned()), by: None, edit };
+        fixture.replica.submit::<Organizations>(None, command).await.unwrap().unwrap();
+        let terms = share_terms(&catalog.read(), share);
+        assert_eq!([terms.allows_overlap, terms.consent.refunds, terms.consent.comps], [has_rights; 3]);
+    }
 }
