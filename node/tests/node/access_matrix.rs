@@ -1,93 +1,21 @@
-//! Calls every route for members as every role and API key, for the own and a foreign organization.
+//! Access by members and API keys, beyond the matrix of routes and callers in `decisions/access.txt`.
 
-use http_body_util::Full;
 use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_node::accounts::{Role, SessionId};
-use marquee_node::http::routing::{AccessRule, Route, RoutingRule};
-use marquee_node::http::{App, routes};
+use marquee_node::http::App;
 use marquee_node::levels;
 use marquee_replication::GroupId;
 use marquee_services::organizations::api_keys::NewApiKey;
 use marquee_state::accounts::{Claims, EmailAddress};
 use marquee_state::catalog::command::{Action, CreatedEntity};
-use marquee_state::organizations::{
-    Command, Edit, MemberRole, Membership, Organizations, Permission, ProfileField,
-};
+use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations, ProfileField};
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
 use crate::pages::{Browser, body_text};
-use crate::routes::access_error_code;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, create_in_catalog, venue_facts};
 use crate::test_cluster::TestCluster;
-use crate::test_node::{TestResponse, build_request, send, with_json_body};
-
-/// The expected permissions. The columns are owner, manager, finance, support and `read_only`; then a manager who
-/// is limited to venues, and the owner of a pending organization.
-const fn expected_columns(permission: Permission) -> &'static [u8; 7] {
-    match permission {
-        Permission::View | Permission::ViewOrders => b"xxxxxxx",
-        Permission::ViewSales => b"xxx-xxx",
-        Permission::Refund => b"xxxx-x-",
-        Permission::EditOrders | Permission::ContactCustomers => b"xx-x-x-",
-        Permission::SettleBalances => b"xxx--x-",
-        Permission::EditCatalog => b"xx---xx",
-        Permission::ManageBoxOffice => b"xx---x-",
-        Permission::ManageWebhooks => b"xx-----",
-        Permission::EditProfile | Permission::ViewAuditLog => b"xx----x",
-        Permission::ManagePayouts => b"x-x---x",
-        Permission::ManageTeam => b"x-----x",
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    Member(usize),
-    Key(usize),
-    LimitedToThisVenue,
-    LimitedToAnotherVenue,
-    Pending,
-    /// The owner of another organization, or its key.
-    Foreign,
-    Removed,
-}
-
-/// The kind of resource in a route's path.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Scope {
-    Unnamed,
-    Organization,
-    Event,
-    Venue,
-}
-
-/// Returns whether the caller is allowed, or `None` if that depends on the request's content.
-fn is_allowed(kind: Kind, route: &Route, scope: Scope) -> Option<bool> {
-    let permission = route.permission?;
-    let has = |column: usize| expected_columns(permission)[column] == b'x';
-    let is_view = permission == Permission::View;
-    let is_personal = matches!(permission, Permission::ManageTeam | Permission::ManagePayouts)
-        || route.index == routes::ORGANIZATION_MEMBER_DELETE.index;
-    match (kind, scope) {
-        (Kind::Key(column), _) if is_personal && has(column) => None,
-        (Kind::Member(column) | Kind::Key(column), _) => Some(has(column)),
-        (Kind::LimitedToThisVenue | Kind::LimitedToAnotherVenue, Scope::Organization)
-        | (Kind::LimitedToAnotherVenue, Scope::Event) => Some(is_view),
-        (Kind::LimitedToThisVenue | Kind::LimitedToAnotherVenue, Scope::Unnamed) => {
-            (!has(5)).then_some(false)
-        }
-        (Kind::LimitedToThisVenue, Scope::Event | Scope::Venue) => Some(has(5)),
-        (Kind::Pending, _)
-            if [routes::ORGANIZATION_ONBOARDING.index, routes::ORGANIZER_PAYOUTS_POST.index]
-                .contains(&route.index) =>
-        {
-            Some(false)
-        }
-        (Kind::Pending, Scope::Unnamed | Scope::Organization) => Some(has(6)),
-        (Kind::Pending, Scope::Event | Scope::Venue) => None,
-        (Kind::LimitedToAnotherVenue, Scope::Venue) | (Kind::Foreign | Kind::Removed, _) => Some(false),
-    }
-}
+use crate::test_node::{build_request, send, with_json_body};
 
 fn claims(app: &App, account: AccountId, roles: &[Role]) -> Claims {
     let now_ms = app.now_ms();
@@ -118,162 +46,11 @@ async fn add_key(app: &App, organization: OrganizationId, role: MemberRole) -> (
     (key.id, text)
 }
 
-struct Caller {
-    kind: Kind,
-    token: String,
-    csrf: String,
-    /// The organization that the caller tries to act for.
-    target: OrganizationId,
-}
-
-struct Matrix {
-    show: SalesFixture,
-    venue: VenueId,
-    hall: String,
-    booking: Value,
-}
-
-impl Matrix {
-    async fn open() -> Self {
-        let show = SalesFixture::open().await;
-        let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-        let performance = show.house.app.selling.performance_details(show.performance).unwrap().performance;
-        Self { venue: performance.venue, hall: performance.hall.to_string(), booking, show }
-    }
-
-    async fn callers(&self) -> Vec<Caller> {
-        let (app, own) = (&self.show.house.app, OrganizationId::from_owner(ORGANIZER));
-        let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Annex") };
-        let CreatedEntity::Venue(annex) = create_in_catalog(&self.show.house, action).await else { panic!() };
-        let mut tokens = Vec::new();
-        for (column, role) in MemberRole::ALL.into_iter().enumerate() {
-            let membership = Membership { role, venues: Vec::new() };
-            tokens.push((Kind::Member(column), add_member(app, own, 10 + column as u8, membership).await));
-            tokens.push((Kind::Key(column), add_key(app, own, role).await.1));
-        }
-        for (kind, id, venue) in
-            [(Kind::LimitedToThisVenue, 20, self.venue), (Kind::LimitedToAnotherVenue, 21, annex)]
-        {
-            let membership = Membership { role: MemberRole::Manager, venues: vec![venue] };
-            tokens.push((kind, add_member(app, own, id, membership).await));
-        }
-        tokens.push((Kind::Removed, add_member(app, own, 22, Membership::OWNER).await));
-        app.organizations().change(None, None, own, Edit::RemoveMember(AccountId(22))).await.unwrap();
-        let foreign = create_organization(app, AccountId(23), &[Role::Operator]).await;
-        tokens.push((Kind::Foreign, app.tokens.sign(&claims(app, AccountId(23), &[]))));
-        tokens.push((Kind::Foreign, add_key(app, foreign, MemberRole::Owner).await.1));
-        let pending = create_organization(app, AccountId(24), &[]).await;
-        tokens.push((Kind::Pending, app.tokens.sign(&claims(app, AccountId(24), &[]))));
-        let mut callers = Vec::new();
-        for (kind, token) in tokens {
-            let home = self.show.get("/", &[("cookie", &format!("marquee_access={token}"))]).await;
-            let page = body_text(&home).to_owned();
-            let csrf =
-                page.split("name=\"csrf-token\" content=\"").nth(1).and_then(|rest| rest.split('"').next());
-            let target = if kind == Kind::Pending { pending } else { own };
-            callers.push(Caller { kind, token, csrf: csrf.unwrap_or_default().to_owned(), target });
-        }
-        callers
-    }
-
-    /// Returns the route's path with the id of an existing resource, where the fixture has one.
-    fn path(&self, route: &Route, organization: OrganizationId) -> (String, Scope) {
-        let collection =
-            route.path.split_once("/{id}").and_then(|(before, _after)| before.rsplit('/').next());
-        let text = |id: &Value| id.as_str().unwrap().to_owned();
-        let (id, scope) = match collection.unwrap_or_default() {
-            "organizations" => (organization.to_string(), Scope::Organization),
-            "events" | "movies" => (self.show.event.to_string(), Scope::Event),
-            "venues" | "offices" => (self.venue.to_string(), Scope::Venue),
-            "halls" => (self.hall.clone(), Scope::Venue),
-            "performances" => (self.show.performance.to_string(), Scope::Venue),
-            "bookings" | "orders" | "reservations" => (text(&self.booking["id"]), Scope::Venue),
-            "tickets" => (text(&self.booking["tickets"][0]["id"]), Scope::Venue),
-            _other => ("unknown".to_owned(), Scope::Unnamed),
-        };
-        let path = route.path.replace("{id}", &id).replace("{refund}", "0").replace("{number}", "1");
-        (path.replace(['{', '}', '*'], ""), scope)
-    }
-
-    async fn call(&self, caller: &Caller, route: &Route) -> TestResponse {
-        let (path, scope) = self.path(route, caller.target);
-        let mut request = build_request(route.method.as_str(), &path);
-        // These routes select among the data of the acting organization.
-        if scope == Scope::Unnamed
-            || route.decider == RoutingRule::Session
-            || route.index == routes::ORGANIZER_BALANCES.index
-        {
-            request = request.header("marquee-organization", caller.target.to_string());
-        }
-        let request = if path.starts_with("/v1/") {
-            let request = request.header("authorization", format!("Bearer {}", caller.token));
-            // The outdated version keeps the resource from being deleted.
-            with_json_body(request.header("if-match", "\"999\""), valid_body(route).unwrap_or("{}"))
-        } else {
-            let request = request
-                .header("accept", "text/html")
-                .header("cookie", format!("marquee_access={}", caller.token))
-                .header("content-type", "application/x-www-form-urlencoded");
-            request.body(Full::from(format!("csrf={}", caller.csrf))).unwrap()
-        };
-        self.show.house.send(request).await
-    }
-}
-
-/// Returns a valid body for the booking routes, whose handlers parse it before they authorize.
-fn valid_body(route: &Route) -> Option<&'static str> {
-    Some(match (route.method.as_str(), route.path.strip_prefix("/v1/bookings/{id}")?) {
-        ("PATCH", "") => r#"{"name": "Eve", "reason": "Typo"}"#,
-        ("POST", "/cancellation") => "{}",
-        ("POST", "/exchanges") => r#"{"selection": {}}"#,
-        ("POST", "/refunds" | "/invoice-payments") => r#"{"amount": 1, "reason": "Goodwill"}"#,
-        ("POST", "/invoice-write-off") => r#"{"reason": "Goodwill"}"#,
-        ("POST", "/documents") => "{}",
-        ("POST", "/refunds/{refund}/settlement") => r#"{"action": "retry"}"#,
-        _other => return None,
-    })
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_route_for_members_admits_exactly_the_expected_callers() {
-    let matrix = Matrix::open().await;
-    let callers = matrix.callers().await;
-    let mut cases = Vec::new();
-    for route in routes::ALL {
-        for caller in &callers {
-            let is_possible = route.path.starts_with("/v1/") || !caller.token.starts_with("mqk_");
-            let expected = is_allowed(caller.kind, route, matrix.path(route, caller.target).1);
-            cases.extend(expected.filter(|_expected| is_possible).map(|expected| (expected, route, caller)));
-        }
-    }
-    // Allowed writes come last, because they may change the resources.
-    cases.sort_by_key(|(expected, route, _caller)| *expected && !route.method.is_safe());
-    let mut failures = Vec::new();
-    for (expected, route, caller) in cases {
-        let response = matrix.call(caller, route).await;
-        let (status, error) = (response.status, access_error_code(&response));
-        let is_correct = match (expected, route.who == AccessRule::Organizer) {
-            // Some tasks are only for a clerk or reseller.
-            (true, false) if route.who == AccessRule::Staff && !route.method.is_safe() => status != 401,
-            (true, _) => error.is_none() && status != 401,
-            (false, true) => error == Some("forbidden"),
-            // Handlers report a foreign order as not found, and may reject an empty body first.
-            (false, false) if valid_body(route).is_some() => status == 403 || status == 404,
-            (false, false) => status.is_client_error(),
-        };
-        if !is_correct {
-            let (method, path, kind) = (&route.method, route.path, caller.kind);
-            failures.push(format!("{method} {path} by {kind:?}: {status}, but allowed is {expected}"));
-        }
-    }
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
-    matrix.show.close().await;
-}
-
 #[tokio::test]
 async fn an_api_key_is_not_a_customer_and_cannot_manage_the_team() {
-    let matrix = Matrix::open().await;
-    let (show, own) = (&matrix.show, OrganizationId::from_owner(ORGANIZER));
+    let show = SalesFixture::open().await;
+    let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let own = OrganizationId::from_owner(ORGANIZER);
     let (id, key) = add_key(&show.house.app, own, MemberRole::Owner).await;
     let key = format!("Bearer {key}");
     let token = show.house.app.tokens.sign(&Claims::for_api_key(id, u64::MAX));
@@ -297,14 +74,14 @@ async fn an_api_key_is_not_a_customer_and_cannot_manage_the_team() {
         .await
         .assert_problem(401, "api-key-invalid");
 
-    let refunds = format!("/v1/bookings/{}/refunds", matrix.booking["id"].as_str().unwrap());
+    let refunds = format!("/v1/bookings/{}/refunds", booking["id"].as_str().unwrap());
     let refund = json!({"amount": 1, "reason": "Goodwill"});
     let order = show.post(&refunds, &[("authorization", &key)], &refund).await.json();
     assert!(
         order["history"].as_array().unwrap().iter().any(|entry| entry["actor"]["name"] == "CRM"),
         "{order}"
     );
-    matrix.show.close().await;
+    show.close().await;
 }
 
 #[tokio::test]

@@ -26,6 +26,7 @@ mod confirmation;
 mod crate_layers;
 mod customer_support;
 mod customers;
+mod decisions;
 mod demo_import;
 mod dns;
 mod documents;

@@ -1,0 +1,126 @@
+//! Calls every route of the route table as every caller in every organization status, and compares with `access.txt`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use marquee_node::http::routes;
+use regex::Regex;
+
+use super::scenario::Scenario;
+use super::{Section, read_sections, split_word};
+
+const TABLE: &str = "access.txt";
+
+/// A request, and the callers that it must admit.
+struct Case {
+    route_index: usize,
+    request: String,
+    audience: String,
+}
+
+/// Returns a case for each route and each line that matches it.
+fn cases() -> Vec<Case> {
+    let paths = read_sections(TABLE, "paths").remove(0).lines;
+    let names: Vec<String> =
+        routes::ALL.iter().map(|route| format!("{} {}", route.method, route.path)).collect();
+    let mut cases = Vec::new();
+    for section in read_sections(TABLE, "admit") {
+        for line in &section.lines {
+            let (methods, rest) = split_word(line);
+            let (pattern, mut rest) = split_word(rest);
+            let (pattern, query) = pattern.split_at(pattern.find('?').unwrap_or(pattern.len()));
+            let pattern = format!("^({methods}) {pattern}$").replace('{', r"\{").replace('}', r"\}");
+            let pattern = Regex::new(&pattern.replace('*', "[!-~]*")).unwrap();
+            let mut replacements = Vec::new();
+            while rest.starts_with('{') && split_word(rest).0.contains("}=") {
+                let (replacement, after) = split_word(rest);
+                replacements.push(replacement.split_once('=').unwrap());
+                rest = after;
+            }
+            replacements.extend(paths.iter().map(|line| split_word(line)));
+            let count_before = cases.len();
+            for (route_index, name) in
+                names.iter().enumerate().filter(|(_index, name)| pattern.is_match(name))
+            {
+                let target =
+                    replacements.iter().fold(name.clone(), |target, &(from, to)| target.replace(from, to));
+                let request = format!("{}{query} {rest}", target.replace(['{', '}', '*'], ""));
+                cases.push(Case { route_index, request, audience: section.title.clone() });
+            }
+            assert!(cases.len() > count_before, "no route matches {line}");
+        }
+    }
+    cases
+}
+
+/// Returns the callers that an audience includes while the organization has this status.
+fn callers(groups: &[Section], audience: &str, status: &str) -> BTreeSet<String> {
+    let mut included = BTreeSet::new();
+    for term in audience.split_whitespace() {
+        let (name, statuses) = term.split_once('@').unwrap_or((term, status));
+        if !statuses.contains(status) {
+            continue;
+        }
+        let name = name.trim_start_matches('-');
+        let group = groups.iter().map(|group| split_word(&group.title)).find(|group| group.0 == name);
+        let named =
+            group.map_or_else(|| BTreeSet::from([name.to_owned()]), |group| callers(groups, group.1, status));
+        included = if term.starts_with('-') { &included - &named } else { &included | &named };
+    }
+    included
+}
+
+async fn check_status(status: &'static str) {
+    let groups = read_sections(TABLE, "group");
+    let everyone = callers(&groups, "everyone", status);
+    let mut scenario = Box::pin(Scenario::open(status)).await;
+    let mut failures = Vec::new();
+    for Case { request, audience, .. } in cases() {
+        let admitted = callers(&groups, &audience, status);
+        assert!(admitted.is_subset(&everyone), "unknown caller in {audience}");
+        let mut unexpected = BTreeMap::<String, Vec<&str>>::new();
+        // Admitted callers come last, because they may change the resource.
+        for caller in everyone.difference(&admitted).chain(&admitted) {
+            let expected: &[&str] =
+                if admitted.contains(caller) { &["accepted", "invalid", "conflict"] } else { &["denied"] };
+            let result = match scenario.call(caller, &request).await {
+                Ok(outcome) if expected.contains(&outcome.decision.as_str()) => continue,
+                Ok(outcome) => format!("{} ({})", outcome.decision, outcome.summary),
+                Err(error) => error,
+            };
+            unexpected.entry(result).or_default().push(caller.as_str());
+        }
+        for (result, names) in unexpected {
+            failures.push(format!("{status}: {request}\n    unexpectedly {result} for {}", names.join(" ")));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    scenario.close().await;
+}
+
+#[test]
+fn every_route_has_an_expected_audience() {
+    let covered: BTreeSet<usize> = cases().iter().map(|case| case.route_index).collect();
+    let missing = routes::ALL.iter().filter(|route| !covered.contains(&route.index));
+    let missing: Vec<_> = missing.map(|route| format!("{} {}", route.method, route.path)).collect();
+    assert!(missing.is_empty(), "add these routes to {TABLE}: {missing:#?}");
+}
+
+#[tokio::test]
+async fn routes_admit_exactly_the_expected_callers_while_pending() {
+    Box::pin(check_status("pending")).await;
+}
+
+#[tokio::test]
+async fn routes_admit_exactly_the_expected_callers_while_active() {
+    Box::pin(check_status("active")).await;
+}
+
+#[tokio::test]
+async fn routes_admit_exactly_the_expected_callers_while_suspended() {
+    Box::pin(check_status("suspended")).await;
+}
+
+#[tokio::test]
+async fn routes_admit_exactly_the_expected_callers_while_declined() {
+    Box::pin(check_status("declined")).await;
+}
