@@ -33,9 +33,10 @@ pub(super) struct Scenario {
 
 impl Scenario {
     pub(super) async fn open(status: &'static str) -> Self {
-        let settings = Settings::parse(&read_file("settings.toml"), "settings.toml").unwrap();
-        let (fixture, mail) = Box::pin(start_with_mail_settings(settings)).await;
         let endpoint = MockEndpoint::start(Vec::new()).await;
+        let settings = read_file("settings.toml").replace("<endpoint-url>", &endpoint.url);
+        let settings = Settings::parse(&settings, "settings.toml").unwrap();
+        let (fixture, mail) = Box::pin(start_with_mail_settings(settings)).await;
         let definitions = read_sections("resources.txt", "resource");
         let mut scenario =
             Self { fixture, mail, endpoint, status, definitions, resources: BTreeMap::new(), counter: 0 };
