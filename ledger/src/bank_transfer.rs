@@ -8,13 +8,14 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::history::OrderAction;
+use crate::hold::CustomerKey;
 use crate::ids::{AccountId, PerformanceId};
 use crate::money::Money;
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus, PaymentStatus};
 use crate::pricing::PayLater;
 use crate::refusal::Refusal;
 
-/// Maximum number of one account's orders that may await a transfer at one venue.
+/// Maximum number of one [person](crate::person)'s orders that may await a transfer at one venue.
 pub const MAX_OPEN_PER_ACCOUNT: usize = 3;
 /// Maximum number of orders that may await a transfer at one venue. Each new one reads them all.
 pub const MAX_OPEN_PER_VENUE: usize = 5_000;
@@ -71,6 +72,10 @@ pub(crate) struct OpenTransfer {
     pub(crate) performance: PerformanceId,
     pub(crate) tickets: u32,
     pub(crate) account: Option<AccountId>,
+    /// `None` below feature level 13.
+    #[stored(since = 13)]
+    #[serde(default)]
+    pub(crate) mailbox: Option<CustomerKey>,
 }
 
 impl BankTransferRefusal {

@@ -1,12 +1,16 @@
 //! Erasure of personal data: whose data [`Anonymise`](crate::Command::Anonymise) removes, and what defers it.
 //!
-//! The buyer's data stays while the order has unsettled money or is an invoice within its legal period. The request is
-//! then stored as a [`DeferredErasure`], the order is left unchanged, and the leader submits the request again later.
+//! A request erases its person from every order of the purchase, except for the [`RetainedData`]. While there is any,
+//! the request is stored as a [`DeferredErasure`], and the leader submits it again when more can be erased. Below
+//! feature level 13, an [`ErasureObstacle`] leaves the whole order unchanged.
 //! No type here contains personal data, so requests can be archived and replayed.
+
+use std::collections::BTreeSet;
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::documents::read_order_documents;
 use crate::error::FatalError;
 use crate::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId, PerformanceId, TillId};
@@ -15,6 +19,8 @@ use crate::office::till::{INVOICE_METHOD, Receipt};
 use crate::order::{Buyer, Order, OrderStatus};
 use crate::read::Reader;
 use crate::rules::DisputeState;
+use crate::tables::PerformanceRecord;
+use crate::terms::PerformanceStatus;
 
 /// The shortest retention period, in milliseconds. No order that is younger can have expired.
 pub(crate) const RETENTION_MIN_MS: u64 = 24 * 3_600_000;
@@ -78,6 +84,25 @@ pub enum ErasureObstacle {
     Invoice,
 }
 
+/// The parts of a buyer's data that an erasure leaves for now.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 13, fields = 3)]
+#[non_exhaustive]
+pub struct RetainedData {
+    /// The name and e-mail address, until a payment, dispute or refund is settled.
+    pub contact: bool,
+    /// The recipient on issued invoices and their till receipts, until the legal period ends.
+    pub invoice_recipient: bool,
+    /// The hashes under which the tickets count toward the ticket limit, until the sale ends.
+    pub ticket_count: bool,
+}
+
+/// The orders that exchanges created for a purchase. Those that were never paid have a copy of the buyer too, but no
+/// other order links to them.
+#[derive(Default, Stored, Deserialize)]
+#[stored(since = 13)]
+pub(crate) struct ExchangeOrders(pub(crate) Vec<OrderId>);
+
 /// A request that waits for an [`ErasureObstacle`] to end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 10, fields = 2)]
@@ -97,6 +122,64 @@ pub(crate) struct DeferredErasures(pub(crate) Vec<DeferredErasure>);
 #[derive(Stored, Deserialize)]
 #[stored(since = 10)]
 pub(crate) struct RetentionCursor(pub(crate) OrderId);
+
+impl RetainedData {
+    /// Returns the stable names of the retained parts, as used in the API.
+    #[must_use]
+    pub fn names(self) -> Vec<&'static str> {
+        let parts = [
+            (self.contact, "contact"),
+            (self.invoice_recipient, "invoice_recipient"),
+            (self.ticket_count, "ticket_count"),
+        ];
+        parts.into_iter().filter_map(|(is_retained, name)| is_retained.then_some(name)).collect()
+    }
+
+    /// Returns the parts that either value retains.
+    #[must_use]
+    pub const fn union(self, other: Self) -> Self {
+        Self {
+            contact: self.contact || other.contact,
+            invoice_recipient: self.invoice_recipient || other.invoice_recipient,
+            ticket_count: self.ticket_count || other.ticket_count,
+        }
+    }
+
+    /// `sale` is the order's performance, or `None` if no count is to be kept.
+    pub(crate) fn of(
+        order: &Order,
+        has_named_document: bool,
+        sale: Option<&PerformanceRecord>,
+        invoices_before_ms: u64,
+        now_ms: u64,
+    ) -> Self {
+        let is_on_sale = sale.is_some_and(|sale| {
+            sale.status == PerformanceStatus::Scheduled && now_ms < sale.terms.sales_end_ms()
+        });
+        // A late payment can still book an order that has expired or was declined.
+        let has_ended = matches!(order.status, OrderStatus::Cancelled | OrderStatus::Unfulfilled);
+        Self {
+            contact: order.buyer.is_identified() && order.erasure_obstacle(u64::MAX).is_some(),
+            invoice_recipient: has_named_document
+                || (order.is_invoice() && order.placed_at_ms >= invoices_before_ms),
+            ticket_count: is_on_sale && !has_ended && !order.customers.is_empty(),
+        }
+    }
+}
+
+impl Buyer {
+    pub(crate) const fn is_identified(&self) -> bool {
+        self.account.is_some() || !self.email.is_empty() || !self.name.is_empty()
+    }
+
+    /// Returns whether erasing this buyer also erases `other` from another order of the purchase.
+    fn covers(&self, other: &Self) -> bool {
+        if other.account.is_some() {
+            return other.account == self.account;
+        }
+        other.email.eq_ignore_ascii_case(&self.email) && (!self.email.is_empty() || other.name == self.name)
+    }
+}
 
 impl ErasureObstacle {
     /// Returns the stable name used in the API.
@@ -152,6 +235,33 @@ impl Order {
         std::iter::once(&self.buyer).chain(transfers)
     }
 
+    /// Like [`purchase_id`](Self::purchase_id), but also for an exchange that was not completed.
+    pub(crate) fn first_order(&self) -> OrderId {
+        self.purchase.as_ref().map_or(self.id, |part| part.first_order)
+    }
+
+    /// Returns the purchase's other orders that have the same buyer.
+    pub(crate) fn copies_of_buyer(
+        &self,
+        exchanges: Option<ExchangeOrders>,
+        load: impl Fn(OrderId) -> Result<Option<Self>, FatalError>,
+    ) -> Result<Vec<Self>, FatalError> {
+        let mut pending = exchanges.unwrap_or_default().0;
+        pending.push(self.first_order());
+        let (mut seen, mut copies) = (BTreeSet::new(), Vec::new());
+        while let Some(id) = pending.pop() {
+            if seen.insert(id)
+                && let Some(order) = load(id)?
+            {
+                pending.extend(order.successors().iter().map(|successor| successor.order));
+                if id != self.id && self.buyer.covers(&order.buyer) {
+                    copies.push(order);
+                }
+            }
+        }
+        Ok(copies)
+    }
+
     pub(crate) fn accepted_transfers(&self, ticket: u8) -> u32 {
         let accepted =
             self.remarks().filter(|(_at_ms, remark)| remark.deed == OrderAction::TransferAccepted(ticket));
@@ -169,6 +279,48 @@ impl Order {
 }
 
 impl Reader<'_> {
+    /// Returns the other orders of a purchase from which erasing this order's buyer removes that person too.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn orders_erased_with(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
+        let exchanges = self.read_office_record(order.performance.office().0, order.first_order().0)?;
+        order.copies_of_buyer(exchanges, |id| self.order(id))
+    }
+
+    /// Returns the data that stays if the buyer is erased at `now_ms`, from feature level 13 on.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn retained_data(
+        &self,
+        order: &Order,
+        invoices_before_ms: u64,
+        now_ms: u64,
+    ) -> Result<RetainedData, FatalError> {
+        let documents = self.with_office_table(|rows| read_order_documents(rows, order.id))?;
+        let is_named = documents.is_some_and(|known| known.must_keep_recipient(invoices_before_ms));
+        let sale = self.performance_record(order.performance)?;
+        Ok(RetainedData::of(order, is_named, sale.as_deref(), invoices_before_ms, now_ms))
+    }
+
+    /// Returns whether repeating an order's deferred requests would erase more or end them, from feature level 13 on.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn is_erasure_due(
+        &self,
+        order: &Order,
+        invoices_before_ms: u64,
+        now_ms: u64,
+    ) -> Result<bool, FatalError> {
+        let retained = self.retained_data(order, invoices_before_ms, now_ms)?;
+        let has_expired_count = !retained.ticket_count && !order.customers.is_empty();
+        Ok(retained == RetainedData::default()
+            || order.details.is_some()
+            || (!retained.contact && (order.buyer.is_identified() || has_expired_count)))
+    }
+
     /// Returns the deferred requests of up to `limit` of a venue's orders, starting after the order `after`.
     ///
     /// # Errors

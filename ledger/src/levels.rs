@@ -40,3 +40,6 @@ pub const ORDER_LINES: Level = Level(12);
 
 /// From this feature level on, the ledger accepts [`ExtendedCommand`](crate::ExtendedCommand)s.
 pub const EXTENSIONS: Level = Level(13);
+/// From this feature level on, limits count [people](crate::person), waiting parties can ask for a wheelchair space,
+/// and an erasure covers a whole purchase and retains single fields.
+pub const PEOPLE: Level = Level(13);

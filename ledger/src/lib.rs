@@ -93,6 +93,7 @@ pub mod office;
 pub mod on_sales;
 pub mod order;
 mod order_progress;
+pub mod person;
 pub mod pricing;
 pub mod promo_codes;
 pub mod purchase;

@@ -85,7 +85,7 @@ pub struct Order {
     /// Double-entry postings for all money movements. Each posting sums to zero.
     pub postings: Vec<Posting>,
     /// The customer identities whose per-customer ticket limit this order counts toward. Empty if there was
-    /// no limit, and after anonymization.
+    /// no limit, and once an erasure has removed them.
     pub customers: Vec<CustomerKey>,
     /// Number of the pending outbox task that charges the order.
     pub charge_task: Option<u64>,

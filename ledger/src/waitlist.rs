@@ -10,7 +10,7 @@
 //! The queue is ordered by [`Party`] and then by place. Finding the next party therefore reads one row per distinct
 //! party, however long the list is.
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use crate::command::Secret;
@@ -20,8 +20,8 @@ use crate::ids::{HoldId, PerformanceId};
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Buyer;
 use crate::read::Reader;
-use crate::rollback;
 use crate::terms::Terms;
+use crate::{levels, rollback};
 
 /// Maximum number of people in a party.
 pub const PARTY_SIZE_MAX: u8 = 10;
@@ -36,6 +36,9 @@ const CUTOFF_MS: u64 = 60 * 60_000;
 const WINDOW_MS_MIN: u64 = 30 * 60_000;
 const WINDOW_MS_MAX: u64 = 12 * 60 * 60_000;
 
+/// Precedes the key in [`Party::category`] if the party needs a wheelchair space. No key has a control character.
+const WHEELCHAIR_MARK: char = '\u{1}';
+
 /// The seats that a party waits for.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 12, fields = 3)]
@@ -43,9 +46,20 @@ pub struct Party {
     /// Number of people, from 1 to [`PARTY_SIZE_MAX`].
     pub size: u8,
     /// Key of the price category, or `None` for any. Unlike an index, it stays valid when the layout changes.
+    /// It also encodes a request for a wheelchair space, so read it with [`price_category`](Self::price_category).
+    #[stored(level = level_of_category)]
     pub category: Option<String>,
     /// Whether the party accepts seats that are not adjacent.
     pub may_sit_apart: bool,
+}
+
+#[allow(clippy::ref_option, reason = "the derive passes a reference to the field")]
+fn level_of_category(category: &Option<String>) -> Level {
+    if category.as_ref().is_some_and(|key| key.starts_with(WHEELCHAIR_MARK)) {
+        levels::PEOPLE
+    } else {
+        Level::FIRST
+    }
 }
 
 /// Identifies an entry of a performance's list and gives access to it.
@@ -100,11 +114,20 @@ pub struct OpenOffer {
 #[stored(since = 12)]
 pub(crate) struct QueuedParty(pub(crate) CustomerKey);
 
+/// Leads from an account or a mailbox to the entry of that [person](crate::person).
+#[derive(Stored, Deserialize)]
+#[stored(since = 13, fields = 2)]
+pub(crate) struct PartyOfPerson {
+    pub(crate) key: CustomerKey,
+    pub(crate) joined_at_ms: u64,
+}
+
 /// A change to a performance's list. All of these commands are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum WaitlistCommand {
     /// Adds a party at the end. An existing entry of the e-mail address is kept if it has an offer or the same party,
-    /// and is replaced otherwise.
+    /// and is replaced otherwise. From feature level 13 on, the command is rejected with
+    /// [`AlreadyExists`](crate::Refusal::AlreadyExists) if the person has an entry under another e-mail address.
     #[stored(since = 12, fields = 3)]
     Join {
         /// The requested seats.
@@ -114,7 +137,8 @@ pub enum WaitlistCommand {
         /// See [`PartyEntry::secret`].
         secret: Secret,
     },
-    /// Deletes an entry, if it exists, and passes on the seats of its offer unless they were ordered.
+    /// Deletes an entry, if it exists, and passes on the seats of its offer unless they were ordered. From feature
+    /// level 13 on, an entry stays while its order awaits payment.
     #[stored(since = 12)]
     Leave(EntryToken),
     /// Continues making offers for a list that is behind.
@@ -163,6 +187,28 @@ impl WaitlistRefusal {
 }
 
 impl Party {
+    /// Makes one of the party's seats a wheelchair space. Requires feature level 13.
+    #[must_use]
+    pub fn with_wheelchair_space(self) -> Self {
+        Self {
+            category: Some(format!("{WHEELCHAIR_MARK}{}", self.price_category().unwrap_or_default())),
+            ..self
+        }
+    }
+
+    /// Returns whether one of the seats must be a wheelchair space.
+    #[must_use]
+    pub fn needs_wheelchair_space(&self) -> bool {
+        self.category.as_ref().is_some_and(|key| key.starts_with(WHEELCHAIR_MARK))
+    }
+
+    /// Returns the key of the price category, or `None` for any.
+    #[must_use]
+    pub fn price_category(&self) -> Option<&str> {
+        let stored = self.category.as_deref()?;
+        stored.strip_prefix(WHEELCHAIR_MARK).map_or(Some(stored), |key| (!key.is_empty()).then_some(key))
+    }
+
     /// Returns the item key in the queue: a hash of the party, followed by `place`.
     pub(crate) fn queue_item(&self, place: u64) -> u128 {
         let mut hash = [0; 8];

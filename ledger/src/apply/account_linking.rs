@@ -11,8 +11,7 @@ use crate::tables;
 
 impl LedgerEntry<'_> {
     /// Links the orders to `account`. Skips orders that do not exist, already have an account or have a
-    /// different e-mail address, because the list comes from another group and may be stale. Ticket limit
-    /// counts are unchanged, since the e-mail address is the same.
+    /// different e-mail address, because the list comes from another group and may be stale.
     pub(super) fn link_guest_orders(
         &mut self,
         orders: &[OrderId],
@@ -27,6 +26,9 @@ impl LedgerEntry<'_> {
                 continue;
             }
             order.buyer.account = Some(account);
+            if self.counts_people() {
+                self.count_for_buyer(&mut order)?;
+            }
             // Tickets that the buyer transferred to their own account no longer count as transferred.
             for ticket in &mut order.tickets {
                 ticket.gift = ticket.gift.take().filter(|gift| gift.holder.account != Some(account));

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::history::Cause;
+use super::ticket_limits::counted_tickets;
 use super::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::command::Outcome;
 use crate::erasure::{
-    DeferredErasure, DeferredErasures, Erasure, ErasureScope, RETENTION_MIN_MS, RetentionCursor,
+    DeferredErasure, DeferredErasures, Erasure, ErasureScope, ExchangeOrders, RETENTION_MIN_MS, RetainedData,
+    RetentionCursor,
 };
 use crate::error::FatalError;
 use crate::gateway_calls::GatewayCall;
@@ -16,8 +18,13 @@ use crate::ids::{AccountId, OrderId, TillId};
 use crate::money::Money;
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Receipt};
-use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
+use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, RefundStatus};
 use crate::{levels, record, tables};
+
+/// The terms of a command that states none.
+const ACCOUNT_ERASURE: Erasure = Erasure { scope: ErasureScope::Account, invoices_before_ms: 0 };
+/// Maximum length of a purchase's [`ExchangeOrders`]. Later orders are found only if their exchange is completed.
+const EXCHANGE_ORDERS_MAX: usize = 200;
 
 impl LedgerEntry<'_> {
     /// Anonymizes the orders, and counts those that are done. Unknown ids are skipped, because the list comes from
@@ -32,13 +39,13 @@ impl LedgerEntry<'_> {
         for id in orders {
             let Some(mut order) = tables::read_order(&*self.tables.orders, *id)? else { continue };
             if self.level >= levels::ERASURE {
-                count += u32::from(self.erase_or_defer(order, account, erasure)?);
+                count += u32::from(self.erase_from_purchase(order, account, erasure)?);
                 continue;
             }
             let is_theirs = |who: &Buyer| account.is_none() || who.account == account;
             anonymize_tickets(&mut order, is_theirs);
             if is_theirs(&order.buyer) {
-                self.anonymize_buyer(&mut order)?;
+                self.anonymize_buyer(&mut order, false)?;
             }
             self.save_order(&mut order)?;
             count += 1;
@@ -50,7 +57,7 @@ impl LedgerEntry<'_> {
     /// after a buyer change or a branch's late report.
     pub(super) fn rewind_retention_cursor(&mut self, order: &Order) -> Result<(), FatalError> {
         let is_recent = order.id.millis().saturating_add(RETENTION_MIN_MS) > self.at.now_ms;
-        if self.level < levels::ERASURE || is_recent || !order.people().any(is_identified) {
+        if self.level < levels::ERASURE || is_recent || !order.people().any(has_name_or_email) {
             return Ok(());
         }
         let cursor = self.tables.offices.one::<RetentionCursor>(order.performance.0, 0)?;
@@ -70,44 +77,107 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Returns `false` if the request was deferred, or concerns a person whom the order no longer has.
+    /// Lets erasures reach the new order of an exchange, including one that is already deferred for the old order.
+    pub(super) fn track_copy_of_buyer(&mut self, old: &Order, new: &Order) -> Result<(), FatalError> {
+        if !self.counts_people() {
+            return Ok(());
+        }
+        let (rows, office) = (&mut self.tables.offices, old.performance.office().0);
+        let mut exchanges = rows.one::<ExchangeOrders>(office, old.first_order().0)?.unwrap_or_default();
+        if exchanges.0.len() < EXCHANGE_ORDERS_MAX {
+            exchanges.0.push(new.id);
+            rows.put_record(office, old.first_order().0, &exchanges)?;
+        }
+        let requests = rows.one::<DeferredErasures>(office, old.id.0)?.unwrap_or_default().0;
+        let is_requested = requests.iter().any(|request| selects_buyer(old, request.account, request.scope));
+        let has_only_count = !new.buyer.is_identified() && !new.customers.is_empty();
+        let request = DeferredErasure { account: None, scope: new.buyer_erasure_scope() };
+        self.set_deferred(new, request, is_requested || has_only_count)
+    }
+
+    /// Applies a request to an order, and a buyer's request also to the other orders of its purchase.
+    fn erase_from_purchase(
+        &mut self,
+        order: Order,
+        account: Option<AccountId>,
+        erasure: Option<Erasure>,
+    ) -> Result<bool, FatalError> {
+        let Erasure { scope, invoices_before_ms } = erasure.unwrap_or(ACCOUNT_ERASURE);
+        // Retention ends with each order's own performance.
+        let is_personal = account.is_some() || matches!(scope, ErasureScope::Buyer { .. });
+        if self.counts_people()
+            && is_personal
+            && order.buyer.is_identified()
+            && selects_buyer(&order, account, scope)
+        {
+            let exchanges = self.tables.offices.one(order.performance.office().0, order.first_order().0)?;
+            for copy in order.copies_of_buyer(exchanges, |id| tables::read_order(&*self.tables.orders, id))? {
+                let erasure = Erasure { scope: copy.buyer_erasure_scope(), invoices_before_ms };
+                self.erase_or_defer(copy, None, Some(erasure))?;
+            }
+        }
+        self.erase_or_defer(order, account, erasure)
+    }
+
+    fn retained_data(&self, order: &Order, erasure: Erasure) -> Result<RetainedData, FatalError> {
+        let Erasure { scope, invoices_before_ms } = erasure;
+        let is_named = self.must_keep_recipient(order.id, invoices_before_ms)?;
+        if !self.counts_people() {
+            let contact = is_named || order.erasure_obstacle(invoices_before_ms).is_some();
+            return Ok(RetainedData { contact, ..RetainedData::default() });
+        }
+        let sale: Option<tables::PerformanceRecord> = match scope == ErasureScope::Expired {
+            true => None,
+            false => tables::read_record(&*self.tables.offers, order.performance.0)?,
+        };
+        Ok(RetainedData::of(order, is_named, sale.as_ref(), invoices_before_ms, self.at.now_ms))
+    }
+
+    /// Returns `false` if the order or an invoice still names the buyer, or if the request
+    /// concerns a person whom the order no longer has.
     fn erase_or_defer(
         &mut self,
         mut order: Order,
         account: Option<AccountId>,
         erasure: Option<Erasure>,
     ) -> Result<bool, FatalError> {
-        let Erasure { scope, invoices_before_ms } =
-            erasure.unwrap_or(Erasure { scope: ErasureScope::Account, invoices_before_ms: 0 });
+        let terms @ Erasure { scope, invoices_before_ms } = erasure.unwrap_or(ACCOUNT_ERASURE);
         if scope == ErasureScope::Expired {
             let cursor = self.tables.offices.one::<RetentionCursor>(order.performance.0, 0)?;
             if cursor.is_none_or(|cursor| cursor.0 < order.id) {
                 self.tables.offices.put_record(order.performance.0, 0, &RetentionCursor(order.id))?;
             }
         }
-        let erases_buyer = match scope {
-            ErasureScope::Account => account.is_none() || order.buyer.account == account,
-            ErasureScope::Buyer { changes } => order.buyer_changes() == changes,
-            ErasureScope::Holder { .. } | ErasureScope::Recipient { .. } => false,
-            ErasureScope::Expired => true,
-        };
+        let erases_buyer = selects_buyer(&order, account, scope);
         let is_unconditional = account.is_none() && erasure.is_none();
-        let waits = erases_buyer
-            && !is_unconditional
-            && (order.erasure_obstacle(invoices_before_ms).is_some()
-                || self.must_keep_recipient(order.id, invoices_before_ms)?);
+        let retained = if erases_buyer && !is_unconditional {
+            self.retained_data(&order, terms)?
+        } else {
+            RetainedData::default()
+        };
         // Resubmitting `Expired` for one order could move the cursor past others. `Account` erases the same people.
         let deferred = if scope == ErasureScope::Expired { ErasureScope::Account } else { scope };
-        self.set_deferred(&order, DeferredErasure { account, scope: deferred }, waits)?;
-        if waits {
-            // Unsettled money delays the erasure, but does not justify more marketing.
+        self.set_deferred(&order, DeferredErasure { account, scope: deferred }, retained.contact)?;
+        let before = order.clone();
+        if retained.contact {
+            // Settling the money needs neither marketing nor the answers and the door note.
             if order.choice.marketing.is_some_and(|choice| choice.is_granted) {
                 self.record_withdrawal(&mut order, &Cause::system(""));
+            }
+            if self.counts_people() {
+                order.details = None;
+                self.clear_free_text(&mut order, &[], true)?;
+            }
+            if order != before {
                 self.save_order(&mut order)?;
             }
             return Ok(false);
         }
-        let before = order.clone();
+        if erases_buyer && self.counts_people() {
+            // The order is about to lose its account, so the remaining request must not depend on it.
+            let request = DeferredErasure { account: None, scope: order.buyer_erasure_scope() };
+            self.set_deferred(&order, request, retained != RetainedData::default())?;
+        }
         let is_found = match scope {
             ErasureScope::Account | ErasureScope::Expired => {
                 anonymize_tickets(&mut order, |who| account.is_none() || who.account == account);
@@ -126,7 +196,9 @@ impl LedgerEntry<'_> {
             }
         };
         if erases_buyer {
-            self.anonymize_buyer(&mut order)?;
+            self.anonymize_buyer(&mut order, retained.ticket_count)?;
+        }
+        if erases_buyer && !retained.invoice_recipient {
             self.redact_invoice_receipts(&order)?;
             self.redact_documents(order.id)?;
         }
@@ -138,13 +210,13 @@ impl LedgerEntry<'_> {
         if order != before {
             self.save_order(&mut order)?;
         }
-        if erases_buyer && matches!(scope, ErasureScope::Buyer { .. }) {
+        if !self.counts_people() && erases_buyer && matches!(scope, ErasureScope::Buyer { .. }) {
             self.erase_predecessor(&before, invoices_before_ms)?;
         }
-        Ok(is_found)
+        Ok(is_found && !retained.invoice_recipient)
     }
 
-    /// Erases an order's buyer also from the order that it replaced, if that one has no valid ticket left.
+    /// Below feature level 13, erases a buyer also from the replaced order, if that one has no valid ticket left.
     fn erase_predecessor(&mut self, order: &Order, invoices_before_ms: u64) -> Result<(), FatalError> {
         let Some(replacement) = order.completed_replacement() else { return Ok(()) };
         let old = self.load_linked_order(replacement.order)?;
@@ -255,18 +327,22 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    fn anonymize_buyer(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    fn anonymize_buyer(&mut self, order: &mut Order, keeps_count: bool) -> Result<(), FatalError> {
         self.unlink_pass_hold(order)?;
+        if keeps_count {
+            // An order from below feature level 13 may lack the key of its mailbox, which is unknown afterwards.
+            self.count_for_buyer(order)?;
+        } else {
+            // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
+            let customers = std::mem::take(&mut order.customers);
+            if order.occupies_seats() {
+                self.subtract_live_tickets(order.performance, &customers, counted_tickets(order))?;
+            }
+            self.clear_hold_customers(order)?;
+        }
         order.buyer = anonymous_buyer();
         order.choice.marketing = None;
         order.details = None;
-        // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
-        let customers = std::mem::take(&mut order.customers);
-        if order.occupies_seats() {
-            let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
-            self.subtract_live_tickets(order.performance, &customers, live)?;
-        }
-        self.clear_hold_customers(order)?;
         self.clear_charge_email(order)
     }
 
@@ -290,6 +366,15 @@ impl LedgerEntry<'_> {
         let task = OutboxTask::Charge { order: order.id, total, choice, email, purchase: None };
         self.tables.outbox.insert(number, &task)?;
         Ok(())
+    }
+}
+
+fn selects_buyer(order: &Order, account: Option<AccountId>, scope: ErasureScope) -> bool {
+    match scope {
+        ErasureScope::Account => account.is_none() || order.buyer.account == account,
+        ErasureScope::Buyer { changes } => order.buyer_changes() == changes,
+        ErasureScope::Holder { .. } | ErasureScope::Recipient { .. } => false,
+        ErasureScope::Expired => true,
     }
 }
 
@@ -344,7 +429,7 @@ fn anonymize_as_sender(order: &mut Order, sender: &Buyer, held: Option<usize>) {
     }
 }
 
-const fn is_identified(who: &Buyer) -> bool {
+const fn has_name_or_email(who: &Buyer) -> bool {
     !who.email.is_empty() || !who.name.is_empty()
 }
 

@@ -19,7 +19,7 @@ use crate::change::OrderNotice;
 use crate::command::{Outcome, PaymentChoice, PricedSeat};
 use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
-use crate::hold::Hold;
+use crate::hold::{CustomerKey, Hold};
 use crate::ids::{OrderId, PerformanceId};
 use crate::money::Money;
 use crate::money::PostingAccount::{Bank, Owed, Receivable};
@@ -47,9 +47,17 @@ impl LedgerEntry<'_> {
         let max_tickets = rule.ok_or(BankTransferRefusal::NotOffered)?.max_tickets as usize;
         let open = self.tables.offices.all::<OpenTransfer>(performance.office().0)?;
         let rows = || open.iter().map(|(_order, row)| row);
-        if buyer.account.is_some()
-            && rows().filter(|row| row.account == buyer.account).count() >= MAX_OPEN_PER_ACCOUNT
-        {
+        let (mailbox, mut own) = (self.mailbox_key(buyer), 0);
+        for (id, row) in &open {
+            let mut other = row.mailbox;
+            if mailbox.is_some() && other.is_none() {
+                let order = tables::read_order(&*self.tables.orders, OrderId(*id))?;
+                other = order.and_then(|order| self.mailbox_key(&order.buyer));
+            }
+            let has_account = buyer.account.is_some() && row.account == buyer.account;
+            own += usize::from(has_account || (mailbox.is_some() && other == mailbox));
+        }
+        if own >= MAX_OPEN_PER_ACCOUNT {
             return Err(BankTransferRefusal::TooManyOpenOrders.into());
         }
         let unpaid: usize =
@@ -88,7 +96,8 @@ impl LedgerEntry<'_> {
         }
         let (performance, tickets, account) =
             (order.performance, order.tickets.len() as u32, order.buyer.account);
-        self.tables.offices.put_record(office, order.id.0, &OpenTransfer { performance, tickets, account })
+        let row = OpenTransfer { performance, tickets, account, mailbox: self.mailbox_key(&order.buyer) };
+        self.tables.offices.put_record(office, order.id.0, &row)
     }
 
     /// Returns whether the hold expires on the due date of a transfer.
@@ -200,6 +209,10 @@ impl LedgerEntry<'_> {
             self.notify_buyer(order, OrderNotice::Refunded { refund })?;
         }
         Ok(())
+    }
+
+    fn mailbox_key(&self, buyer: &Buyer) -> Option<CustomerKey> {
+        (self.counts_people() && !buyer.email.is_empty()).then(|| CustomerKey::from_mailbox(&buyer.email))
     }
 
     fn transfer_hold(&self, order: &Order) -> Result<Hold, FatalError> {

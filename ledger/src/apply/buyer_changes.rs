@@ -4,7 +4,7 @@
 //! codes.
 
 use super::history::Cause;
-use super::orders::{check_buyer, customer_keys};
+use super::orders::check_buyer;
 use super::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
 use crate::command::{BuyerChange, Outcome};
@@ -21,6 +21,7 @@ impl LedgerEntry<'_> {
 
     pub(super) fn change_buyer(&mut self, change: &BuyerChange) -> CommandResult {
         let BuyerChange { order, buyer, secret, reason, by } = change;
+        self.upgrade_counts(self.load_order(*order)?.performance)?;
         let mut order = self.load_order(*order)?;
         if order.status != OrderStatus::Booked {
             return Err(Refusal::NotBooked.into());
@@ -29,8 +30,18 @@ impl LedgerEntry<'_> {
         if self.has_after_sales_rules() && order.former_secrets().count() >= MAX_BUYER_CHANGES {
             return Err(Refusal::HistoryFull.into());
         }
+        // A buyer can neither free their own limit this way, nor exceed that of another person.
+        let is_limited = self.counts_people() && by.is_none() && !order.customers.is_empty();
+        if is_limited {
+            self.check_buyer_limit(
+                order.performance,
+                buyer,
+                &order.customers,
+                order.valid_tickets().count(),
+            )?;
+        }
         // All checks passed; no rejection past this point.
-        self.move_ticket_counts(&mut order, buyer)?;
+        self.move_ticket_counts(&mut order, buyer, is_limited)?;
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
@@ -58,16 +69,25 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Moves the order's live tickets from the previous buyer's ticket limit to the new buyer's. The caller
-    /// must save the order.
-    fn move_ticket_counts(&mut self, order: &mut Order, buyer: &Buyer) -> Result<(), FatalError> {
+    /// Moves the order's live tickets from the previous buyer's ticket limit to the new buyer's. With
+    /// `keeps_previous`, they count for both. The caller must save the order.
+    fn move_ticket_counts(
+        &mut self,
+        order: &mut Order,
+        buyer: &Buyer,
+        keeps_previous: bool,
+    ) -> Result<(), FatalError> {
         // The order is not counted toward any ticket limit.
         if order.customers.is_empty() {
             return Ok(());
         }
-        let (before, after) = (customer_keys(&order.buyer), customer_keys(buyer));
-        let (gone, mut kept): (Vec<_>, Vec<_>) =
-            order.customers.iter().copied().partition(|key| before.contains(key) && !after.contains(key));
+        let before = [order.buyer.exact_keys(), self.customer_keys(&order.buyer)].concat();
+        let after = self.customer_keys(buyer);
+        let (gone, mut kept): (Vec<_>, Vec<_>) = order
+            .customers
+            .iter()
+            .copied()
+            .partition(|key| !keeps_previous && before.contains(key) && !after.contains(key));
         let come: Vec<_> = after.into_iter().filter(|key| !kept.contains(key)).collect();
         let live = order.valid_tickets().count();
         self.subtract_live_tickets(order.performance, &gone, live)?;

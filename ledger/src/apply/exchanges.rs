@@ -5,8 +5,8 @@
 
 use super::history::Cause;
 use super::holds::{ValidatedHold, check_may_hold};
-use super::orders::customer_keys;
 use super::refunds::resolve_ticket_indices;
+use super::ticket_limits::key_difference;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
@@ -40,6 +40,7 @@ impl LedgerEntry<'_> {
         if request.hold.options.is_some() {
             return Err(ExchangeRefusal::FixedPrice.into());
         }
+        self.upgrade_counts(performance)?;
         let order = self.load_order(request.order)?;
         let source = self.check_exchange(order, &request.tickets, party, performance)?;
         self.check_buyer_may_exchange(&source.order, party)?;
@@ -51,7 +52,7 @@ impl LedgerEntry<'_> {
         let (ticket_limit, currency, hold_ms) = (terms.ticket_limit, terms.currency, terms.hold_ms);
         let mut granted = ValidatedHold {
             places,
-            customers: self.check_exchange_limit(&source, performance, ticket_limit)?,
+            customers: self.check_exchange_limit(&source, request, ticket_limit)?,
             ticket_limit,
             currency,
             expires_at_ms: now_ms.saturating_add(hold_ms),
@@ -95,9 +96,17 @@ impl LedgerEntry<'_> {
         if let Some(checkout) = &request.payment.checkout {
             checkout.check_amounts(hold.total(), hold.amount_due(), old.currency)?;
         }
+        let mut uncounted = Vec::new();
+        if self.counts_people() && !hold.customers.is_empty() {
+            // The order may have been linked to an account since the hold was placed.
+            uncounted = key_difference(&old.buyer.person_keys(), &hold.customers);
+            if old.performance != hold.performance {
+                self.check_buyer_limit(hold.performance, &old.buyer, &hold.customers, hold.places.len())?;
+            }
+        }
         // All checks passed; no rejection past this point. The caller may be staff, who cannot consent for the buyer.
         let payment = PaymentChoice { marketing: None, ..request.payment.clone() };
-        Ok(self.make_order(request.hold, hold, &[], &old.buyer, &payment, old.details)?)
+        Ok(self.make_order(request.hold, hold, &uncounted, &old.buyer, &payment, old.details)?)
     }
 
     /// Returns why the captured payment of an exchange must be refunded, if it must. `is_late` is set once the order's
@@ -189,7 +198,7 @@ impl LedgerEntry<'_> {
         policy.share_basis_points = policy.share_basis_points.min(old.refund_policy.share_basis_points);
         let part = order.purchase_part();
         (part.first_order, part.replaces) = (old.purchase_id(), Some(replacement));
-        Ok(())
+        self.track_copy_of_buyer(&old, order)
     }
 
     /// Cancels the tickets that a newly booked order replaces, refunds any difference and saves the old order. Returns
@@ -323,23 +332,28 @@ impl LedgerEntry<'_> {
     fn check_exchange_limit(
         &self,
         source: &ExchangeSource,
-        performance: PerformanceId,
+        request: &ExchangeRequest,
         limit: u16,
     ) -> Result<Vec<CustomerKey>, ApplyError> {
-        let old = &source.order;
+        let (old, performance) = (&source.order, request.hold.performance);
         if limit == 0 {
             return Ok(Vec::new());
         }
-        let mut customers = customer_keys(&old.buyer);
-        // The first key is the account's, if there is one. Other people can enter its e-mail address.
-        if let Some(customer) = customers.first() {
-            let is_counted = old.performance == performance && old.customers.contains(customer);
-            let added = if is_counted { 0 } else { source.tickets.len() };
-            self.check_ticket_limit(performance, limit, *customer, added)?;
+        let mut customers = self.customer_keys(&old.buyer);
+        let has_buyer = !customers.is_empty();
+        customers.extend(key_difference(&old.customers, &customers));
+        if self.counts_people() && customers.is_empty() && request.by.is_none() {
+            // The buyer was erased from an order that counted for nobody.
+            customers.push(CustomerKey::from_holder(request.hold.holder));
         }
-        for customer in &old.customers {
-            if !customers.contains(customer) {
-                customers.push(*customer);
+        for (index, customer) in customers.iter().enumerate() {
+            let is_counted = old.performance == performance && old.customers.contains(customer);
+            // Checking one counted key is enough to bound the seats that pending exchanges hold.
+            let is_checked =
+                if self.counts_people() { index == 0 || !is_counted } else { index == 0 && has_buyer };
+            if is_checked {
+                let added = if is_counted { 0 } else { source.tickets.len() };
+                self.check_ticket_limit(performance, limit, *customer, added)?;
             }
         }
         Ok(customers)

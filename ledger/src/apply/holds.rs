@@ -8,7 +8,7 @@ use crate::cache::LedgerCache;
 use crate::command::{HoldRequest, Outcome, PricedSeat, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::ids::{HoldId, OrderId};
 use crate::inventory::Inventory;
 use crate::limits::Limits;
 use crate::money::Currency;
@@ -45,6 +45,7 @@ impl LedgerEntry<'_> {
     pub(super) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
         let (now_ms, limits) = (self.at.now_ms, *self.limits);
         check_may_hold(self.memory, limits, request)?;
+        self.upgrade_counts(request.performance)?;
         let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
         let inventory = self.inventory(request.performance)?;
         let places = with_code.map_or_else(|| select_on_sale(inventory, limits, request, now_ms), Ok)?;
@@ -72,21 +73,6 @@ impl LedgerEntry<'_> {
             granted.customers.push(customer);
         }
         Ok(granted)
-    }
-
-    /// Rejects the request if `tickets` more would exceed the customer's limit. A limit of 0 means unlimited.
-    pub(super) fn check_ticket_limit(
-        &self,
-        performance: PerformanceId,
-        limit: u16,
-        customer: CustomerKey,
-        tickets: usize,
-    ) -> Result<(), ApplyError> {
-        let live = self.live_ticket_count(performance, customer)?;
-        if limit > 0 && live as usize + tickets > usize::from(limit) {
-            return Err(Refusal::TicketLimit { limit }.into());
-        }
-        Ok(())
     }
 
     /// Creates the hold and marks its seats as held. The caller must save the hold.

@@ -12,7 +12,7 @@
 use std::collections::BTreeSet;
 
 use super::history::Cause;
-use super::orders::{customer_keys, new_order, set_booked};
+use super::orders::{new_order, set_booked};
 use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
@@ -99,7 +99,7 @@ impl LedgerEntry<'_> {
         };
         let mut order = new_order(id, purchase, &terms, &choice, id.millis());
         if terms.ticket_limit > 0 {
-            order.customers = customer_keys(&order.buyer);
+            order.customers = self.customer_keys(&order.buyer);
         }
         order.payment = PaymentStatus::Captured { at_ms: id.millis().min(self.at.now_ms) };
         order.intent = Some(lost.intent.clone());

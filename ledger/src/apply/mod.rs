@@ -14,6 +14,7 @@
 //! | `pricing` | order lines, repricing and the checkout form |
 //! | `promo_codes`, `code_access` | promo codes and their counters; presales and held-back seats |
 //! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
+//! | `ticket_limits` | the tickets that count toward a person's limit |
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
 //! | `disputes`, `debts` | the outcome of a dispute; failed refunds and invoices |
@@ -31,7 +32,7 @@
 //! | `accounting` | the accounting journal and its periods |
 //! | `sales_totals` | sales totals |
 //! | `waiting_rooms` | waiting rooms and their passes |
-//! | `waitlist` | waiting parties and their offers |
+//! | `waitlist`, `party_seating` | waiting parties and their offers |
 //! | `office` | tills, doors and allotments |
 //! | `on_sales` | signals and outcomes of on-sales |
 //! | `migration` | moving venues between groups |
@@ -66,6 +67,7 @@ mod office;
 mod on_sales;
 mod order_recovery;
 mod orders;
+mod party_seating;
 mod payments;
 mod performances;
 mod pricing;
@@ -76,6 +78,7 @@ mod rollbacks;
 mod sales_totals;
 mod seat_selection;
 mod state_updates;
+mod ticket_limits;
 mod ticket_transfers;
 mod waiting_rooms;
 mod waitlist;

@@ -3,10 +3,10 @@
 use redb::ReadableTable;
 
 use super::state_updates::{booked_by, held_by, without_prices};
-use super::{ApplyError, CommandResult, LedgerEntry};
+use super::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::checkout::OrderDetails;
-use crate::command::{HoldRequest, Holder, OrderRequest, Outcome, PaymentChoice};
+use crate::command::{HoldRequest, OrderRequest, Outcome, PaymentChoice};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
@@ -42,11 +42,12 @@ impl LedgerEntry<'_> {
         if offer.terms.has_ended(now_ms) {
             return Err(Refusal::SaleOver.into());
         }
-        let limit = TicketLimitRule::from_terms(&offer.terms);
+        self.upgrade_counts(hold.performance)?;
         if let Some(replacement) = hold.exchange.clone() {
             return self.order_exchange(request, hold, &replacement);
         }
-        let more = self.check_buyer_limit(&hold, limit, &request.buyer)?;
+        let more =
+            self.check_buyer_limit(hold.performance, &request.buyer, &hold.customers, hold.places.len())?;
         self.check_transfer(
             hold.performance,
             (hold.places.len(), hold.total()),
@@ -70,11 +71,8 @@ impl LedgerEntry<'_> {
         check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
         let owner_holds = self.check_pass(request.performance, pass, &mut granted)?;
-        let limit = TicketLimitRule::from_terms(&self.inventory(request.performance)?.offer.terms);
-        let more = uncounted_buyer_keys(buyer, limit, &granted.customers);
-        for customer in limit.keys_to_check(buyer, &more) {
-            self.check_ticket_limit(request.performance, limit.tickets, *customer, granted.places.len())?;
-        }
+        let more =
+            self.check_buyer_limit(request.performance, buyer, &granted.customers, granted.places.len())?;
         let pricing = granted.pricing.as_deref();
         let total = quote(&granted.places).total + pricing.map_or(0, Pricing::extras);
         self.check_transfer(request.performance, (granted.places.len(), total), buyer, payment)?;
@@ -83,21 +81,6 @@ impl LedgerEntry<'_> {
         let (id, hold) = self.make_hold(request, granted)?;
         self.record_pass_hold(owner_holds, id)?;
         Ok(self.make_order(id, hold, &more, buyer, payment, details)?)
-    }
-
-    /// Returns the buyer's identities (account and e-mail address) that the hold does not yet count toward.
-    /// Rejects the order if one of them would exceed the ticket limit.
-    fn check_buyer_limit(
-        &self,
-        hold: &Hold,
-        limit: TicketLimitRule,
-        buyer: &Buyer,
-    ) -> Result<Vec<CustomerKey>, ApplyError> {
-        let more = uncounted_buyer_keys(buyer, limit, &hold.customers);
-        for customer in limit.keys_to_check(buyer, &more) {
-            self.check_ticket_limit(hold.performance, limit.tickets, *customer, hold.places.len())?;
-        }
-        Ok(more)
     }
 
     pub(super) fn make_order(
@@ -132,13 +115,13 @@ impl LedgerEntry<'_> {
         let mut order = Order {
             pricing: hold.pricing.clone(),
             details,
+            customers: [hold.customers.as_slice(), more_customers].concat(),
             ..new_order(id, &purchase, terms, payment, now_ms)
         };
         if let Some(replacement) = &hold.exchange {
             self.join_purchase(&mut order, (**replacement).clone())?;
         }
         let total = Money { amount: order.total, currency: order.currency };
-        order.customers = [hold.customers.as_slice(), more_customers].concat();
         self.add_live_tickets(hold.performance, more_customers, order.tickets.len())?;
         if order.amount_due() == 0 {
             order.payment = PaymentStatus::Free;
@@ -150,6 +133,7 @@ impl LedgerEntry<'_> {
             self.remove_hold(hold_id, &hold)?;
             self.consume_code(order.performance, order.pricing.as_deref())?;
             set_booked(&mut order);
+            self.drop_party_of_buyer(&order)?;
             let credit = total.amount;
             self.add_posting(
                 &mut order,
@@ -266,49 +250,6 @@ pub(super) fn new_order(
         details: None,
         purchase: None,
     }
-}
-
-/// The per-customer ticket limit and how it identifies customers.
-#[derive(Clone, Copy)]
-struct TicketLimitRule {
-    /// 0 for no limit.
-    tickets: u16,
-    /// Whether a signed-in buyer is checked by account only. Anyone can enter the account's e-mail address,
-    /// so checking that too would let others use up the account's limit.
-    is_accounts_own: bool,
-}
-
-impl TicketLimitRule {
-    const fn from_terms(terms: &Terms) -> Self {
-        Self { tickets: terms.ticket_limit, is_accounts_own: terms.occupancy.is_some() }
-    }
-
-    /// Returns the subset of `keys` to check against the limit. Tickets are still counted under all keys.
-    fn keys_to_check<'k>(self, buyer: &Buyer, keys: &'k [CustomerKey]) -> &'k [CustomerKey] {
-        match buyer.account {
-            // Check only the account key, which comes before the e-mail key.
-            Some(account) if self.is_accounts_own => {
-                let of_account = CustomerKey::from_holder(Holder::Account(account));
-                &keys[..usize::from(keys.first() == Some(&of_account))]
-            }
-            _ => keys,
-        }
-    }
-}
-
-/// Returns the buyer's customer keys that are not in `counted`. Empty if there is no ticket limit.
-fn uncounted_buyer_keys(buyer: &Buyer, limit: TicketLimitRule, counted: &[CustomerKey]) -> Vec<CustomerKey> {
-    if limit.tickets == 0 {
-        return Vec::new();
-    }
-    customer_keys(buyer).into_iter().filter(|key| !counted.contains(key)).collect()
-}
-
-/// Returns the buyer's customer keys: the account first, then the e-mail address.
-pub(super) fn customer_keys(buyer: &Buyer) -> Vec<CustomerKey> {
-    let account = buyer.account.map(|account| CustomerKey::from_holder(Holder::Account(account)));
-    let email = (!buyer.email.is_empty()).then(|| CustomerKey::from_email(&buyer.email));
-    account.into_iter().chain(email).collect()
 }
 
 pub(super) fn check_buyer(buyer: &Buyer) -> Result<(), Refusal> {

@@ -8,6 +8,7 @@
 use super::history::Cause;
 use super::orders::set_booked;
 use super::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
+use super::ticket_limits::key_difference;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PaymentResult, PricedSeat};
@@ -234,6 +235,7 @@ impl LedgerEntry<'_> {
         self.add_live_tickets(order.performance, customers, places.len())?;
         self.consume_code(order.performance, order.pricing.as_deref())?;
         set_booked(order);
+        self.drop_party_of_buyer(order)?;
         let (total, due) = (order.total, order.amount_due());
         let account =
             if order.is_paid_by_transfer() { PostingAccount::Receivable } else { PostingAccount::Gateway };
@@ -259,6 +261,9 @@ impl LedgerEntry<'_> {
         {
             return Ok(SeatAvailability::Gone("the promo code was used up when the payment arrived"));
         }
+        if came == CaptureTiming::Now && self.exceeds_limit_by_now(order, hold.as_ref())? {
+            return Ok(SeatAvailability::Gone("the ticket limit was reached when the payment arrived"));
+        }
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {
             PerformanceStatus::Cancelled => {
@@ -277,9 +282,4 @@ impl LedgerEntry<'_> {
             None => SeatAvailability::Gone("the places were gone when the payment came"),
         })
     }
-}
-
-/// Returns the keys in `customers` that are not in `others`.
-fn key_difference(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
-    customers.iter().copied().filter(|key| !others.contains(key)).collect()
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use redb::ReadableTable;
 
 use super::holds::ValidatedHold;
-use super::orders::customer_keys;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, Secret};
 use crate::error::FatalError;
@@ -128,7 +127,7 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         let room = self.tables.offices.one::<RoomLink>(order.performance.0, 0)?.map(|link| link.0);
-        let owners = [order.customers.clone(), customer_keys(&order.buyer)].concat();
+        let owners = [order.customers.clone(), self.customer_keys(&order.buyer)].concat();
         for scope in room.into_iter().chain([order.performance.0]) {
             for owner in &owners {
                 let Some(mut holds) = self.tables.offices.one::<PassHolds>(scope, owner.0)? else { continue };

@@ -3,28 +3,25 @@
 use std::collections::BTreeMap;
 
 use super::holds::ValidatedHold;
-use super::orders::customer_keys;
+use super::party_seating::{acceptable_categories, seat_party};
 use super::pricing::PriceRequest;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
-use crate::best_available::{self, SeatCriteria};
-use crate::command::{HoldRequest, Holder, Outcome, PricedSeat, SeatOrArea, Secret, Selection};
+use crate::command::{HoldRequest, Holder, Outcome, PricedSeat, Secret, Selection};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, PerformanceId};
 use crate::inventory::Inventory;
 use crate::office::rows::{OfficeRows, group_scope};
-use crate::order::Buyer;
+use crate::order::{Buyer, Order, OrderStatus};
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 use crate::tables;
 use crate::terms::PerformanceStatus;
 use crate::waitlist::{
-    OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, QueuedParty, WAITING_PARTIES_MAX,
-    Waitlist, WaitlistCommand, WaitlistRefusal, latest_expiry_ms, offer_deadline_ms, offers_end_ms,
+    OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson, QueuedParty,
+    WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal, latest_expiry_ms, offer_deadline_ms,
+    offers_end_ms,
 };
-
-/// Offers are priced with the first ticket type. The buyer can change it at checkout.
-const DEFAULT_CONCESSION: u8 = 0;
 
 impl LedgerEntry<'_> {
     pub(super) fn apply_waitlist_command(
@@ -39,7 +36,7 @@ impl LedgerEntry<'_> {
             WaitlistCommand::Leave(token) => {
                 let entry = self.tables.offices.one::<PartyEntry>(performance.0, token.key.0)?;
                 if let Some(entry) = entry.filter(|entry| entry.secret == token.secret) {
-                    self.remove_party(performance, &entry)?;
+                    self.withdraw_party(performance, &entry)?;
                 }
             }
             WaitlistCommand::Offer => {
@@ -50,11 +47,12 @@ impl LedgerEntry<'_> {
             WaitlistCommand::Close => {
                 let list = self.inventory(performance)?.waitlist;
                 // All checks passed; no rejection past this point.
-                let rows = &mut self.tables.offices;
-                for (_item, QueuedParty(key)) in rows.all(performance.0)? {
-                    rows.delete_record::<PartyEntry>(performance.0, key.0)?;
+                for (_item, QueuedParty(key)) in self.tables.offices.all(performance.0)? {
+                    if let Some(entry) = self.tables.offices.one(performance.0, key.0)? {
+                        self.delete_entry(performance, &entry)?;
+                    }
                 }
-                rows.delete_records::<QueuedParty>(performance.0)?;
+                self.tables.offices.delete_records::<QueuedParty>(performance.0)?;
                 self.save_waitlist(performance, Waitlist { waiting: 0, ..list })?;
             }
         }
@@ -86,9 +84,63 @@ impl LedgerEntry<'_> {
     pub(super) fn erase_party(&mut self, performance: PerformanceId, who: &Buyer) -> Result<(), FatalError> {
         let key = CustomerKey::from_email(&who.email);
         match self.tables.offices.one::<PartyEntry>(performance.0, key.0)? {
-            Some(entry) if entry.contact.account == who.account => self.remove_party(performance, &entry),
+            Some(entry) if entry.contact.account == who.account => self.withdraw_party(performance, &entry),
             Some(_) | None => Ok(()),
         }
+    }
+
+    /// Deletes the waiting entry of a newly booked order's buyer. An open offer stays valid until its deadline, and a
+    /// party that joined after ordering waits for further seats.
+    pub(in crate::apply) fn drop_party_of_buyer(&mut self, order: &Order) -> Result<(), FatalError> {
+        if !self.counts_people()
+            || order.status != OrderStatus::Booked
+            || self.inventory_mut(order.performance)?.waitlist.waiting == 0
+            || self.reseated_order(order)?.is_some()
+        {
+            return Ok(());
+        }
+        for person in order.buyer.person_keys() {
+            if let Some((entry, joined_at_ms)) = self.party_of_person(order.performance, person)?
+                && entry.offer.is_none()
+                && joined_at_ms <= order.placed_at_ms
+            {
+                self.remove_party(order.performance, &entry)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn index_party(
+        &mut self,
+        performance: PerformanceId,
+        entry: &PartyEntry,
+    ) -> Result<(), FatalError> {
+        let row = PartyOfPerson { key: entry.token().key, joined_at_ms: self.at.now_ms };
+        for person in entry.contact.person_keys() {
+            self.tables.offices.put_record(performance.0, person.0, &row)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a person's entry and the time at which it was added.
+    fn party_of_person(
+        &self,
+        performance: PerformanceId,
+        person: CustomerKey,
+    ) -> Result<Option<(PartyEntry, u64)>, FatalError> {
+        let rows = &self.tables.offices;
+        let Some(row) = rows.one::<PartyOfPerson>(performance.0, person.0)? else { return Ok(None) };
+        Ok(rows.one(performance.0, row.key.0)?.map(|entry| (entry, row.joined_at_ms)))
+    }
+
+    fn delete_entry(&mut self, performance: PerformanceId, entry: &PartyEntry) -> Result<(), FatalError> {
+        let (rows, key) = (&mut self.tables.offices, entry.token().key);
+        for person in entry.contact.person_keys() {
+            if rows.one::<PartyOfPerson>(performance.0, person.0)?.is_some_and(|row| row.key == key) {
+                rows.delete_record::<PartyOfPerson>(performance.0, person.0)?;
+            }
+        }
+        rows.delete_record::<PartyEntry>(performance.0, key.0)
     }
 
     fn join_waitlist(
@@ -112,6 +164,18 @@ impl LedgerEntry<'_> {
             }
         }
         self.check_party(performance, party, contact)?;
+        if self.counts_people() {
+            self.count_by_mailbox(performance)?;
+            for person in contact.person_keys() {
+                // The other entry is neither replaced nor revealed, because it may belong to somebody else.
+                if self
+                    .party_of_person(performance, person)?
+                    .is_some_and(|(other, _at_ms)| other.token().key != key)
+                {
+                    return Err(Refusal::AlreadyExists.into());
+                }
+            }
+        }
         // All checks passed; no rejection past this point.
         if let Some(previous) = &previous {
             self.remove_party(performance, previous)?;
@@ -120,6 +184,9 @@ impl LedgerEntry<'_> {
         let place = list.next_place;
         let entry = PartyEntry { party: party.clone(), contact: contact.clone(), secret, place, offer: None };
         self.tables.offices.put_record(performance.0, key.0, &entry)?;
+        if self.counts_people() {
+            self.index_party(performance, &entry)?;
+        }
         self.tables.offices.put_record(performance.0, party.queue_item(place), &QueuedParty(key))?;
         self.save_waitlist(
             performance,
@@ -171,17 +238,33 @@ impl LedgerEntry<'_> {
         party: &Party,
         contact: &Buyer,
     ) -> Result<Vec<CustomerKey>, ApplyError> {
+        if self.counts_people() {
+            self.upgrade_counts(performance)?;
+            return self.check_buyer_limit(performance, contact, &[], party.size.into());
+        }
         let limit = self.inventory(performance)?.offer.terms.ticket_limit;
-        let customers = if limit == 0 { Vec::new() } else { customer_keys(contact) };
+        let customers = if limit == 0 { Vec::new() } else { contact.exact_keys() };
         if let Some(customer) = customers.first() {
             self.check_ticket_limit(performance, limit, *customer, party.size.into())?;
         }
         Ok(customers)
     }
 
+    /// Removes a party at its own request. An offer that awaits payment keeps its entry, through which its seats count
+    /// toward the unpaid-seat limit. The leader deletes the entry when the hold ends.
+    fn withdraw_party(&mut self, performance: PerformanceId, entry: &PartyEntry) -> Result<(), FatalError> {
+        if self.counts_people()
+            && let Some(id) = entry.offer
+            && self.offered_hold(id)?.is_some_and(|hold| hold.order.is_some())
+        {
+            return Ok(());
+        }
+        self.remove_party(performance, entry)
+    }
+
     fn remove_party(&mut self, performance: PerformanceId, entry: &PartyEntry) -> Result<(), FatalError> {
         let mut list = self.inventory_mut(performance)?.waitlist;
-        self.tables.offices.delete_record::<PartyEntry>(performance.0, entry.token().key.0)?;
+        self.delete_entry(performance, entry)?;
         if let Some(id) = entry.offer {
             self.tables.offices.delete_record::<OpenOffer>(performance.0, id.0)?;
             if let Some(hold) = self.offered_hold(id)?.filter(|hold| hold.order.is_none()) {
@@ -344,46 +427,4 @@ fn have_offers_ended(inventory: &Inventory, now_ms: u64) -> bool {
     let terms = &inventory.offer.terms;
     inventory.offer.status == PerformanceStatus::Cancelled
         || now_ms >= offers_end_ms(terms.starts_at_ms, terms.sales_end_ms())
-}
-
-/// Returns whether the party accepts each price category and can buy it, by category index.
-fn acceptable_categories(inventory: &Inventory, party: &Party) -> Vec<bool> {
-    let keys = (0..=u8::MAX).zip(&inventory.plan.category_keys);
-    keys.map(|(index, key)| {
-        party.category.as_ref().is_none_or(|wanted| wanted == key)
-            && inventory.price(index, DEFAULT_CONCESSION).is_some()
-    })
-    .collect()
-}
-
-/// Selects the best adjacent seats, or else admissions to one area, or else scattered seats if the party accepts them.
-fn seat_party(inventory: &Inventory, party: &Party) -> Option<Vec<PricedSeat>> {
-    let (plan, size) = (&inventory.plan, usize::from(party.size));
-    let (categories, quantity) = (acceptable_categories(inventory, party), u32::from(party.size));
-    let accepts = |category: u8| categories[usize::from(category)];
-    let price =
-        |place, category| seat_selection::price_seat(inventory, place, category, DEFAULT_CONCESSION).ok();
-    let price_seat = |seat: u32| price(SeatOrArea::Seat(seat), plan.seats[seat as usize].category);
-    let criteria = SeatCriteria { quantity, section: None, categories: &categories, accessible: false };
-    if let Some(first) = best_available::find_best_seats(inventory, &criteria) {
-        return (first..first + quantity).map(price_seat).collect();
-    }
-    for (index, area) in (0..=u16::MAX).zip(&plan.areas) {
-        if accepts(area.category) && inventory.area_capacity_left(index) >= quantity {
-            return Some(vec![price(SeatOrArea::Area(index), area.category)?; size]);
-        }
-    }
-    if !party.may_sit_apart {
-        return None;
-    }
-    let rows = plan.rows.iter().enumerate();
-    let rows = rows
-        .filter(|(position, row)| inventory.vacant_in_row(*position) > 0 && row.category.is_none_or(accepts));
-    let mut seats: Vec<u32> = rows
-        .flat_map(|(_position, row)| row.seats())
-        .filter(|seat| inventory.is_vacant(*seat) && accepts(plan.seats[*seat as usize].category))
-        .take(size)
-        .collect();
-    seats.sort_unstable();
-    (seats.len() == size).then(|| seats.into_iter().map(price_seat).collect()).flatten()
 }

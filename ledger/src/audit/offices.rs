@@ -13,7 +13,7 @@ use crate::office::till::{ReceiptEvent, Session, Till};
 use crate::read::Reader;
 use crate::record;
 use crate::tables::{self, KillRecord, split_pair};
-use crate::waitlist::{PartyEntry, Waitlist};
+use crate::waitlist::{PartyEntry, PartyOfPerson, Waitlist};
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
     let Some(rows) = ledger.open_office_table()? else { return Ok(()) };
@@ -30,6 +30,7 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
             | OrderDocuments::KIND
             | Waitlist::KIND
             | PartyEntry::KIND
+            | PartyOfPerson::KIND
                 if !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
             {
                 Ok(None)
@@ -41,6 +42,9 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
             Waitlist::KIND => waitlists::check_counts(ledger, rows, PerformanceId(item)),
             PartyEntry::KIND => {
                 waitlists::check_entry(ledger, rows, PerformanceId(scope), &record::decode(bytes.value())?)
+            }
+            PartyOfPerson::KIND => {
+                waitlists::check_person(rows, PerformanceId(scope), item, &record::decode(bytes.value())?)
             }
             OpenAllotment::KIND if OfficeId(scope).is_venue_office() => {
                 check_allotment(ledger, AllotmentId(item))

@@ -4,7 +4,7 @@ use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::office::rows::OfficeRows;
 use crate::read::Reader;
-use crate::waitlist::{OpenOffer, PartyEntry, QueuedParty};
+use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueuedParty};
 
 /// Checks that an entry is in the queue or has an offer.
 pub(super) fn check_entry(
@@ -19,6 +19,18 @@ pub(super) fn check_entry(
     };
     let is_right = key == Some(entry.token().key) && entry.place < ledger.waitlist(performance)?.next_place;
     Ok((!is_right).then(|| format!("party {} is missing from the waitlist of {performance}", entry.place)))
+}
+
+/// Checks that the row of an account or a mailbox leads to an entry of that person.
+pub(super) fn check_person(
+    rows: &impl OfficeRows,
+    performance: PerformanceId,
+    person: u128,
+    row: &PartyOfPerson,
+) -> Result<Option<String>, FatalError> {
+    let entry = rows.one::<PartyEntry>(performance.0, row.key.0)?;
+    let is_right = entry.is_some_and(|entry| entry.contact.person_keys().iter().any(|key| key.0 == person));
+    Ok((!is_right).then(|| format!("the waitlist of {performance} lists a person who has no entry")))
 }
 
 /// Checks that the list has as many queue rows and offers as entries.

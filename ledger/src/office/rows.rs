@@ -16,19 +16,20 @@ use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnot
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
 use crate::bank_transfer::OpenTransfer;
 use crate::documents::{Document, DocumentSeries, OrderDocuments};
-use crate::erasure::{DeferredErasures, RetentionCursor};
+use crate::erasure::{DeferredErasures, ExchangeOrders, RetentionCursor};
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::ids::{AccountId, AllotmentId, OrderId, PerformanceId, TicketId, pack};
 use crate::migration::{TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
+use crate::person::CountedByMailbox;
 use crate::promo_codes::{CodeUsage, EventCodes, HeldBackSeats, PromoCode};
 use crate::record;
 use crate::rollback::Rollback;
 use crate::tables::{PairKey, pair_key, split_pair};
 use crate::waiting_room::{PassHolds, RoomLink, WaitingRoom};
-use crate::waitlist::{OpenOffer, PartyEntry, QueuedParty, Waitlist};
+use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueuedParty, Waitlist};
 
 /// A record type stored in the office table.
 pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
@@ -68,6 +69,7 @@ kinds! {
     31 UsedReturn;  // own office, order
     85 OpenTransfer; // own office, order
     32 DeferredErasures; // own office, order
+    34 ExchangeOrders;   // own office, first order of the purchase
     33 RetentionCursor;  // performance, 0
     80 Document;         // own office, `DocumentNumber::key`
     81 DocumentSeries;   // own office, 0
@@ -84,6 +86,8 @@ kinds! {
     71 PartyEntry;  // performance, customer
     72 QueuedParty; // performance, `Party::queue_item`
     73 OpenOffer;   // performance, hold
+    74 PartyOfPerson; // performance, account or mailbox
+    55 CountedByMailbox; // performance, 0
     60 PromoCode;   // `event_scope`, `code_key`
     61 CodeUsage;   // `event_scope`, `code_key`
     62 EventCodes;  // `group_scope`, event

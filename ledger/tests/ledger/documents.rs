@@ -243,6 +243,31 @@ fn corrections_are_limited_and_erasure_waits_for_the_legal_period() {
 }
 
 #[test]
+fn an_erasure_keeps_only_the_recipient_of_an_invoice() {
+    let mut ledger = open_ledger();
+    let order = buy(&mut ledger, 0);
+    issue(&mut ledger, 1, order, "Example School").unwrap();
+    let issued = documents(&ledger, order);
+    let erase = |invoices_before_ms| {
+        let erasure = Some(Erasure { scope: ErasureScope::Buyer { changes: 0 }, invoices_before_ms });
+        Command::Anonymise { orders: vec![order], account: None, erasure }
+    };
+    let read = |ledger: &TestLedger| ledger.read(|reader| reader.order(order)).unwrap().unwrap();
+    let is_due = |ledger: &TestLedger, before_ms| {
+        ledger.read(|reader| reader.is_erasure_due(&read(ledger), before_ms, START_MS)).unwrap()
+    };
+    ledger.apply_command(erase(0)).unwrap();
+    ledger.level = levels::PEOPLE;
+    assert!(is_due(&ledger, 0), "the request from feature level 12 has left the buyer");
+    ledger.apply_command(erase(0)).unwrap();
+    assert_eq!((read(&ledger).buyer.email.as_str(), documents(&ledger, order)), ("", issued));
+    assert_eq!((is_due(&ledger, START_MS), is_due(&ledger, START_MS + 1)), (false, true));
+    ledger.apply_command(erase(START_MS + 1)).unwrap();
+    assert!(documents(&ledger, order)[0].is_redacted);
+    assert_eq!(ledger.read(|reader| reader.deferred_erasures(VENUE, None, 9)).unwrap(), []);
+}
+
+#[test]
 fn the_receipt_of_an_even_exchange_names_the_credit() {
     let mut ledger = open_ledger();
     let (order, hold, by) = (buy(&mut ledger, 0), fixture::hold_seats("swap", &[2, 3]), Some(AccountId(5)));

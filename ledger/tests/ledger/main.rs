@@ -41,6 +41,7 @@ mod office;
 mod on_sales;
 mod order_lines;
 mod order_recovery;
+mod people;
 mod promo_codes;
 mod properties;
 mod reference_model;

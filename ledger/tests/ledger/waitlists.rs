@@ -100,6 +100,77 @@ fn declined_seats_go_to_the_next_party_that_fits_and_the_rest_go_public() {
 }
 
 #[test]
+fn a_person_has_one_entry_and_loses_it_by_buying() {
+    for joined_at in [levels::ORDER_LINES, levels::PEOPLE] {
+        let mut stage = sold_out(".....", fixture::default_terms());
+        stage.level = joined_at;
+        join(&mut stage, "ann+1", together(3)).unwrap();
+        stage.level = levels::PEOPLE;
+        assert_eq!(join(&mut stage, "Ann+2", together(3)), Err(Refusal::AlreadyExists));
+        revive(&mut stage, 0..2);
+        let orders = [("ann", 0), ("a.nn", 1)].map(|(who, seat)| {
+            let (hold, buyer) = (fixture::hold_seats(who, &[seat]), guest_buyer(who));
+            let bought =
+                stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
+            let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+            order
+        });
+        assert!(entry(&stage, "ann+1").is_some(), "nothing is paid yet");
+        stage.now_ms += 1;
+        join(&mut stage, "a.nn", together(3)).unwrap();
+        for order in orders {
+            stage.apply_command(fixture::capture_command(order, 1_000)).unwrap();
+        }
+        assert_eq!(entry(&stage, "ann+1"), None);
+        assert!(entry(&stage, "a.nn").is_some(), "this party joined after ordering");
+        join(&mut stage, "Ann+2", together(3)).unwrap();
+        submit(&mut stage, WaitlistCommand::Close).unwrap();
+        stage.audit();
+    }
+}
+
+#[test]
+fn a_party_cannot_leave_and_keep_its_seats_unpaid() {
+    let mut stage = sold_out("..", fixture::default_terms());
+    stage.level = levels::PEOPLE;
+    join(&mut stage, "ann", together(2)).unwrap();
+    revive(&mut stage, 0..2);
+    let ordered = stage.apply_command(accept("ann", &offer(&stage, "ann").unwrap()));
+    let Ok(Outcome::Ordered { order, .. }) = ordered else { panic!("{ordered:?}") };
+    leave(&mut stage, "ann");
+    assert!(offer(&stage, "ann").is_some());
+    stage.apply_command(fixture::capture_command(order, 2_000)).unwrap();
+    leave(&mut stage, "ann");
+    assert_eq!(entry(&stage, "ann"), None);
+}
+
+#[test]
+fn wheelchair_spaces_go_only_to_parties_that_ask_for_them() {
+    let mut stage = sold_out("@c|@c|...", fixture::default_terms());
+    stage.level = levels::PEOPLE;
+    let seats = |stage: &TestLedger, who| {
+        Some(Vec::from_iter(offer(stage, who)?.1.places.iter().map(|seat| seat.place)))
+    };
+    let apart =
+        Party { size: 3, category: Some("A".to_owned()), may_sit_apart: true }.with_wheelchair_space();
+    assert_eq!(marquee_schema::Stored::required_level(&apart), levels::PEOPLE);
+    join(&mut stage, "ann", together(2)).unwrap();
+    join(&mut stage, "bob", together(2).with_wheelchair_space()).unwrap();
+    join(&mut stage, "cy", apart).unwrap();
+    revive(&mut stage, 0..2);
+    assert_eq!(
+        (seats(&stage, "ann"), seats(&stage, "bob")),
+        (None, Some([0, 1].map(SeatOrArea::Seat).into()))
+    );
+    leave(&mut stage, "ann");
+    revive(&mut stage, 4..7);
+    assert_eq!(seats(&stage, "cy"), None);
+    revive(&mut stage, 2..4);
+    assert_eq!(seats(&stage, "cy"), Some([2, 3, 4].map(SeatOrArea::Seat).into()));
+    stage.audit();
+}
+
+#[test]
 fn a_late_offer_email_does_not_shorten_the_time_for_a_bank_transfer() {
     let pay_later = Some(PayLater { days: 7, max_tickets: 5, instructions: "IBAN DE00".to_owned() });
     let rules = Some(Arc::new(SalesRules { pay_later, ..SalesRules::default() }));

@@ -244,6 +244,7 @@ impl LedgerEntry<'_> {
         notice: OrderNotice,
     ) -> Result<(), FatalError> {
         self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
+        self.drop_party_of_buyer(order)?;
         self.notify_buyer(order, notice)?;
         self.save_order(order)
     }

@@ -13,6 +13,7 @@
 //! | [`bank_transfers`] | web orders that are paid later |
 //! | [`waitlist`] | waiting parties and their offers |
 //! | [`bookkeeping`] | documents, the accounting journal and its periods |
+//! | [`ticket_limits`] | separate sequences in which a few people try to exceed the limits of two performances |
 //! | [`oracle`] | the invariants |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
@@ -26,6 +27,7 @@ mod online;
 mod oracle;
 mod recovery;
 mod sellers;
+mod ticket_limits;
 mod waiting_room;
 mod waitlist;
 mod world;
@@ -156,7 +158,8 @@ fn random_sequences_with_order_lines_keep_money_and_tickets_right() {
     ]);
     let seeds = selected_seeds();
     for seed in seeds.start..seeds.end + SEARCH_SEQUENCES_MAX {
-        let reached = run_passing_sequence(seed, levels::ORDER_LINES).reached_states();
+        let level = if seed % 5 == 4 { levels::ORDER_LINES } else { levels::PEOPLE };
+        let reached = run_passing_sequence(seed, level).reached_states();
         missing.retain(|state| !reached.contains(*state));
         if missing.is_empty() && seed + 1 >= seeds.end {
             return;

@@ -7,7 +7,7 @@ use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{Buyer, Order};
 use marquee_ledger::pricing::{LineRefund, OrderLine};
 use marquee_ledger::terms::{HallOccupancy, Rescheduling};
-use marquee_ledger::{AccountId, Command, OrderId, Outcome};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, levels};
 
 use super::oracle::Invariant;
 use super::world::{Incident, Message, Method, Purchase, World};
@@ -140,14 +140,16 @@ impl World {
                 before.postings.extend(after.postings.last().cloned());
                 before.changed_at_index = after.changed_at_index;
             }
-            let is_needed = (before.is_on_invoice() && before.is_paid_at_counter())
-                || before.awaits_transfer()
+            let is_invoiced =
+                (before.is_on_invoice() && before.is_paid_at_counter()) || self.has_named_document(before.id);
+            let keeps_invoiced = self.ledger.level < levels::PEOPLE;
+            let is_needed = (is_invoiced && keeps_invoiced)
+                || before.open_amount() > 0
                 || !before.debts().is_empty()
-                || before.has_pending_gateway_work()
-                || self.has_named_document(before.id);
+                || before.has_pending_gateway_work();
             if is_needed {
                 assert_eq!(before, after);
-            } else if !before.is_blocked() && before.choice.method != "invoice" {
+            } else if !before.is_blocked() && !(keeps_invoiced && before.choice.method == "invoice") {
                 assert!(after.people().all(|who| *who == Buyer::default()), "{after:?}");
             }
             assert!(before == after || after.people().all(|who| *who == Buyer::default()), "{after:?}");

@@ -1,0 +1,153 @@
+//! The ticket limit: which [people](crate::person) an order counts for, and whether they may have its tickets.
+//!
+//! Tickets count for everyone who took part in their purchase, until they are canceled. No command of a buyer
+//! removes a person from that list while the performance is on sale.
+
+use redb::ReadableTable;
+
+use super::{ApplyError, LedgerEntry};
+use crate::command::Holder;
+use crate::error::FatalError;
+use crate::hold::{CustomerKey, Hold};
+use crate::ids::{OrderId, PerformanceId};
+use crate::office::rows::OfficeRows;
+use crate::order::{Buyer, Order, TicketStatus};
+use crate::person::CountedByMailbox;
+use crate::refusal::Refusal;
+use crate::tables::{self, PairKey, id_key, order_key, split_pair};
+use crate::waitlist::PartyEntry;
+use crate::{levels, record};
+
+impl LedgerEntry<'_> {
+    pub(super) fn counts_people(&self) -> bool {
+        self.level >= levels::PEOPLE
+    }
+
+    /// Returns the keys that a buyer's new tickets count toward. The account's comes first.
+    pub(super) fn customer_keys(&self, buyer: &Buyer) -> Vec<CustomerKey> {
+        if self.counts_people() { buyer.person_keys() } else { buyer.exact_keys() }
+    }
+
+    /// Rejects the request if `tickets` more would exceed the customer's limit. A limit of 0 means unlimited.
+    pub(super) fn check_ticket_limit(
+        &self,
+        performance: PerformanceId,
+        limit: u16,
+        customer: CustomerKey,
+        tickets: usize,
+    ) -> Result<(), ApplyError> {
+        let live = self.live_ticket_count(performance, customer)?;
+        if limit > 0 && live as usize + tickets > usize::from(limit) {
+            return Err(Refusal::TicketLimit { limit }.into());
+        }
+        Ok(())
+    }
+
+    /// Returns the buyer's keys that are not in `counted`, or none if there is no limit. Rejects the request if one of
+    /// them may not have `tickets` more.
+    pub(super) fn check_buyer_limit(
+        &mut self,
+        performance: PerformanceId,
+        buyer: &Buyer,
+        counted: &[CustomerKey],
+        tickets: usize,
+    ) -> Result<Vec<CustomerKey>, ApplyError> {
+        let terms = &self.inventory(performance)?.offer.terms;
+        let (limit, has_occupancy) = (terms.ticket_limit, terms.occupancy.is_some());
+        if limit == 0 {
+            return Ok(Vec::new());
+        }
+        // From feature level 2 to 12, a signed-in buyer is checked by account only.
+        let account = buyer.account.filter(|_account| has_occupancy && !self.counts_people());
+        let only = account.map(|account| CustomerKey::from_holder(Holder::Account(account)));
+        let uncounted = key_difference(&self.customer_keys(buyer), counted);
+        for customer in uncounted.iter().filter(|key| only.is_none_or(|only| only == **key)) {
+            self.check_ticket_limit(performance, limit, *customer, tickets)?;
+        }
+        Ok(uncounted)
+    }
+
+    /// Returns whether booking an expired or declined order would exceed the limit, because its buyer has bought
+    /// other tickets since. `hold` is the order's hold, if it still exists.
+    pub(super) fn exceeds_limit_by_now(
+        &mut self,
+        order: &Order,
+        hold: Option<&Hold>,
+    ) -> Result<bool, ApplyError> {
+        if !self.counts_people() || order.occupies_seats() {
+            return Ok(false);
+        }
+        let limit = usize::from(self.inventory(order.performance)?.offer.terms.ticket_limit);
+        let mut counted = self.reseated_order(order)?.map(|old| old.customers).unwrap_or_default();
+        counted.extend(hold.iter().flat_map(|hold| &hold.customers));
+        for customer in key_difference(&order.customers, &counted) {
+            let live = self.live_ticket_count(order.performance, customer)? as usize;
+            if limit > 0 && live + order.tickets.len() > limit {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the order whose tickets `order` replaces, if both are for the same performance.
+    pub(super) fn reseated_order(&self, order: &Order) -> Result<Option<Order>, FatalError> {
+        let old = order.replacement().map(|replacement| self.load_linked_order(replacement.order));
+        Ok(old.transpose()?.filter(|old| old.performance == order.performance))
+    }
+
+    /// Makes a counted order count for its current buyer too. Returns whether the caller must save it.
+    pub(super) fn count_for_buyer(&mut self, order: &mut Order) -> Result<bool, FatalError> {
+        if order.customers.is_empty() {
+            return Ok(false);
+        }
+        let uncounted = key_difference(&self.customer_keys(&order.buyer), &order.customers);
+        self.add_live_tickets(order.performance, &uncounted, counted_tickets(order))?;
+        order.customers.extend(&uncounted);
+        Ok(!uncounted.is_empty())
+    }
+
+    /// Calls [`count_by_mailbox`](Self::count_by_mailbox) if the performance has a limit or waiting parties.
+    pub(super) fn upgrade_counts(&mut self, performance: PerformanceId) -> Result<(), FatalError> {
+        if self.counts_people()
+            && let Some(inventory) = self.memory.inventory(&self.tables, performance, self.at.index)?
+            && (inventory.offer.terms.ticket_limit > 0 || inventory.waitlist.waiting > 0)
+        {
+            self.count_by_mailbox(performance)?;
+        }
+        Ok(())
+    }
+
+    /// Counts a performance's orders and waiting parties from below feature level 13 by mailbox, once. It rewrites
+    /// orders, so call it before loading one. It only completes indexes, so a rejection may follow it.
+    pub(super) fn count_by_mailbox(&mut self, performance: PerformanceId) -> Result<(), FatalError> {
+        if self.tables.offices.one::<CountedByMailbox>(performance.0, 0)?.is_some() {
+            return Ok(());
+        }
+        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let mut ids = Vec::new();
+        for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
+            ids.push(OrderId(split_pair(row?.0.value()).1));
+        }
+        for id in ids {
+            let Some(mut order) = tables::read_order(&*self.tables.orders, id)? else { continue };
+            if self.count_for_buyer(&mut order)? {
+                self.tables.orders.insert(&id_key(id.0), &record::encode(&order))?;
+            }
+        }
+        for (_key, entry) in self.tables.offices.all::<PartyEntry>(performance.0)? {
+            self.index_party(performance, &entry)?;
+        }
+        self.tables.offices.put_record(performance.0, 0, &CountedByMailbox)
+    }
+}
+
+/// Returns the number of tickets that an order adds to the count of each of its customers.
+pub(super) fn counted_tickets(order: &Order) -> usize {
+    let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled);
+    if order.occupies_seats() { live.count() } else { 0 }
+}
+
+/// Returns the keys in `customers` that are not in `others`.
+pub(super) fn key_difference(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
+    customers.iter().copied().filter(|key| !others.contains(key)).collect()
+}
