@@ -108,7 +108,9 @@ impl ConfinedSender<'_> {
 
     fn allows_extended_query(&self, query: &ExtendedQuery) -> bool {
         match query {
-            ExtendedQuery::EndpointCreators(_) | ExtendedQuery::OfficeMembers(_) => false,
+            ExtendedQuery::EndpointCreators(_)
+            | ExtendedQuery::OfficeMembers(_)
+            | ExtendedQuery::RetainedData(_) => false,
         }
     }
 

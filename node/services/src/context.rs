@@ -56,6 +56,8 @@ pub trait NodeServices: Send + Sync {
     fn accounts(&self) -> AccountService<'_>;
     /// Returns the service for organizations.
     fn organizations(&self) -> OrganizationService<'_>;
+    /// Returns whether a venue's box office node is offline, so that its seats are sold only at the counter.
+    fn is_box_office_only(&self, venue: u32) -> bool;
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork>;
     /// Counts a sign-up, or another guest request that sends an e-mail or hashes a password.

@@ -10,8 +10,9 @@ use std::time::Duration;
 
 use crate::messaging::quotas;
 use marquee_config::VisitorQuotas;
-use marquee_ledger::order::Buyer;
-use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId};
+use marquee_ledger::command::PaymentChoice;
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
+use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId, person};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
@@ -36,6 +37,8 @@ const APPLICANT_INVITATIONS_MAX: u32 = 5;
 const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of complimentary orders that one member or API key may e-mail per day.
 const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
+/// Maximum number of orders by bank transfer per mailbox and day.
+const BANK_TRANSFERS_PER_PERSON: u32 = 10;
 
 /// The quotas that one request counts toward.
 pub struct Quotas<'a> {
@@ -175,6 +178,23 @@ impl<'a> Quotas<'a> {
         all
     }
 
+    /// Returns the quotas for a payment method. An order by bank transfer adds numbered documents to the seller's
+    /// books, even if it is withdrawn.
+    pub(crate) fn for_payment(node: &'a dyn NodeServices, payment: &PaymentChoice, buyer: &Buyer) -> Self {
+        let (mut all, name) = (Self::none(node), "bank_transfers_per_person");
+        if payment.method == BANK_TRANSFER_GATEWAY && buyer.account.is_some() {
+            let subject = all.subject(name, person::mailbox(&buyer.email).as_bytes());
+            let charge = QuotaCharge {
+                kind: QuotaKind::TicketEmails,
+                subject,
+                amount: 1,
+                max: BANK_TRANSFERS_PER_PERSON,
+            };
+            all.charges.push((charge, name, kinds::BANK_TRANSFER_QUOTA));
+        }
+        all
+    }
+
     /// Returns the quotas for e-mailing an order of complimentary tickets.
     pub async fn for_comps(node: &'a dyn NodeServices, issuer: AccountId, recipient: &Buyer) -> Self {
         let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
@@ -299,11 +319,8 @@ fn free_seat_limit(setting: Option<u32>, capacity: u32, networks: u32) -> u32 {
     capped.max((capacity / HALL_SHARE_DIVISOR).saturating_mul(networks))
 }
 
-/// Returns the folded e-mail address without a `+tag`, because all tags reach the same mailbox.
 fn mailbox(email: &EmailAddress) -> String {
-    let folded = email.folded();
-    let (local, domain) = folded.rsplit_once('@').unwrap_or((folded.as_str(), ""));
-    format!("{}@{domain}", local.split('+').next().unwrap_or(local))
+    person::mailbox(&email.folded())
 }
 
 /// Identifies the recipient of a ticket e-mail. The verified owner of an e-mail address has a separate counter,

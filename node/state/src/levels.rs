@@ -23,7 +23,7 @@
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
 //! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
 //! | 12 | 13 | Order lines with tax, fees and discounts. Promo codes. Exchanges and split payments. Waitlist offers. Bank transfers. Numbered documents and the accounting journal. |
-//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. |
+//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. Limits count people. Erasure is per purchase and field. Waitlist offers of wheelchair spaces. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -189,6 +189,8 @@ pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
 /// Groups accept [extended commands](crate::machine::ExtendedCommand), and credentials record their creators.
 pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
+/// Limits count people instead of e-mail addresses, and an erasure is per person and field.
+pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

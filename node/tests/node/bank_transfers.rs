@@ -69,6 +69,20 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
         .assert_problem(422, "bank-transfer-underpaid");
     let paid = host.post(&payments, json!({"reason": "Statement 4"})).await.json();
     assert_eq!((&paid["status"], &paid["payment"]["status"]), (&json!("booked"), &json!("captured")));
+
+    for _order in 2..10 {
+        let order = show.post(&buy, &ann, &purchase).await.json();
+        assert!(
+            show.post(&format!("/v1{}/cancellation", path(&order)), &ann, &json!({}))
+                .await
+                .status
+                .is_success()
+        );
+    }
+    show.post(&buy, &ann, &purchase).await.assert_problem(429, "bank-transfer-quota");
+    let password = json!({"current_password": crate::sales_fixture::PASSWORD});
+    let deleted = show.send("DELETE", "/v1/accounts/me", &ann, &password).await;
+    assert_eq!(deleted.header("marquee-retained-data"), "invoice_recipient, ticket_count");
     show.close().await;
 }
 

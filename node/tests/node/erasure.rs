@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
-use marquee_config::Retention;
+use marquee_config::{Retention, Settings};
+use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use marquee_replication::{Machine, MachineError, TableVisitor};
+use marquee_services::messaging::queueing::queue_messages;
 use marquee_services::selling::retention::{ReceiptCursors, apply_retention};
 use marquee_state::machine::{GroupStateMachine, Subscribers};
+use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value};
 use serde_json::json;
 
 use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
+use crate::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::transactional_email::{start_with_mail, wait_for_email};
 
 /// Collects the names of the tables in which a key or value contains a lowercase word, ignoring case.
@@ -80,6 +83,18 @@ async fn wait_until_erased(show: &SalesFixture, people: &[&str]) {
 async fn erased_people_remain_in_no_table() {
     let (show, catcher) = start_with_mail().await;
     let account = show.sign_up("accountholder@example.com", "Kim accountholder").await;
+    let draft = MessageDraft {
+        id: MessageId::from_cause(&"accountholder@example.com".parse().unwrap(), &[b"invitation"]),
+        to: "accountholder@example.com".parse().unwrap(),
+        account: None,
+        language: "en".to_owned(),
+        about: MessageSubject::Invitation {
+            organization: OrganizationId::from_owner(ORGANIZER),
+            invitation: 1,
+        },
+        performance: None,
+    };
+    queue_messages(&show.house.app.replica, vec![draft]).await.unwrap();
     let buyers = ["apiguest", "pageguest", "supportguest", "retainedguest", "accountholder"];
     let mut orders = Vec::new();
     for (seat, who) in buyers.into_iter().enumerate() {
@@ -162,6 +177,7 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     let id = sold["booking"]["id"].as_str().unwrap();
     let requested = show.post(&format!("/v1/bookings/{id}/erasure"), &support, &json!(null)).await.json();
     assert_eq!(requested["reason"], "invoice");
+    assert_eq!(requested["retained"], json!(["contact", "invoice_recipient"]));
     let payments = format!("/v1/bookings/{id}/invoice-payments");
     assert!(show.post(&payments, &organizer, &json!({"reason": "Paid"})).await.status.is_success());
 
@@ -175,7 +191,8 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     let (issued, off, mut cursors) = (receipt(3), Retention::default(), ReceiptCursors::new());
     let on = Retention { orders: off.invoices, ..off };
     apply_retention(replica, on, replica.now_ms(), &mut cursors).await.unwrap();
-    assert_eq!((name().as_str(), &receipt(3)), ("Ada", &issued), "the legal period has not ended");
+    assert_eq!((name().as_str(), &receipt(3)), ("", &issued));
+    assert!(receipt(2).original_hash.is_none(), "the legal period has not ended");
 
     let later_ms = replica.now_ms() + off.invoices.as_secs() * 1_000 + 60_000;
     apply_retention(replica, off, later_ms, &mut cursors).await.unwrap();
@@ -185,5 +202,25 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     apply_retention(replica, on, later_ms, &mut cursors).await.unwrap();
     assert_eq!(Some(receipt(3)), issued.redacted());
     assert_eq!(receipt(3).follows, receipt(2).hash());
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn page_and_api_report_the_ticket_count_that_outlasts_an_erasure() {
+    let show =
+        SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 1 }, Settings::default()).await;
+    let order = buy(&show, "pageguest", 0, None).await;
+    let [id, token] = ["id", "token"].map(|name| order[name].as_str().unwrap());
+    let (mut browser, path) = (Browser::new(&show.house), format!("/bookings/{id}/erasure"));
+    browser.get(&format!("/bookings/{id}?key={token}")).await;
+    let review = browser.get(&path).await;
+    let done = browser.submit(&review, &path, &[]).await;
+    for text in [body_text(&review), body_text(&done)] {
+        assert!(text.contains("under a pseudonym") && !text.contains("legal retention"), "{text}");
+    }
+    let report = show.post(&format!("/v1{path}"), &[("x-order-token", token)], &json!(null)).await.json();
+    assert_eq!((&report["status"], &report["retained"]), (&json!("erased"), &json!(["ticket_count"])));
+    assert_eq!(buy(&show, "pageguest+2", 1, None).await["code"], "ticket-limit");
+    wait_until_erased(&show, &["pageguest"]).await;
     show.close().await;
 }

@@ -1,14 +1,19 @@
 //! Parties on a waitlist are offered freed seats by e-mail.
 
+use marquee_config::Settings;
 use marquee_mail::MailCatcher;
+use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::EventDetails;
-use marquee_node::catalog::{Action, Actor, Command};
+use marquee_node::catalog::{Action, Actor, Command, CreatedEntity};
+use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::selling::waitlist_offers::process_waitlists;
+use marquee_state::catalog::seat_map::SeatFlags;
 use serde_json::{Value, json};
 
+use crate::email_verification::{sign_in_browser, verify_email};
 use crate::pages::{Browser, assert_page, body_text, field_value};
-use crate::sales_fixture::{self, ORGANIZER, SalesFixture};
-use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
+use crate::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture, create_in_catalog};
+use crate::transactional_email::{first_link, start_with_mail, start_with_mail_settings, wait_for_email};
 
 async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
     let facts = EventDetails { waitlist_offers, ..sales_fixture::event_facts() };
@@ -113,5 +118,100 @@ async fn erasure_and_opting_out_delete_entries() {
     Box::pin(set_offers(&show, false)).await;
     Box::pin(process_waitlists(&show.house.app.replica, true)).await.unwrap();
     assert_eq!(show.get(&entry, &[("x-waitlist-token", &bob)]).await.status, 410);
+    show.close().await;
+}
+
+/// Returns the `Authorization` header of a new account whose e-mail address is confirmed.
+async fn verified_account(show: &SalesFixture, email: &str) -> String {
+    let (bearer, app) = (show.sign_up(email, "Kim").await, &show.house.app);
+    let account = show.get("/v1/accounts/me", &[("authorization", &bearer)]).await.json();
+    let id = account["id"].as_str().unwrap().parse().unwrap();
+    let link = AccountLink::new(id, LinkAction::ProveAddress, &email.parse().unwrap(), app.now_ms());
+    let proof = format!("/account/address/proof?token={}", link.token(&app.request_secret));
+    let mut browser = Box::pin(sign_in_browser(show, email)).await;
+    assert_eq!(Box::pin(verify_email(&mut browser, &proof)).await.status, 303);
+    bearer
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn parties_bypass_neither_the_unpaid_seat_limit_nor_the_waiting_room() {
+    const NETWORK: (&str, &str) = ("x-forwarded-for", "203.0.113.9");
+    let mut settings = Settings::default();
+    settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
+    settings.cluster.selling.places_per_address = 10;
+    let (show, _catcher) = start_with_mail_settings(settings).await;
+    Box::pin(sell_out(&show)).await;
+    let ann = Box::pin(verified_account(&show, "ann@example.com")).await;
+    let alias = Box::pin(verified_account(&show, "ann+2@example.com")).await;
+    let bob = Box::pin(verified_account(&show, "bob@example.com")).await;
+    let [list, entry, holds, room, queue] = ["waitlist", "waitlist/entry", "holds", "waiting-room", "queue"]
+        .map(|path| show.performance_path(path));
+    let join = async |bearer: &str, quantity: u32| {
+        show.post(&list, &[NETWORK, ("authorization", bearer)], &json!({"quantity": quantity})).await
+    };
+
+    let joined = join(&ann, 8).await.json();
+    assert_eq!(join(&ann, 8).await.json()["token"], joined["token"], "a repeated request counts once");
+    join(&alias, 2).await.assert_problem(409, "waitlist-duplicate");
+    join(&bob, 3).await.assert_problem(429, "too-much-unpaid");
+    let seats = json!({"best_available": {"quantity": 3}});
+    show.post(&holds, &[NETWORK], &seats).await.assert_problem(429, "too-much-unpaid");
+    let token = [("x-waitlist-token", joined["token"].as_str().unwrap())];
+    assert_eq!(show.send("DELETE", &entry, &token, &Value::Null).await.status, 204);
+    assert_eq!(join(&bob, 9).await.status, 201);
+
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    assert_eq!(show.send("PUT", &room, &[("authorization", &organizer)], &json!({})).await.status, 200);
+    let enter = async |bearer: &str| show.post(&queue, &[("authorization", bearer)], &json!({})).await.json();
+    let place = enter(&ann).await;
+    assert_eq!(place["status"], "waiting");
+    assert_eq!(enter(&alias).await["token"], place["token"], "a mailbox has one place");
+    let counted = async {
+        while show.get(&queue, &[]).await.json()["waiting"] == 0 {
+            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(30), counted).await.unwrap();
+    join(&ann, 1).await.assert_problem(409, "waitlist-queue-first");
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn page_and_api_ask_for_a_wheelchair_space() {
+    let (mut show, catcher) = start_with_mail().await;
+    Box::pin(set_offers(&show, true)).await;
+    let party = json!({"quantity": 2, "accessible": true, "email": "ann@example.com"});
+    show.post(&show.performance_path("waitlist"), &[], &party).await.assert_problem(422, "invalid");
+
+    let mut seat_map = Box::new(sales_fixture::default_seat_map());
+    [seat_map.seats.flags[0], seat_map.seats.flags[5]] = [SeatFlags(SeatFlags::ACCESSIBLE); 2];
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
+    let action = Action::CreateHall { venue, key: None, name: "Annex".to_owned(), seat_map };
+    let CreatedEntity::Hall(hall) = create_in_catalog(&show.house, action).await else { panic!() };
+    let offer = sales_fixture::default_offer(
+        &HoldTerms { hold_ms: 600_000, ticket_limit: 0 },
+        show.house.app.now_ms(),
+    );
+    let action = Action::CreatePerformance { key: None, event: show.event, event_owner: None, hall, offer };
+    let CreatedEntity::Performance(id) = create_in_catalog(&show.house, action).await else { panic!() };
+    show.performance = id;
+    let seats = Box::pin(sell_out(&show)).await;
+
+    let ann = Box::pin(join(&show, &catcher, "ann@example.com", party)).await;
+    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{id}"));
+    browser.get("/session").await;
+    let form = browser.get(&page).await;
+    let fields = [("quantity", "1"), ("accessible", "yes"), ("email", "bob@example.com")];
+    browser.submit(&form, &format!("{page}/waitlist"), &fields).await;
+    Box::pin(confirm(&show, &catcher, "bob@example.com")).await;
+    let hold = format!("/v1/holds/{}", seats["id"].as_str().unwrap());
+    show.send("DELETE", &hold, &[("x-hold-token", seats["token"].as_str().unwrap())], &Value::Null).await;
+
+    let entry =
+        show.get(&show.performance_path("waitlist/entry"), &[("x-waitlist-token", &ann)]).await.json();
+    assert_eq!((&entry["accessible"], &entry["price_category"]), (&json!(true), &Value::Null));
+    let statuses = show.house.app.selling.seat_statuses(id).await.unwrap().unwrap().statuses;
+    let held = (0..10).filter(|seat| statuses[*seat] == marquee_ledger::change::SeatStatus::Held);
+    assert_eq!(Vec::from_iter(held), [0, 1, 5]);
     show.close().await;
 }

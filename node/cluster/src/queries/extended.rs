@@ -61,6 +61,7 @@ macro_rules! extended_queries {
 
 // The names are sent between nodes of different versions and must not change.
 extended_queries! {
+    RetainedData(super::erasure::RetainedDataQuery),
     EndpointCreators(super::webhooks::EndpointCreatorsQuery),
     OfficeMembers(super::branches::OfficeMembersQuery),
 }

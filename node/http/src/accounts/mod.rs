@@ -300,7 +300,9 @@ async fn update_account(
 
 /// Delete an account
 ///
-/// Deletes all personal data and ends all sessions. Orders are anonymized and retained for accounting.
+/// Deletes your personal data and ends all sessions. Orders are anonymized and retained for accounting. An invoice keeps
+/// its recipient for the legal period, an order keeps your contact details until its money is settled, and a
+/// pseudonymous ticket count stays until the sale ends.
 /// Tickets for upcoming performances stay valid, but can no longer be opened from the account, and their holder
 /// is not notified of a cancellation or time change.
 /// Deleting your own account requires `current_password`. Support (for customer accounts) and operators send
@@ -313,20 +315,25 @@ async fn update_account(
         ("Marquee-OTP" = Option<String>, Header, description = "A one-time code, if you use two-factor authentication"),
     ),
     request_body = AccountDeletionForm,
-    responses((status = 204, description = "The account was deleted")),
+    responses((status = 204, description = "The account was deleted", headers(
+        ("Marquee-Retained-Data" = String, description = "The data that stays in your orders for now: a comma-separated \
+            list like the `retained` field of an erasure. Absent for another person's account, or if a venue is offline."),
+    ))),
 )]
 async fn delete_account(
     context: RequestContext,
     subject: TargetAccount,
     idempotency: IdempotencyKey,
     RawBody(body): RawBody,
-) -> Result<StatusCode, Problem> {
+) -> Result<Response, Problem> {
     let body = match body.is_empty() {
         true => AccountDeletionForm { current_password: None },
         false => parse_json(&body)?,
     };
-    use_cases::delete(&context, idempotency.key(), subject.account, body.current_password).await?;
-    Ok(StatusCode::NO_CONTENT)
+    let retained =
+        use_cases::delete(&context, idempotency.key(), subject.account, body.current_password).await?;
+    let report = retained.map(|retained| [("marquee-retained-data", retained.names().join(", "))]);
+    Ok((StatusCode::NO_CONTENT, report, ()).into_response())
 }
 
 /// Set an account's roles

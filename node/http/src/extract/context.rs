@@ -90,6 +90,9 @@ impl NodeServices for App {
     fn organizations(&self) -> OrganizationService<'_> {
         Self::organizations(self)
     }
+    fn is_box_office_only(&self, venue: u32) -> bool {
+        Self::is_box_office_only(self, venue)
+    }
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork> {
         self.limits.limited_network(ip)
     }

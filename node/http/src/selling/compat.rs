@@ -7,9 +7,11 @@ use axum::http::HeaderMap;
 use marquee_cluster::queue::{QueueAnswer, RoomStatus};
 use marquee_ledger::command::{BuyerChange, OrderRequest, Secret};
 use marquee_ledger::documents::Document;
+use marquee_ledger::erasure::ErasureScope;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::waiting_room::RoomPass;
+use marquee_ledger::waitlist::{EntryStatus, EntryToken};
 use marquee_ledger::{
     AccountId, Order, OrderId, OrganizationId, PerformanceId, RequestKey, TicketId, VenueId,
 };
@@ -18,7 +20,8 @@ use marquee_services::selling::use_cases;
 use marquee_texts::Language;
 
 use super::bookings::buyer_change::BuyerChangeForm;
-use crate::extract::Caller;
+use super::waitlist_offers::decode_token;
+use crate::extract::{Caller, ClientIp};
 use crate::web::rate_limits::ClientNetwork;
 use crate::{App, Problem};
 
@@ -134,4 +137,61 @@ pub async fn create_google_link(
     language: Language,
 ) -> Result<String, Problem> {
     use_cases::create_google_link(app, ticket, caller, language).await
+}
+pub fn authorize_booking_erasure(
+    app: &App,
+    id: OrderId,
+    caller: &CallerCredentials,
+) -> Result<(Order, ErasureScope), Problem> {
+    use_cases::authorize_booking_erasure(app, id, caller)
+}
+pub fn authorize_ticket_erasure(
+    app: &App,
+    id: TicketId,
+    caller: &CallerCredentials,
+) -> Result<(Order, ErasureScope), Problem> {
+    use_cases::authorize_ticket_erasure(app, id, caller)
+}
+pub async fn add_to_waitlist(
+    app: &App,
+    (caller, ClientIp(ip)): (&Caller, ClientIp),
+    id: PerformanceId,
+    email: Option<&str>,
+    language: Language,
+) -> Result<(), Problem> {
+    use_cases::request_notification(&app.context(caller).with_ip(ip).with_language(language), id, email).await
+}
+/// A party's request to be offered seats.
+#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WaitlistPartyForm {
+    /// Number of seats, from 1 to 10.
+    #[schema(example = 4)]
+    pub quantity: u32,
+    /// Key of the price category. Omit it to accept any.
+    pub price_category: Option<String>,
+    /// Whether the party accepts seats that are not adjacent.
+    #[serde(default)]
+    pub may_sit_apart: bool,
+    /// E-mail address for the offer. Omit it when signed in.
+    pub email: Option<String>,
+}
+
+pub async fn add_party(
+    app: &App,
+    (caller, ClientIp(ip)): (&Caller, ClientIp),
+    id: PerformanceId,
+    form: WaitlistPartyForm,
+    (language, secret): (Language, Secret),
+) -> Result<Option<EntryToken>, Problem> {
+    let mut request = use_cases::PartyRequest::default();
+    (request.quantity, request.price_category) = (form.quantity, form.price_category);
+    (request.may_sit_apart, request.email) = (form.may_sit_apart, form.email);
+    use_cases::add_party(&app.context(caller).with_ip(ip).with_language(language), id, request, secret).await
+}
+pub async fn load_entry(app: &App, performance: PerformanceId, token: &str) -> Result<EntryStatus, Problem> {
+    use_cases::load_party(app, performance, decode_token(token)).await
+}
+pub async fn remove_entry(app: &App, performance: PerformanceId, token: &str) -> Result<(), Problem> {
+    use_cases::remove_party(app, performance, decode_token(token)).await
 }

@@ -1,23 +1,17 @@
 //! Erasure of guests' personal data, by the guests themselves or by support.
 
-use axum::extract::State;
-use axum::http::HeaderMap;
-use marquee_ledger::erasure::{ErasureObstacle, ErasureScope};
-use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::selling::permissions::{CallerCredentials, OrderRole, TicketRole};
-use marquee_state::accounts::email::NotAnEmailAddress;
-use marquee_state::accounts::{EmailAddress, Role};
+use marquee_ledger::erasure::ErasureObstacle;
+use marquee_ledger::{OrderId, TicketId};
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::extract::{Caller, Id, IdempotencyKey, Json};
+pub use super::compat::{authorize_booking_erasure, authorize_ticket_erasure};
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::bookings::load_authorized_order;
-use crate::selling::tickets::load_authorized_ticket;
-use crate::{App, Problem, routes, selling::guest_tokens};
-
-const HAS_ACCOUNT: &str = "this data belongs to an account; delete the account to erase it";
+use crate::{App, Problem, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -33,11 +27,16 @@ struct ErasureBody {
     /// The order that contained the data.
     #[schema(value_type = String)]
     order_id: OrderId,
-    /// `erased`, or `deferred` if the data stays for now and is erased automatically later.
+    /// `erased`, or `deferred` if the order or an invoice still names the person. The rest is then erased automatically later.
     #[schema(example = "erased")]
     status: &'static str,
     /// The reason for deferring: an unsettled `payment`, `dispute` or `refund`, or an `invoice` within its legal period.
     reason: Option<&'static str>,
+    /// The data that stays in the purchase for now: `contact` (name and e-mail address) until its money is settled,
+    /// `invoice_recipient` until the legal period ends, and a pseudonymous `ticket_count` until the sale ends. Absent
+    /// when support erases a guest from all bookings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    retained: Option<Vec<&'static str>>,
 }
 
 /// The guest to erase.
@@ -66,56 +65,8 @@ struct GuestErasureBody {
 impl ErasureBody {
     fn new(order_id: OrderId, obstacle: Option<ErasureObstacle>) -> Self {
         let status = if obstacle.is_some() { "deferred" } else { "erased" };
-        Self { order_id, status, reason: obstacle.map(ErasureObstacle::as_str) }
+        Self { order_id, status, reason: obstacle.map(ErasureObstacle::as_str), retained: None }
     }
-}
-
-/// Checks that the caller may erase the buyer of an order, and returns the order with the scope to erase.
-///
-/// # Errors
-/// `unknown-order` or `forbidden`.
-pub fn authorize_booking_erasure(
-    app: &App,
-    id: OrderId,
-    caller: &CallerCredentials,
-) -> Result<(Order, ErasureScope), Problem> {
-    let (proved, role) = load_authorized_order(app, id, caller)?;
-    let is_support = caller.account.is_some_and(|(_account, roles)| roles.may_act_as(Role::Support));
-    if role != OrderRole::Buyer && !is_support {
-        return Err(Problem::forbidden("only the buyer and support can erase a booking's personal data"));
-    }
-    if proved.order.buyer.account.is_some() {
-        return Err(Problem::forbidden(HAS_ACCOUNT));
-    }
-    let scope = proved.order.buyer_erasure_scope();
-    Ok((proved.order, scope))
-}
-
-/// Checks that the caller received the ticket or its offer as a guest, and returns the order with the scope to erase.
-///
-/// # Errors
-/// `unknown-ticket` or `forbidden`.
-pub fn authorize_ticket_erasure(
-    app: &App,
-    id: TicketId,
-    caller: &CallerCredentials,
-) -> Result<(Order, ErasureScope), Problem> {
-    let (order, ticket, role) = load_authorized_ticket(app, id, caller)?;
-    let known = &order.tickets[usize::from(ticket)];
-    let serial = known.serial;
-    let scope = match (role, &known.gift) {
-        (TicketRole::Invited, _) => ErasureScope::Recipient { ticket, serial },
-        (TicketRole::Holder, Some(gift)) if gift.holder.account.is_some() => {
-            return Err(Problem::forbidden(HAS_ACCOUNT));
-        }
-        (TicketRole::Holder, Some(_)) => order.holder_erasure_scope(ticket),
-        (TicketRole::Holder, None) | (TicketRole::Of(_), _) => {
-            return Err(Problem::forbidden(
-                "only the recipient of a transferred ticket can erase their data",
-            ));
-        }
-    };
-    Ok((order, scope))
 }
 
 /// Erase a guest's data from a booking
@@ -123,7 +74,8 @@ pub fn authorize_ticket_erasure(
 /// For the guest who bought it, and support. Permanently removes the buyer's name and e-mail address, and the records of
 /// the e-mails about the booking. The tickets and the order token stay valid, but the buyer is no longer notified of a
 /// cancellation or time change, and a lost token cannot be recovered. People who accepted a ticket keep their data.
-/// If money is unsettled or the booking is an invoice, nothing is erased now, and everything is erased when that ends.
+/// The erasure covers the checkout answers, and the bookings that exchanges link to this one. The response lists the
+/// data that is erased only later.
 #[utoipa::path(
     post, operation_id = "erase_booking", path = routes::BOOKING_ERASURE.path, tag = "selling",
     params(
@@ -133,16 +85,15 @@ pub fn authorize_ticket_erasure(
     responses((status = 200, description = "The data was erased, or its erasure is deferred", body = ErasureBody)),
 )]
 async fn erase_booking(
-    State(app): State<App>,
     Id(id): Id<OrderId>,
-    caller: Caller,
+    context: RequestContext,
     _harmless_twice: IdempotencyKey,
-    headers: HeaderMap,
 ) -> Result<axum::Json<ErasureBody>, Problem> {
-    let credentials = guest_tokens::caller_credentials(&caller, &headers);
-    let (order, scope) = authorize_booking_erasure(&app, id, &credentials)?;
-    let obstacle = Box::pin(app.selling.erase(&order, scope)).await?;
-    Ok(axum::Json(ErasureBody::new(id, obstacle)))
+    let report = use_cases::erase_booking(&context, id).await?;
+    Ok(axum::Json(ErasureBody {
+        retained: Some(report.retained.names()),
+        ..ErasureBody::new(id, report.obstacle)
+    }))
 }
 
 /// Erase a guest's data from a transferred ticket
@@ -158,16 +109,12 @@ async fn erase_booking(
     responses((status = 200, description = "The data was erased", body = ErasureBody)),
 )]
 async fn erase_ticket(
-    State(app): State<App>,
     Id(id): Id<TicketId>,
-    caller: Caller,
+    context: RequestContext,
     _harmless_twice: IdempotencyKey,
-    headers: HeaderMap,
 ) -> Result<axum::Json<ErasureBody>, Problem> {
-    let credentials = guest_tokens::caller_credentials(&caller, &headers);
-    let (order, scope) = authorize_ticket_erasure(&app, id, &credentials)?;
-    let obstacle = Box::pin(app.selling.erase(&order, scope)).await?;
-    Ok(axum::Json(ErasureBody::new(order.id, obstacle)))
+    use_cases::erase_ticket(&context, id).await?;
+    Ok(axum::Json(ErasureBody { retained: Some(Vec::new()), ..ErasureBody::new(id.order(), None) }))
 }
 
 /// Erase a guest from all bookings
@@ -181,18 +128,11 @@ async fn erase_ticket(
     responses((status = 200, description = "The affected orders", body = GuestErasureBody)),
 )]
 async fn erase_guest(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     _harmless_twice: IdempotencyKey,
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
-    let by = caller.require(Role::Support)?.account;
-    let email: EmailAddress = form
-        .email
-        .parse()
-        .map_err(|error: NotAnEmailAddress| Problem::invalid("/email", &error.to_string()))?;
-    let result = Box::pin(app.selling.erase_guest(&email, form.search_all_orders)).await?;
-    tracing::info!(%by, erased = result.erased.len(), deferred = result.deferred.len(), "support erased a guest");
+    let result = use_cases::erase_guest(&context, &form.email, form.search_all_orders).await?;
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));
     let deferred = result.deferred.iter().map(|(order, obstacle)| ErasureBody::new(*order, Some(*obstacle)));
     Ok(axum::Json(GuestErasureBody { orders: erased.chain(deferred).collect(), has_more: result.has_more }))

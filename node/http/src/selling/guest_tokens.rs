@@ -3,9 +3,8 @@
 use axum::http::HeaderMap;
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::command::Secret;
-use marquee_services::selling::permissions::CallerCredentials;
 
-use crate::extract::{Caller, IdempotencyKey};
+use crate::extract::IdempotencyKey;
 
 /// The header with a hold's token.
 pub(crate) const X_HOLD_TOKEN: &str = "x-hold-token";
@@ -40,13 +39,6 @@ pub(crate) fn new_secret(idempotency: &IdempotencyKey) -> Secret {
     let mut half = [0; 16];
     half.copy_from_slice(&idempotency.derive_secret("hold")[..16]);
     Secret(u128::from_be_bytes(half))
-}
-
-/// Collects the caller's credentials for an order or a ticket.
-pub(crate) fn caller_credentials(caller: &Caller, headers: &HeaderMap) -> CallerCredentials {
-    let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
-    let [token, ticket_token] = [X_ORDER_TOKEN, X_TICKET_TOKEN].map(|name| from_header(headers, name));
-    CallerCredentials { account, token, ticket_token }
 }
 
 #[cfg(test)]

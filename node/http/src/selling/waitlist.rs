@@ -1,23 +1,20 @@
 //! The waitlist for performances that are sold out or not on sale yet.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
-use marquee_compile_once::compile_once;
+use axum::http::StatusCode;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::terms::PerformanceStatus;
-use marquee_services::selling::waitlist;
-use marquee_state::accounts::EmailAddress;
+use marquee_services::RequestContext;
+use marquee_services::selling::{use_cases, waitlist};
 use marquee_state::messages::WaitlistMember;
-use marquee_texts::Language;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json};
-use crate::messaging::announcements::require_email_enabled;
+pub use super::compat::add_to_waitlist;
+use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -34,48 +31,6 @@ struct JoinWaitlistForm {
     email: Option<String>,
 }
 
-/// Adds an account, or a guest's e-mail address, to a performance's waitlist.
-///
-/// # Errors
-/// `not-sold-out` while tickets are available; `line-full` if the waitlist is full; `invalid` for an invalid
-/// e-mail address; `rate-limited` after too many guest requests from one network.
-#[compile_once]
-pub async fn add_to_waitlist(
-    app: &App,
-    (caller, ClientIp(address)): (&Caller, ClientIp),
-    id: PerformanceId,
-    email: Option<&str>,
-    language: Language,
-) -> Result<(), Problem> {
-    require_email_enabled(app)?;
-    let performance = app.selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
-    if performance.status == PerformanceStatus::Cancelled {
-        return Err(Problem::new(kinds::PERFORMANCE_CANCELLED));
-    }
-    if app.now_ms() >= performance.schedule.sold_until_ms() {
-        return Err(Problem::new(kinds::SALE_OVER));
-    }
-    let who = match caller.account_id() {
-        Some(account) => WaitlistMember::Account(account),
-        None => {
-            let email = email.unwrap_or_default().parse::<EmailAddress>();
-            let email = email.map_err(|error| Problem::invalid("/email", &error.to_string()))?;
-            // Rate-limit guests so that this cannot be used to flood other people's inboxes.
-            app.limits.count_sign_up(address)?;
-            WaitlistMember::Guest(email)
-        }
-    };
-    let has_begun = app.now_ms() >= performance.schedule.on_sale_from_ms;
-    if has_begun
-        && app.selling.sold_out_performances([id])?.is_empty()
-        && !app.is_box_office_only(id.partition())
-    {
-        return Err(Problem::new(kinds::NOT_SOLD_OUT));
-    }
-    let wished = waitlist::join_waitlist(&app.replica, id, who, language.tag()).await?;
-    wished.map_err(|refusal| Problem::new(kinds::LINE_FULL).detail(refusal.to_string()))
-}
-
 /// Join a performance's waitlist
 ///
 /// For a performance that is sold out, not on sale yet, or whose box office is offline. You get one e-mail
@@ -89,17 +44,13 @@ pub async fn add_to_waitlist(
     responses((status = 202, description = "You are on the waitlist")),
 )]
 async fn join_waitlist(
-    State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    caller: Caller,
-    address: ClientIp,
-    headers: HeaderMap,
+    context: RequestContext,
     // Joining twice adds one entry, with or without an idempotency key.
     _key: IdempotencyKey,
     Json(form): Json<JoinWaitlistForm>,
 ) -> Result<StatusCode, Problem> {
-    let language = Language::negotiate(&headers, None);
-    add_to_waitlist(&app, (&caller, address), performance, form.email.as_deref(), language).await?;
+    use_cases::request_notification(&context, performance, form.email.as_deref()).await?;
     Ok(StatusCode::ACCEPTED)
 }
 

@@ -222,7 +222,7 @@ pub(crate) async fn delete_account(
     let context = visit.context().with_code(posted.form.code.as_deref());
     let (key, id) = (posted.content_idempotency_key(), context.account()?.account);
     match use_cases::delete(&context, key, id, Some(posted.form.current_password)).await {
-        Ok(()) => Ok(signed_out_redirect(&visit.app)),
+        Ok(_retained) => Ok(signed_out_redirect(&visit.app)),
         Err(problem) => show_error(&visit, problem),
     }
 }

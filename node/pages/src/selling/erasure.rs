@@ -1,16 +1,13 @@
 //! `/bookings/{order}/erasure` and `/tickets/{ticket}/erasure`: a guest reads the consequences of erasing their
 //! personal data, then confirms.
 
-use std::borrow::Cow;
-
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_http::selling::erasure::{authorize_booking_erasure, authorize_ticket_erasure};
-use marquee_ledger::erasure::{ErasureObstacle, ErasureScope};
-use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::office::read_ledger;
+use marquee_ledger::erasure::RetainedData;
+use marquee_ledger::{OrderId, TicketId};
+use marquee_services::selling::use_cases;
 
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
 
@@ -21,8 +18,7 @@ struct ErasurePage {
     /// Path of the booking or ticket.
     back: String,
     is_confirmed: bool,
-    /// The reason why the erasure is or would be deferred.
-    obstacle: Option<Cow<'static, str>>,
+    retained: RetainedData,
 }
 
 /// Shows the consequences of erasing the buyer's data.
@@ -30,9 +26,12 @@ pub(crate) async fn review_booking_erasure(
     visit: PageContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let (order, _scope) = authorize_booking_erasure(&visit.app, id, &visit.credentials())?;
-    let obstacle = read_ledger(&visit.app.replica, |ledger| ledger.erasure_obstacle(&order, 0))?;
-    render(&visit, format!("/bookings/{id}"), false, obstacle)
+    render(
+        &visit,
+        format!("/bookings/{id}"),
+        false,
+        use_cases::preview_booking_erasure(&visit.context(), id)?,
+    )
 }
 
 /// Erases the buyer's data.
@@ -41,8 +40,8 @@ pub(crate) async fn erase_booking(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (order, scope) = authorize_booking_erasure(&visit.app, id, &visit.credentials())?;
-    erase(&visit, &order, scope, format!("/bookings/{id}")).await
+    let report = use_cases::erase_booking(&visit.context(), id).await?;
+    render(&visit, format!("/bookings/{id}"), true, report.retained)
 }
 
 /// Shows the consequences of erasing the data of a ticket's holder or recipient.
@@ -50,8 +49,8 @@ pub(crate) async fn review_ticket_erasure(
     visit: PageContext,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    authorize_ticket_erasure(&visit.app, id, &visit.credentials())?;
-    render(&visit, format!("/tickets/{id}"), false, None)
+    use_cases::authorize_ticket_erasure(&visit.app, id, &visit.credentials())?;
+    render(&visit, format!("/tickets/{id}"), false, RetainedData::default())
 }
 
 /// Erases the data of a ticket's holder or recipient.
@@ -60,33 +59,15 @@ pub(crate) async fn erase_ticket(
     Id(id): Id<TicketId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let (order, scope) = authorize_ticket_erasure(&visit.app, id, &visit.credentials())?;
-    erase(&visit, &order, scope, format!("/tickets/{id}")).await
-}
-
-async fn erase(
-    visit: &PageContext,
-    order: &Order,
-    scope: ErasureScope,
-    back: String,
-) -> Result<Response, Problem> {
-    let obstacle = Box::pin(visit.app.selling.erase(order, scope)).await?;
-    render(visit, back, true, obstacle)
+    use_cases::erase_ticket(&visit.context(), id).await?;
+    render(&visit, format!("/tickets/{id}"), true, RetainedData::default())
 }
 
 fn render(
     visit: &PageContext,
     back: String,
     is_confirmed: bool,
-    obstacle: Option<ErasureObstacle>,
+    retained: RetainedData,
 ) -> Result<Response, Problem> {
-    let obstacle = obstacle.map(|obstacle| {
-        visit.texts().t(match obstacle {
-            ErasureObstacle::Payment | ErasureObstacle::Dispute | ErasureObstacle::Refund => {
-                "erasure-waits-money"
-            }
-            ErasureObstacle::Invoice => "erasure-waits-invoice",
-        })
-    });
-    visit.render(&ErasurePage { frame: visit.layout(NavItem::Bookings), back, is_confirmed, obstacle })
+    visit.render(&ErasurePage { frame: visit.layout(NavItem::Bookings), back, is_confirmed, retained })
 }

@@ -11,7 +11,7 @@ use marquee_http::api::display_text::{distinct_hall_name, format_venue, title_wi
 use marquee_http::api::price_text::{order_fee_notice, price_notice};
 use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::web::page_cache::SeatMapView;
-use marquee_http::{kinds, selling::queue, selling::waitlist};
+use marquee_http::{kinds, selling::queue};
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
 use marquee_ledger::promo_codes::normalize_code;
@@ -146,12 +146,9 @@ pub(crate) struct JoinWaitlistForm {
 pub(crate) async fn join_waitlist(
     visit: PageContext,
     Id(id): Id<PerformanceId>,
-    address: ClientIp,
     posted: PostedForm<JoinWaitlistForm>,
 ) -> Result<Response, Problem> {
-    let (caller, email) = (visit.caller.caller(), posted.form.email.as_deref());
-    match waitlist::add_to_waitlist(&visit.app, (caller, address), id, email, visit.texts().language()).await
-    {
+    match use_cases::request_notification(&visit.context(), id, posted.form.email.as_deref()).await {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => show_rejected_form(&visit, id, &problem),

@@ -5,17 +5,17 @@ use askama::Template;
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::api::display_text::{format_seat, format_venue};
-use marquee_http::extract::{ClientIp, Id, Query};
+use marquee_http::extract::{Id, Query};
 use marquee_http::selling::waitlist_offers::{
-    WaitlistPartyForm, acceptance_path, add_party, decode_confirmation_token, entry_path, load_entry,
-    remove_entry,
+    acceptance_path, decode_confirmation_token, decode_token, entry_path,
 };
 use marquee_http::{App, Problem, kinds};
-use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::order::Buyer;
+use marquee_ledger::command::Holder;
 use marquee_ledger::waitlist::{PARTY_SIZE_MAX, Party, offer_deadline_ms};
 use marquee_ledger::{Hold, PerformanceId};
-use marquee_services::selling::{PerformanceDetails, waitlist_offers};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::use_cases::{self, PartyRequest};
+use marquee_services::selling::waitlist_offers::ConfirmationToken;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
@@ -58,6 +58,8 @@ pub(crate) struct PartyForm {
     price_category: String,
     #[serde(default)]
     may_sit_apart: String,
+    #[serde(default)]
+    accessible: String,
     email: Option<String>,
 }
 
@@ -79,15 +81,14 @@ pub(crate) fn party_form_limit(
 pub(crate) async fn join(
     visit: PageContext,
     Id(id): Id<PerformanceId>,
-    address: ClientIp,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
-    let (language, secret) = (visit.texts().language(), posted.derive_token());
-    let PartyForm { quantity, price_category, may_sit_apart, email } = posted.form;
-    let price_category = Some(price_category).filter(|key| !key.is_empty());
-    let form =
-        WaitlistPartyForm { quantity, price_category, may_sit_apart: !may_sit_apart.is_empty(), email };
-    match add_party(&visit.app, (visit.caller.caller(), address), id, form, (language, secret)).await {
+    let (secret, form, mut request) = (posted.derive_token(), posted.form, PartyRequest::default());
+    (request.quantity, request.email) = (form.quantity, form.email);
+    request.price_category = Some(form.price_category).filter(|key| !key.is_empty());
+    (request.may_sit_apart, request.accessible) =
+        (!form.may_sit_apart.is_empty(), !form.accessible.is_empty());
+    match use_cases::add_party(&visit.context(), id, request, secret).await {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
@@ -101,13 +102,14 @@ pub(crate) async fn show_confirmation(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, showing) = (visit.texts(), load_performance(&visit, id)?);
+    let (texts, details) = (visit.texts(), load_performance(&visit, id)?);
     if token.is_empty() {
-        return visit.render(&build_page(&visit, &showing, "waitlist-inbox", "waitlist-inbox-words"));
+        return visit.render(&build_page(&visit, &details, "waitlist-inbox", "waitlist-inbox-words"));
     }
-    let (party, _contact, _secret) = load_request(&visit, id, &token).await?;
-    let mut page = build_page(&visit, &showing, "waitlist-confirm", "waitlist-confirm-words");
-    page.facts.extend(describe_party(&visit.app, texts, &showing, &party)?);
+    let (party, _contact) =
+        use_cases::unconfirmed_party(&visit.context(), id, parse_confirmation(&token)?).await?;
+    let mut page = build_page(&visit, &details, "waitlist-confirm", "waitlist-confirm-words");
+    page.facts.extend(describe_party(&visit.app, texts, &details, &party)?);
     let (action, label) = (format!("/waitlist/{id}/confirmation"), texts.t("returns-tell").into_owned());
     page.form = Some(TokenForm { action, token, label, is_primary: true });
     visit.render(&page)
@@ -119,10 +121,13 @@ pub(crate) async fn confirm(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (party, contact, secret) = load_request(&visit, id, &posted.form.token).await?;
-    match Box::pin(visit.app.selling.join_as_party(id, party, contact, secret)).await.map_err(Problem::from) {
+    match use_cases::confirm_party(&visit.context(), id, parse_confirmation(&posted.form.token)?).await {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
+        Err(problem)
+            if problem.status().is_server_error() || problem.code() == kinds::WAITLIST_ENTRY_ENDED.code =>
+        {
+            Err(problem)
+        }
         Err(problem) => show_rejected_form(&visit, id, &problem),
     }
 }
@@ -133,19 +138,19 @@ pub(crate) async fn show_entry(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, showing) = (visit.texts(), load_performance(&visit, id)?);
+    let (texts, details) = (visit.texts(), load_performance(&visit, id)?);
     if token.is_empty() {
-        return visit.render(&build_page(&visit, &showing, "waitlist-left", "waitlist-left-words"));
+        return visit.render(&build_page(&visit, &details, "waitlist-left", "waitlist-left-words"));
     }
-    let status = load_entry(&visit.app, id, &token).await?;
+    let status = use_cases::load_party(&visit.app, id, decode_token(&token)).await?;
     let (mut page, label) = if let Some(hold) = &status.hold {
-        let mut page = build_page(&visit, &showing, "waitlist-offer", "waitlist-offer-words");
-        page.facts.extend(describe_offer(&visit.app, texts, &showing, hold)?);
+        let mut page = build_page(&visit, &details, "waitlist-offer", "waitlist-offer-words");
+        page.facts.extend(describe_offer(&visit.app, texts, &details, hold)?);
         page.accept_href = Some(acceptance_path(id, status.entry.token()));
         (page, texts.t("waitlist-decline"))
     } else {
-        let mut page = build_page(&visit, &showing, "waitlist-joined", "waitlist-joined-words");
-        page.facts.extend(describe_party(&visit.app, texts, &showing, &status.entry.party)?);
+        let mut page = build_page(&visit, &details, "waitlist-joined", "waitlist-joined-words");
+        page.facts.extend(describe_party(&visit.app, texts, &details, &status.entry.party)?);
         (page, texts.t("waitlist-leave"))
     };
     let (action, label) = (format!("/waitlist/{id}"), label.into_owned());
@@ -159,7 +164,7 @@ pub(crate) async fn leave(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    remove_entry(&visit.app, id, &posted.form.token).await?;
+    use_cases::remove_party(&visit.app, id, decode_token(&posted.form.token)).await?;
     Ok(redirect_to(&format!("/waitlist/{id}")))
 }
 
@@ -169,7 +174,7 @@ pub(crate) async fn accept(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let status = load_entry(&visit.app, id, &token).await?;
+    let status = use_cases::load_party(&visit.app, id, decode_token(&token)).await?;
     let (Some(hold), Some(Holder::Guest(guest))) = (status.entry.offer, status.hold.map(|hold| hold.holder))
     else {
         return Ok(redirect_to(&entry_path(id, status.entry.token())));
@@ -186,10 +191,10 @@ pub(crate) async fn accept(
 }
 
 /// Returns the lines that name a performance's time and venue.
-pub(crate) fn describe_performance(texts: Texts, showing: &PerformanceDetails) -> Vec<String> {
+pub(crate) fn describe_performance(texts: Texts, details: &PerformanceDetails) -> Vec<String> {
     vec![
-        texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text,
-        format_venue(showing),
+        texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, 0).text,
+        format_venue(details),
     ]
 }
 
@@ -197,14 +202,16 @@ pub(crate) fn describe_performance(texts: Texts, showing: &PerformanceDetails) -
 pub(crate) fn describe_party(
     app: &App,
     texts: Texts,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     party: &Party,
 ) -> Result<Vec<String>, Problem> {
-    let hall = app.selling.seat_map(&showing.performance)?;
-    let category = hall.map.categories.iter().find(|category| party.category.as_ref() == Some(&category.key));
+    let hall = app.selling.seat_map(&details.performance)?;
+    let category =
+        hall.map.categories.iter().find(|category| party.price_category() == Some(category.key.as_str()));
     let key = if party.may_sit_apart { "waitlist-party-apart" } else { "waitlist-party-together" };
     let mut lines = vec![texts.count(key, u64::from(party.size))];
     lines.extend(category.map(|category| category.name.clone()));
+    lines.extend(party.needs_wheelchair_space().then(|| texts.t("wheelchair-space").into_owned()));
     Ok(lines)
 }
 
@@ -212,51 +219,43 @@ pub(crate) fn describe_party(
 pub(crate) fn describe_offer(
     app: &App,
     texts: Texts,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     hold: &Hold,
 ) -> Result<Vec<String>, Problem> {
-    let (hall, now_ms) = (app.selling.seat_map(&showing.performance)?, app.now_ms());
-    let deadline_ms = offer_deadline_ms(hold, showing.performance.schedule.starts_at_ms, now_ms);
+    let (hall, now_ms) = (app.selling.seat_map(&details.performance)?, app.now_ms());
+    let deadline_ms = offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
     let mut lines: Vec<String> =
         hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
     lines.push(texts.with(
         "waitlist-total",
         "total",
-        texts.money(hold.total(), showing.performance.sale.currency),
+        texts.money(hold.total(), details.performance.sale.currency),
     ));
     lines.push(texts.with(
         "waitlist-deadline",
         "when",
-        texts.format_time(deadline_ms, &showing.zone, now_ms).text,
+        texts.format_time(deadline_ms, &details.zone, now_ms).text,
     ));
     Ok(lines)
 }
 
-async fn load_request(
-    visit: &PageContext,
-    id: PerformanceId,
-    token: &str,
-) -> Result<(Party, Buyer, Secret), Problem> {
-    let ended = || Problem::new(kinds::WAITLIST_ENTRY_ENDED);
-    let token = decode_confirmation_token(token).ok_or_else(ended)?;
-    let (party, contact) =
-        waitlist_offers::find_request(&visit.app.replica, id, token).await?.ok_or_else(ended)?;
-    Ok((party, contact, token.secret))
+fn parse_confirmation(token: &str) -> Result<ConfirmationToken, Problem> {
+    decode_confirmation_token(token).ok_or_else(|| Problem::new(kinds::WAITLIST_ENTRY_ENDED))
 }
 
 fn load_performance(visit: &PageContext, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
     visit.app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))
 }
 
-fn build_page(visit: &PageContext, showing: &PerformanceDetails, heading: &str, words: &str) -> WaitlistPage {
+fn build_page(visit: &PageContext, details: &PerformanceDetails, heading: &str, words: &str) -> WaitlistPage {
     let texts = visit.texts();
     WaitlistPage {
         frame: visit.layout(NavItem::Events),
         heading: texts.t(heading).into_owned(),
         words: texts.t(words).into_owned(),
-        title: showing.event.facts.title.clone(),
-        event_href: format!("/events/{}", showing.event.id),
-        facts: describe_performance(texts, showing),
+        title: details.event.facts.title.clone(),
+        event_href: format!("/events/{}", details.event.id),
+        facts: describe_performance(texts, details),
         accept_href: None,
         form: None,
     }

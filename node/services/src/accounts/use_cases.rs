@@ -1,6 +1,7 @@
 //! Changes to an account and its second factor by a signed-in caller.
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::erasure::RetainedData;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role, Roles};
@@ -10,6 +11,7 @@ use crate::accounts::emails::queue_second_factor_notice;
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::organizations::team;
 use crate::quotas::Quotas;
+use crate::selling::use_cases::preview_account_erasure;
 use crate::{Problem, RequestContext, kinds};
 
 /// Returns the caller's account. Call it on the account's group.
@@ -45,7 +47,8 @@ pub async fn update(
     quotas.enforce(None, limited(context, has_password, accounts.update(by, id, version, patch))).await
 }
 
-/// Deletes an account, and starts anonymizing its orders and removing its reviews.
+/// Deletes an account, and starts anonymizing its orders and removing its reviews. Returns the data that stays in the
+/// orders for now, if the account is the caller's own and their venues respond.
 ///
 /// # Errors
 /// See [`AccountService::delete`](super::AccountService::delete) and [`RequestContext::confirm`].
@@ -55,13 +58,15 @@ pub async fn delete(
     key: Option<RequestKey>,
     id: AccountId,
     password: Option<Password>,
-) -> Result<(), Problem> {
+) -> Result<Option<RetainedData>, Problem> {
     context.confirm(key).await?;
+    let is_own = context.account_id() == Some(id);
+    let retained = if is_own { preview_account_erasure(context.replica(), id).await } else { None };
     let teams = team::teams_of(context.node(), id);
     limited(context, password.is_some(), context.accounts().delete(context.account()?, id, password)).await?;
     context.outbox().trigger_anonymization();
     team::after_account_deletion(context.node(), id, teams).await;
-    Ok(())
+    Ok(retained)
 }
 
 /// Replaces an account's roles.

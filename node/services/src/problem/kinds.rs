@@ -227,6 +227,8 @@ kinds! {
     SOLD_OUT = 409 "sold-out", "All tickets are sold", "Join the waitlist, or choose another performance.";
     BANK_TRANSFER_NOT_OFFERED = 409 "bank-transfer-not-offered", "This order cannot be paid by bank transfer",
         "Choose another payment method.";
+    BANK_TRANSFER_QUOTA = 429 "bank-transfer-quota", "Too many orders by bank transfer today",
+        "Choose another payment method, or retry after the time in Retry-After.";
     BANK_TRANSFER_LIMIT = 409 "bank-transfer-limit", "Too many orders await a bank transfer",
         "Pay or withdraw an earlier order, or choose another payment method.";
     BANK_TRANSFER_UNVERIFIED = 403 "bank-transfer-unverified", "Paying by bank transfer requires a verified e-mail address",
@@ -237,6 +239,10 @@ kinds! {
     LINE_FULL = 409 "line-full", "The waitlist is full", "Choose another performance.";
     WAITLIST_CLOSED = 409 "waitlist-closed", "The performance's waitlist takes no parties",
         "Its event has not opted in, it is not on sale, or it starts within an hour. Ask for a notification instead.";
+    WAITLIST_QUEUE_FIRST = 409 "waitlist-queue-first", "Visitors in the waiting room come first",
+        "Join the queue. The waitlist takes parties when nobody is waiting there, or the performance is sold out.";
+    WAITLIST_DUPLICATE = 409 "waitlist-duplicate", "This person is already on the waitlist",
+        "The account or mailbox has an entry under another e-mail address. Leave the list with that entry first.";
     WAITLIST_ENTRY_ENDED = 410 "waitlist-entry-ended", "The waitlist entry has ended",
         "The party has left, its offer was booked or has expired, or the token is wrong. Join again if necessary.";
     WAITLIST_OFFERS_PENDING = 409 "waitlist-offers-pending", "Free seats are being offered to the waitlist",

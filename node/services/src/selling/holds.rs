@@ -106,7 +106,23 @@ impl SalesService {
             places: seat_count(&request.selection),
             until_ms: now_ms.saturating_add(performance.sale.pace.hold_ms),
         };
-        Ok(self.0.unpaid.try_acquire(wish, key, now_ms)?)
+        self.acquire_unpaid_seats(wish, key)
+    }
+
+    /// Counts seats toward their network's limit. Waitlist entries end in the ledger, so they are looked up only when
+    /// the limit is reached.
+    pub(super) fn acquire_unpaid_seats(
+        &self,
+        request: SeatRequest,
+        key: Option<RequestKey>,
+    ) -> Result<Option<CountedRequest>, SalesError> {
+        let (unpaid, now_ms) = (&self.0.unpaid, self.0.replica.now_ms());
+        let has_ended = |party| self.live_party(request.performance, party).map(|entry| entry.is_none());
+        let mut counted = unpaid.try_acquire(request, key, now_ms);
+        if counted.is_err() && unpaid.release_parties(request, now_ms, has_ended)? {
+            counted = unpaid.try_acquire(request, key, now_ms);
+        }
+        Ok(counted?)
     }
 
     /// Returns the number of seats and standing places of a published performance, or 0 if it is unknown.

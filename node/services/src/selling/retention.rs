@@ -69,7 +69,7 @@ pub async fn apply_retention(
     let venues: BTreeSet<u32> = performances.iter().map(|performance| performance.partition()).collect();
     // Requests go first, because a backlog of expired orders can take hours.
     for venue in &venues {
-        complete_deferred(replica, *venue, invoices_before_ms).await?;
+        complete_deferred(replica, *venue, invoices_before_ms, now_ms).await?;
     }
     if is_enabled {
         for performance in performances {
@@ -121,15 +121,25 @@ async fn erase_performance(
     }
 }
 
-/// Resubmits a venue's deferred requests whose obstacle has ended.
-async fn complete_deferred(replica: &Replica, venue: u32, invoices_before_ms: u64) -> Result<(), Failure> {
+/// Resubmits a venue's deferred requests that can now erase more.
+async fn complete_deferred(
+    replica: &Replica,
+    venue: u32,
+    invoices_before_ms: u64,
+    now_ms: u64,
+) -> Result<(), Failure> {
     let mut after = None;
     loop {
         let deferred = replica.snapshot()?.ledger()?.deferred_erasures(venue, after, BATCH_SIZE)?;
         for (id, requests) in &deferred {
             let order = replica.snapshot()?.ledger()?.order(*id)?;
             let Some(order) = order else { continue };
-            if replica.snapshot()?.ledger()?.erasure_obstacle(&order, invoices_before_ms)?.is_some() {
+            let is_due = if replica.group().level() >= levels::PEOPLE {
+                replica.snapshot()?.ledger()?.is_erasure_due(&order, invoices_before_ms, now_ms)?
+            } else {
+                replica.snapshot()?.ledger()?.erasure_obstacle(&order, invoices_before_ms)?.is_none()
+            };
+            if !is_due {
                 continue;
             }
             for request in requests {

@@ -8,6 +8,8 @@
 //! for twice the time it was held. A client that repeatedly releases and retakes seats, or lets them expire,
 //! can therefore hold its allowance only a third of the time.
 //!
+//! The seats that a party on the waitlist asks for count until its entry ends, because they can be held at any time.
+//!
 //! This check runs before the ledger and is not one of its rules. Nothing is replicated, and a new leader
 //! starts from zero. If the table is full, the entries that would stop counting soonest are evicted.
 
@@ -15,6 +17,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Change, OrderId, PerformanceId, RequestKey};
 use marquee_state::machine::CommitListener;
@@ -32,6 +35,8 @@ const IPV6_SITE_MULTIPLIER: u32 = 4;
 const COOLDOWN_MULTIPLIER: u64 = 2;
 /// The maximum number of attempts to reprice one hold. Each is a log entry that takes no further seats.
 const CHANGES_PER_HOLD_MAX: u8 = 50;
+/// The time after which a request to join a waitlist is assumed to have failed if it has no entry.
+const JOIN_TIMEOUT_MS: u64 = 60_000;
 /// The maximum number of tracked holds and orders, at about 300 bytes each.
 const GRANTS_MAX: usize = 1 << 16;
 /// The table size at which expired entries are first removed. The removal is repeated whenever the table has
@@ -132,6 +137,8 @@ struct SeatGrant {
     names: [u128; 3],
     /// The number of attempts to reprice the hold.
     changes: u8,
+    /// The key of the waitlist entry that the seats are for.
+    party: Option<CustomerKey>,
 }
 
 impl UnpaidSeatLimiter {
@@ -156,7 +163,10 @@ impl UnpaidSeatLimiter {
         let mut book = self.book.lock();
         book.counter += 1;
         // Ids and key hashes are never as small as the counter, so they cannot collide with it.
-        let name = key.map_or_else(|| book.counter.into(), |key| key.id);
+        // A key that is reused for another request is no retry: the ledger may not know it, and grant the seats.
+        let request_id =
+            |key: RequestKey| key.id ^ key.body.rotate_left(1) ^ wish.performance.0.rotate_left(2);
+        let name = key.map_or_else(|| book.counter.into(), request_id);
         let is_repetition = book.names.contains_key(&name);
         let asked = CountedRequest { wish, since_ms: now_ms, name, is_repetition };
         if is_repetition {
@@ -209,6 +219,48 @@ impl UnpaidSeatLimiter {
         book.update_expiry(asked.name, |before| before.max(until_ms));
     }
 
+    /// Marks a request as one to join the waitlist. Call it before submitting, because the client may disconnect.
+    pub(super) fn expect_party(&self, request: &CountedRequest, key: CustomerKey) {
+        if let Some(grant) = self.book.lock().grant_mut(request.name) {
+            grant.party = Some(key);
+        }
+    }
+
+    /// Records that the entry `key` waits for `seats` seats. This replaces the entry's earlier count.
+    pub(super) fn record_party(&self, request: &CountedRequest, key: CustomerKey, seats: u32) {
+        let (mut book, name) = (self.book.lock(), key.0 ^ request.wish.performance.0);
+        book.remove(name);
+        book.set_identifier(request.name, 1, name);
+        if let Some(grant) = book.grant_mut(name) {
+            grant.places = seats;
+        }
+    }
+
+    /// Stops counting the ended waitlist entries that compete with a request. Returns whether there were any.
+    pub(super) fn release_parties<E>(
+        &self,
+        SeatRequest { network, performance, .. }: SeatRequest,
+        now_ms: u64,
+        has_ended: impl Fn(CustomerKey) -> Result<bool, E>,
+    ) -> Result<bool, E> {
+        let (first, last) = network.ipv6_site_range().unwrap_or((network, network));
+        let bound = |network, rest| GrantKey { performance, network, counts_until_ms: rest, number: rest };
+        let mut parties = Vec::new();
+        for (_key, grant) in self.book.lock().grants.range(bound(first, 0)..=bound(last, u64::MAX)) {
+            if grant.names[1] != 0 || grant.since_ms.saturating_add(JOIN_TIMEOUT_MS) <= now_ms {
+                parties.extend(grant.party.map(|key| (grant.names[0], key)));
+            }
+        }
+        let mut is_released = false;
+        for (name, key) in parties {
+            if has_ended(key)? {
+                self.book.lock().remove(name);
+                is_released = true;
+            }
+        }
+        Ok(is_released)
+    }
+
     /// Returns the performance of a tracked hold.
     pub(super) fn performance_of(&self, hold: u128) -> Option<PerformanceId> {
         self.book.lock().names.get(&hold).map(|entry| entry.performance)
@@ -217,8 +269,7 @@ impl UnpaidSeatLimiter {
     /// Counts an attempt to reprice a hold. Returns `false` if the hold is tracked and has had too many.
     pub(super) fn try_count_change(&self, hold: u128) -> bool {
         let mut book = self.book.lock();
-        let entry = book.names.get(&hold).copied();
-        let Some(grant) = entry.and_then(|entry| book.grants.get_mut(&entry)) else { return true };
+        let Some(grant) = book.grant_mut(hold) else { return true };
         grant.changes = grant.changes.saturating_add(1);
         grant.changes <= CHANGES_PER_HOLD_MAX
     }
@@ -313,7 +364,7 @@ impl GrantTable {
         let counts_until_ms = cooldown_end_ms(since_ms, until_ms);
         let entry = GrantKey { performance, network, counts_until_ms, number: self.counter };
         names.iter().filter(|name| **name != 0).for_each(|name| _ = self.names.insert(*name, entry));
-        self.grants.insert(entry, SeatGrant { places, since_ms, until_ms, names, changes: 0 });
+        self.grants.insert(entry, SeatGrant { places, since_ms, until_ms, names, changes: 0, party: None });
     }
 
     /// Sets one of a grant's identifiers, replacing the previous one at index `place`.
@@ -341,9 +392,13 @@ impl GrantTable {
     /// Stops counting a grant's seats. Its identifiers are kept, so that a retry of the request is still
     /// recognized.
     fn mark_paid(&mut self, name: u128) {
-        if let Some(grant) = self.names.get(&name).and_then(|entry| self.grants.get_mut(entry)) {
+        if let Some(grant) = self.grant_mut(name) {
             grant.places = 0;
         }
+    }
+
+    fn grant_mut(&mut self, name: u128) -> Option<&mut SeatGrant> {
+        self.grants.get_mut(self.names.get(&name)?)
     }
 
     fn remove(&mut self, name: u128) {
@@ -463,6 +518,20 @@ mod tests {
         assert_eq!(hall.hold_until_rejected("192.0.2.1", 0), 10, "others in the network use up the limit");
         assert!(hall.unpaid.try_acquire(wish, key, MINUTE).is_ok());
         assert!(hall.unpaid.try_acquire(wish, None, MINUTE).is_err());
+    }
+
+    #[test]
+    fn key_of_another_request_is_no_retry() {
+        let hall = LimiterFixture::with_capacity(20);
+        let network = ClientNetwork::from_ip("192.0.2.1".parse().unwrap());
+        let request =
+            SeatRequest { network, performance: PERFORMANCE, capacity: 20, places: 10, until_ms: MINUTE };
+        let elsewhere = SeatRequest { performance: PerformanceId::from_parts(1, 8, 1), ..request };
+        let key = |body| Some(RequestKey { id: 1 << 100, body });
+        assert!(hall.unpaid.try_acquire(elsewhere, key(1), 0).is_ok());
+        assert!(hall.unpaid.try_acquire(elsewhere, key(2), 0).is_err());
+        assert_eq!(hall.hold_until_rejected("192.0.2.1", 0), 10);
+        assert!(hall.unpaid.try_acquire(request, key(1), 0).is_err());
     }
 
     #[test]

@@ -25,6 +25,7 @@ use marquee_state::messages::waitlist_notice::WaitlistNotice;
 use marquee_state::messages::{Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
 use marquee_state::partition::Partition;
 
+use super::unpaid_limit::{ClientNetwork, SeatRequest};
 use super::{SalesError, SalesService};
 use crate::messaging::queueing::{SHARD_TIMEOUT, queue_messages};
 use crate::organizations::suspension;
@@ -77,20 +78,60 @@ impl SalesService {
         contact: Buyer,
         secret: Secret,
     ) -> Result<EntryToken, SalesError> {
+        self.join_from(None, performance, party, contact, secret).await
+    }
+
+    /// Like [`join_as_party`](Self::join_as_party), but the party counts toward the network's unpaid-seat limit.
+    pub(super) async fn join_from(
+        &self,
+        network: Option<ClientNetwork>,
+        performance: PerformanceId,
+        party: Party,
+        contact: Buyer,
+        secret: Secret,
+    ) -> Result<EntryToken, SalesError> {
         let closed = Refusal::Waitlist(WaitlistRefusal::Closed);
         if !self.takes_waiting_parties(performance) {
             return Err(closed.into());
         }
         self.check_on_sale(None, performance).await?;
         let (replica, key) = (&self.0.replica, CustomerKey::from_email(&contact.email));
+        let mut counted = None;
+        if let (Some(network), Some(known)) = (network, self.performance(performance))
+            && self.live_party(performance, key)?.is_none_or(|entry| entry.party != party)
+        {
+            let (capacity, until_ms) = (self.capacity(performance), known.schedule.starts_at_ms);
+            let request = SeatRequest { network, performance, capacity, places: party.size.into(), until_ms };
+            counted =
+                self.acquire_unpaid_seats(request, None)?.inspect(|it| self.0.unpaid.expect_party(it, key));
+        }
         let join = WaitlistCommand::Join { party, contact, secret };
-        self.submit(None, Command::Waitlist(performance, Box::new(join))).await?;
+        if let Err(error) = self.submit(None, Command::Waitlist(performance, Box::new(join))).await {
+            if let Some(counted) = counted.filter(|_counted| !error.may_have_applied()) {
+                self.0.unpaid.record_rejection(&counted);
+            }
+            return Err(error);
+        }
         let entry = read_entry(replica, performance, key)?.ok_or(closed)?;
+        if let Some(counted) = &counted {
+            self.0.unpaid.record_party(counted, key, entry.party.size.into());
+        }
         let about = MessageSubject::Waitlist(WaitlistNotice::Joined(entry.token()));
         let draft =
             draft_message(performance, &entry, about, &[b"waitlist-joined", &entry.secret.0.to_be_bytes()]);
         queue_messages(replica, draft.into_iter().collect()).await?;
         Ok(entry.token())
+    }
+
+    /// Returns the entry with this key if its party is waiting, or its offer still holds seats.
+    pub(super) fn live_party(
+        &self,
+        performance: PerformanceId,
+        key: CustomerKey,
+    ) -> Result<Option<PartyEntry>, Failure> {
+        let Some(entry) = read_entry(&self.0.replica, performance, key)? else { return Ok(None) };
+        let Some(hold) = entry.offer else { return Ok(Some(entry)) };
+        Ok(self.find_hold(hold)?.map(|_hold| entry))
     }
 }
 

@@ -123,7 +123,7 @@ impl Part for Messages {
                 Ok(Ok(Outcome::Noted))
             }
             Command::Forget { to, account } => {
-                tables.remove_account_messages(to, *account)?;
+                tables.remove_account_messages(to, *account, entry.level)?;
                 if has_people {
                     people()?.choices.remove_account(MailboxId::from_email(to), *account)?;
                 }

@@ -192,10 +192,18 @@ impl<'t> Tables<'t> {
         &mut self,
         to: &EmailAddress,
         account: AccountId,
+        level: Level,
     ) -> Result<(), FatalError> {
         let (shard, first) = (shard_of(to), first_message_id(to));
         let mut theirs = self.messages_to(to)?;
-        theirs.retain(|message| message.draft.account == Some(account));
+        // Invitations name no account. An unsent one stays, because the account may not own the e-mail address.
+        let is_sent_invitation = |message: &Message| {
+            matches!(message.draft.about, MessageSubject::Invitation { .. })
+                && queue_sort_key(message).is_none()
+        };
+        theirs.retain(|message| {
+            message.draft.account == Some(account) || (level >= levels::PEOPLE && is_sent_invitation(message))
+        });
         theirs.iter().try_for_each(|message| self.remove(shard, message))?;
         let all = (shard, first, 0, 0)..=(shard, first, u128::MAX, u128::MAX);
         self.orders.retain_in(all, |_order, whose| whose != account.0)?;

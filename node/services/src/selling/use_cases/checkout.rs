@@ -92,7 +92,13 @@ pub async fn book_hold(
     let (contact, payment) = input.validate(context)?;
     let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
     let request = OrderRequest { hold, secret: hold_secret(context, hold, token)?, buyer, payment };
-    place_order_within_quotas(context.node(), context.buyer_network(), key, request).await
+    let quotas = Quotas::for_payment(context.node(), &request.payment, &request.buyer);
+    quotas
+        .enforce(
+            key,
+            Box::pin(place_order_within_quotas(context.node(), context.buyer_network(), key, request)),
+        )
+        .await
 }
 
 /// Holds seats and places the order in one step.
@@ -107,10 +113,21 @@ pub async fn buy(
     pass: Option<&str>,
     input: OrderInput,
 ) -> Result<OrderId, Problem> {
-    let (node, network, performance) = (context.node(), context.buyer_network(), hold.performance);
     let (contact, payment) = input.validate(context)?;
     let buyer = contact.into_caller(context).await?;
-    let pass = admit_hold(context, pass, performance, key).await?;
+    let pass = admit_hold(context, pass, hold.performance, key).await?;
+    let quotas = Quotas::for_payment(context.node(), &payment, &buyer);
+    quotas.enforce(key, Box::pin(buy_within_quotas(context, key, hold, (buyer, payment), pass))).await
+}
+
+async fn buy_within_quotas(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    hold: HoldRequest,
+    (buyer, payment): (Buyer, PaymentChoice),
+    pass: Option<RoomPass>,
+) -> Result<OrderId, Problem> {
+    let (node, network, performance) = (context.node(), context.buyer_network(), hold.performance);
     let to_problem = |error| seat_problem(node.selling(), performance, error);
     let quotas = purchase_quotas(node, network, &hold, &buyer).await?;
     let counted = match quotas.count(key).await {

@@ -33,14 +33,17 @@ pub async fn enter_queue(
     let token = token.map(verify).transpose()?;
     let status = room_status(context.node(), id, token.map(|token| token.room)).await?;
     let cluster = context.replica().context();
+    let mut owner = token.map_or_else(|| queue_owner(context), |token| token.owner);
     if token.is_none() && status.settings.require_account {
         let account = cluster.account(context.replica().id(), context.account()?.account).await?;
-        if !account.is_some_and(|account| account.address.is_proved) {
-            return Err(Problem::new(kinds::EMAIL_UNCONFIRMED));
+        let account = account.filter(|account| account.address.is_proved);
+        let email = account.ok_or_else(|| Problem::new(kinds::EMAIL_UNCONFIRMED))?.email;
+        if context.replica().group().level() >= levels::PEOPLE {
+            // The accounts of one mailbox share one place in the draw.
+            owner = CustomerKey::from_mailbox(email.as_str());
         }
     }
     let now_ms = context.now_ms();
-    let owner = token.map_or_else(|| queue_owner(context), |token| token.owner);
     let answer = cluster.spread.rooms.with_sample(&status, id, |local| {
         let token = token.unwrap_or_else(|| key.join(&status, local, id, owner, now_ms));
         key.answer(&status, local, id, token, now_ms)

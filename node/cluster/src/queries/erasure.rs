@@ -1,0 +1,59 @@
+//! The query for the data that an account's deletion leaves in its orders.
+
+use marquee_ledger::erasure::RetainedData;
+use marquee_ledger::{AccountId, Order, OrderId};
+use marquee_state::levels;
+use serde::{Deserialize, Serialize};
+
+use super::ReadQuery;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// Returns the data that stays if an account is erased from orders of one group.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RetainedDataQuery {
+    account: AccountId,
+    orders: Vec<OrderId>,
+}
+
+impl RetainedDataQuery {
+    /// Creates the query. It ignores the orders that the account did not place.
+    #[must_use]
+    pub const fn new(account: AccountId, orders: Vec<OrderId>) -> Self {
+        Self { account, orders }
+    }
+}
+
+impl ReadQuery for RetainedDataQuery {
+    type Answer = RetainedData;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        self.orders.iter().map(|order| order.partition()).collect()
+    }
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let (ledger, mut orders) = (state.ledger()?, Vec::new());
+        for id in self.orders {
+            orders.extend(ledger.order(id)?.filter(|order| order.buyer.account == Some(self.account)));
+        }
+        retained_in(replica, state, &orders)
+    }
+}
+
+/// Returns the data that stays if the buyers of these orders are erased now.
+///
+/// # Errors
+/// If storage fails.
+pub fn retained_in(replica: &Replica, state: &Snapshot, orders: &[Order]) -> Result<RetainedData, Failure> {
+    let (ledger, mut retained) = (state.ledger()?, RetainedData::default());
+    for order in orders {
+        retained = retained.union(ledger.retained_data(order, 0, replica.now_ms())?);
+    }
+    if replica.group().level() < levels::PEOPLE {
+        // An order is erased completely or not at all.
+        retained.contact |= retained.invoice_recipient;
+        retained.ticket_count &= retained.contact;
+    }
+    Ok(retained)
+}
