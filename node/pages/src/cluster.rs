@@ -121,14 +121,14 @@ struct CounterView {
 }
 
 /// Shows the cluster status. Requires the operator role.
-pub(super) async fn show_cluster_status(visit: PageContext) -> Result<Response, Problem> {
-    visit.caller.caller().require(Role::Operator)?;
-    let cluster = collect_cluster_status(&visit.app, LISTED_VENUES_MAX).await;
+pub(super) async fn show_cluster_status(page_context: PageContext) -> Result<Response, Problem> {
+    page_context.caller.caller().require(Role::Operator)?;
+    let cluster = collect_cluster_status(&page_context.app, LISTED_VENUES_MAX).await;
     let pending = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         catalog.organizations().all().filter(|record| record.status == OrganizationStatus::Pending).count()
     };
-    visit.render(&build_page(visit.layout(NavItem::Cluster), &cluster, pending))
+    page_context.render(&build_page(page_context.layout(NavItem::Cluster), &cluster, pending))
 }
 
 /// Formats an RFC 3339 timestamp of the API in the visitor's language, in UTC. Other text is returned as it is.

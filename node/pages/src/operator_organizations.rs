@@ -85,12 +85,12 @@ pub(crate) struct ChangeForm {
 
 /// Lists the organizations that match the search: pending ones first, oldest first.
 pub(crate) async fn list_organizations(
-    visit: PageContext,
+    page_context: PageContext,
     Query(SearchQuery { q }): Query<SearchQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    visit.caller.caller().require(Role::Operator)?;
-    let app = &visit.app;
+    page_context.caller.caller().require(Role::Operator)?;
+    let app = &page_context.app;
     let mut ids: Vec<_> = app.organizations().all_ids().into_iter().collect();
     {
         let catalog = app.replica.catalog_cache().read();
@@ -105,27 +105,32 @@ pub(crate) async fn list_organizations(
         found.extend(join_all(loads).await.into_iter().filter(|record| is_match(record, &search)));
         position = end;
     }
-    let rows: Vec<_> = found.iter().map(|record| build_row(&visit, record)).collect();
+    let rows: Vec<_> = found.iter().map(|record| build_row(&page_context, record)).collect();
     let rows = join_all(rows).await;
     let next = (position < ids.len()).then_some(position).and_then(encode_cursor);
-    visit.render(&OrganizationsPage { frame: visit.layout(NavItem::Cluster), search: q, rows, next })
+    page_context.render(&OrganizationsPage {
+        frame: page_context.layout(NavItem::Cluster),
+        search: q,
+        rows,
+        next,
+    })
 }
 
 /// Applies a change, and shows the organization or event.
 pub(crate) async fn change_organization(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<ChangeForm>,
 ) -> Result<Response, Problem> {
     let form = &posted.form;
     if let action @ ("take-down" | "restore") = form.action.as_str() {
         let event: EventId = form.id.parse().map_err(|_no_id| Problem::not_found("event"))?;
-        moderation::set_takedown(&visit.context(), event, action == "take-down").await?;
+        moderation::set_takedown(&page_context.context(), event, action == "take-down").await?;
         return Ok(redirect_to(&format!("/organizer/events/{event}")));
     }
     let id: OrganizationId = form.id.parse().map_err(|_no_id| Problem::not_found("organization"))?;
     let location = format!("{}?q={id}", routes::OPERATOR_ORGANIZATIONS.path);
     if form.action == "controls" {
-        moderation::set_controls(&visit.context(), id, parse_controls(form)?).await?;
+        moderation::set_controls(&page_context.context(), id, parse_controls(form)?).await?;
         return Ok(redirect_to(&location));
     }
     let edit = match (OrganizationStatus::from_name(&form.action), form.action.as_str()) {
@@ -136,7 +141,7 @@ pub(crate) async fn change_organization(
             return Err(Problem::invalid("/action", "must be a status, fee, default-fee or controls"));
         }
     };
-    use_cases::change(&visit.context(), None, id, edit).await?;
+    use_cases::change(&page_context.context(), None, id, edit).await?;
     Ok(redirect_to(&location))
 }
 
@@ -184,8 +189,8 @@ fn format_details(record: &Organization) -> String {
         .join(" · ")
 }
 
-async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRow {
-    let replica = &visit.app.replica;
+async fn build_row(page_context: &PageContext, record: &Organization) -> OrganizationRow {
+    let replica = &page_context.app.replica;
     let first_owner = record.members.iter().find(|member| member.membership.role == MemberRole::Owner);
     let owner = match first_owner {
         Some(member) => {
@@ -201,10 +206,11 @@ async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRo
         OrganizationStatus::Suspended => ("bad", vec![("active", "operator-reinstate")]),
         OrganizationStatus::Declined => ("", vec![("active", "operator-approve")]),
     };
-    let fee = fee_for(record, &visit.app.settings.cluster.organizations);
-    let payouts = if payouts::payout_account(&visit.app, record).is_some_and(|payout| payout.is_ready) {
+    let fee = fee_for(record, &page_context.app.settings.cluster.organizations);
+    let payouts = if payouts::payout_account(&page_context.app, record).is_some_and(|payout| payout.is_ready)
+    {
         "operator-connected"
-    } else if visit.app.selling.needs_connected_account(record.id) {
+    } else if page_context.app.selling.needs_connected_account(record.id) {
         "operator-free-only"
     } else {
         "operator-not-connected"
@@ -221,9 +227,9 @@ async fn build_row(visit: &PageContext, record: &Organization) -> OrganizationRo
         },
         status: record.status.name(),
         kind,
-        status_label: visit.texts().word("operator-status", record.status.name()),
+        status_label: page_context.texts().word("operator-status", record.status.name()),
         details: format_details(record),
-        created: format_utc_time(visit, record.created_ms).text,
+        created: format_utc_time(page_context, record.created_ms).text,
         owner: owner.map(|account| account.email.to_string()),
         decisions,
         has_own_fee: record.fee.is_some(),

@@ -139,57 +139,57 @@ const SORT_OPTIONS: [&str; 5] = ["relevance", "date", "distance", "price", "rati
 
 /// Shows the search results.
 pub(super) async fn show_search_results(
-    visit: PageContext,
+    page_context: PageContext,
     ClientIp(address): ClientIp,
     headers: HeaderMap,
     Query(form): Query<SearchForm>,
 ) -> Result<Response, Problem> {
-    let account = visit.caller.claims().map(|signed| signed.account);
-    let asker = match VisitorLocation::remembered(&visit, &headers) {
+    let account = page_context.caller.claims().map(|signed| signed.account);
+    let asker = match VisitorLocation::remembered(&page_context, &headers) {
         Some(location) => CallerLocation::at(location.point),
-        None => CallerLocation::infer(&visit.app, account, address).await,
+        None => CallerLocation::infer(&page_context.app, account, address).await,
     };
-    let asker = asker.with_country(locations::location_parser(visit.texts()).country);
-    let found = form.run_search(&visit, &asker).await;
-    let now_ms = visit.app.now_ms();
-    let frame = visit.layout(NavItem::Elsewhere);
+    let asker = asker.with_country(locations::location_parser(page_context.texts()).country);
+    let found = form.run_search(&page_context, &asker).await;
+    let now_ms = page_context.app.now_ms();
+    let frame = page_context.layout(NavItem::Elsewhere);
     let page = match found {
         Ok(found) => SearchPage {
-            farther: form.wider_radius_link(&visit, &asker, &found).await,
-            ..form.into_results_page(&visit, frame, found, now_ms)
+            farther: form.wider_radius_link(&page_context, &asker, &found).await,
+            ..form.into_results_page(&page_context, frame, found, now_ms)
         },
         Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
             form.into_error_page(frame, &Problem::invalid("/place", UNKNOWN_LOCATION_MESSAGE))
         }
         Err(problem) => form.into_error_page(frame, &problem),
     };
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 impl SearchForm {
     async fn run_search(
         &self,
-        visit: &PageContext,
+        page_context: &PageContext,
         asker: &CallerLocation,
     ) -> Result<SearchResultsBody, Problem> {
-        let sought = SearchRequest::from_params(&visit.app, &self.to_search_params(), asker)?
+        let sought = SearchRequest::from_params(&page_context.app, &self.to_search_params(), asker)?
             .with_max_price(&self.price_max)?;
-        run_search(&visit.app, sought).await
+        run_search(&page_context.app, sought).await
     }
 
     /// If nothing was found nearby, returns a link with the smallest radius that has a result.
     async fn wider_radius_link(
         &self,
-        visit: &PageContext,
+        page_context: &PageContext,
         asker: &CallerLocation,
         found: &SearchResultsBody,
     ) -> Option<TextLink> {
         let place = found.understood.place.as_ref().filter(|_| found.total == 0)?;
         let widest =
             Self { radius_km: RADIUS_KM_MAX.to_string(), sort: "distance".to_owned(), ..self.clone() };
-        let nearest = widest.run_search(visit, asker).await.ok()?.items.into_iter().next()?;
+        let nearest = widest.run_search(page_context, asker).await.ok()?.items.into_iter().next()?;
         let (texts, km, country) =
-            (visit.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
+            (page_context.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
         let radius_km = radius_steps_km(texts, country).into_iter().find(|radius_km| *radius_km > km)?;
         Some(TextLink {
             text: texts.with2(
@@ -302,7 +302,7 @@ impl SearchForm {
 
     fn into_results_page(
         self,
-        visit: &PageContext,
+        page_context: &PageContext,
         frame: PageLayout,
         mut found: SearchResultsBody,
         now_ms: u64,
@@ -357,7 +357,9 @@ impl SearchForm {
             cards: found
                 .items
                 .into_iter()
-                .map(|item| ResultCard::new(&visit.app.replica.catalog_cache().read(), texts, item, now_ms))
+                .map(|item| {
+                    ResultCard::new(&page_context.app.replica.catalog_cache().read(), texts, item, now_ms)
+                })
                 .collect(),
             asked,
             typed: self.q,

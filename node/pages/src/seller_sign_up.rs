@@ -33,13 +33,13 @@ pub(crate) struct OrganizationForm {
 }
 
 /// Shows the introduction with the visitor's next step: creating an account, the form, or the checklist.
-pub(crate) async fn show_sign_up(visit: PageContext) -> Result<Response, Problem> {
-    visit.render(&build_page(&visit, OrganizationForm::default(), None))
+pub(crate) async fn show_sign_up(page_context: PageContext) -> Result<Response, Problem> {
+    page_context.render(&build_page(&page_context, OrganizationForm::default(), None))
 }
 
 /// Creates the organization and redirects to its checklist.
 pub(crate) async fn create_organization(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<OrganizationForm>,
 ) -> Result<Response, Problem> {
     let form = posted.form.clone();
@@ -49,20 +49,20 @@ pub(crate) async fn create_organization(
         ProfileField::StreetAddress(form.street_address),
         ProfileField::ContactEmail(form.contact_email),
     ];
-    match use_cases::create(&visit.context(), posted.idempotency_key(), profile).await {
+    match use_cases::create(&page_context.context(), posted.idempotency_key(), profile).await {
         Ok(_record) => Ok(redirect_to(routes::ORGANIZER_SETUP.path)),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_page(&visit, posted.form, Some(ProblemView::for_form(&problem)));
-            visit.render_with_status(problem.status(), &page)
+            let page = build_page(&page_context, posted.form, Some(ProblemView::for_form(&problem)));
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }
 
-fn build_page(visit: &PageContext, form: OrganizationForm, problem: Option<ProblemView>) -> SellPage {
+fn build_page(page_context: &PageContext, form: OrganizationForm, problem: Option<ProblemView>) -> SellPage {
     SellPage {
-        frame: visit.layout(NavItem::Elsewhere),
-        needs_approval: visit.app.settings.cluster.organizations.sign_up != SignUpMode::Open,
+        frame: page_context.layout(NavItem::Elsewhere),
+        needs_approval: page_context.app.settings.cluster.organizations.sign_up != SignUpMode::Open,
         problem,
         form,
         request: random_token(),

@@ -239,7 +239,7 @@ async fn collect_account_data(
     let lists = snapshot.accounts().lists(id).map_err(Failure::from)?;
     let follows = snapshot.accounts().follows(id).map_err(Failure::from)?;
     let reviewed = snapshot.accounts().reviewed_events(id, REVIEWS_MAX).map_err(Failure::from)?;
-    let told =
+    let stored =
         snapshot.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX).map_err(Failure::from)?;
     let announced = snapshot.messages().announcements(id).map_err(Failure::from)?;
     let timed = snapshot.messages().scheduled_messages(id).map_err(Failure::from)?;
@@ -250,7 +250,7 @@ async fn collect_account_data(
     let letters = preferences::load_email_opt_outs(&app.context(&Caller::Account(*by))).await?.into();
     let (profile, short) = preferences::load_profile(app, by)?;
     let english = Texts::for_language(Language::English);
-    let notifications = told.iter().map(|told| NotificationBody::new(app, english, told)).collect();
+    let notifications = stored.iter().map(|stored| NotificationBody::new(app, english, stored)).collect();
     let catalog = app.replica.catalog_cache().read();
     let title = |event| catalog.event(event).map(|event| event.facts.title.clone());
     Ok(AccountExport {

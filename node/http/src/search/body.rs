@@ -243,7 +243,9 @@ impl AvailabilityLookup {
     }
 
     pub(crate) fn has_available_seats(&self, performance: PerformanceId) -> bool {
-        self.spread.availability(performance).is_none_or(|told| told.is_scheduled && told.free > 0)
+        self.spread
+            .availability(performance)
+            .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
     }
 }
 
@@ -331,14 +333,18 @@ impl SearchHitBody {
 }
 
 impl MatchingPerformance {
-    pub(crate) fn new(catalog: &CatalogIndex, shown: &Performance, told: Option<SeatAvailability>) -> Self {
+    pub(crate) fn new(
+        catalog: &CatalogIndex,
+        shown: &Performance,
+        availability: Option<SeatAvailability>,
+    ) -> Self {
         let starts_at_ms = shown.schedule.starts_at_ms;
         Self {
             id: shown.id.to_string(),
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, &catalog.time_zone(shown.venue)),
-            free: told.map(|told| told.free),
-            capacity: told.map(|told| told.capacity),
+            free: availability.map(|availability| availability.free),
+            capacity: availability.map(|availability| availability.capacity),
             starts_at_ms,
         }
     }

@@ -48,10 +48,11 @@ async fn receive_bounce(
 
 /// Extracts the password from an HTTP Basic `Authorization` header.
 fn basic_auth_password(authorization: &str) -> Option<Vec<u8>> {
-    let (scheme, told) = authorization.split_once(' ')?;
-    let told = BASE64.decode(told.trim().as_bytes()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
-    let colon = told.iter().position(|byte| *byte == b':')?;
-    Some(told[colon + 1..].to_vec())
+    let (scheme, encoded) = authorization.split_once(' ')?;
+    let decoded =
+        BASE64.decode(encoded.trim().as_bytes()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+    let colon = decoded.iter().position(|byte| *byte == b':')?;
+    Some(decoded[colon + 1..].to_vec())
 }
 
 /// Receive a payment gateway webhook

@@ -38,8 +38,8 @@ struct RestoreEmailPage {
     is_over: bool,
 }
 
-fn parse_account_link(visit: &PageContext, token: &str, right: LinkAction) -> Option<AccountLink> {
-    AccountLink::parse_email_token(token, right, &visit.app.request_secret, visit.app.now_ms())
+fn parse_account_link(page_context: &PageContext, token: &str, right: LinkAction) -> Option<AccountLink> {
+    AccountLink::parse_email_token(token, right, &page_context.app.request_secret, page_context.app.now_ms())
 }
 
 /// Form that changes the e-mail address.
@@ -56,72 +56,72 @@ pub(crate) struct ChangeEmailForm {
 
 /// Changes the e-mail address: after verification, or immediately if e-mail delivery is not configured.
 pub(crate) async fn change_email(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<ChangeEmailForm>,
 ) -> Result<Response, Problem> {
     let ChangeEmailForm { version, email, current_password, code } = posted.form;
     let patch = AccountPatch { current_password: Some(current_password), ..AccountPatch::default() };
     let patch = parse_email(&email).map(|email| AccountPatch { email: Some(email), ..patch });
-    update_own_account(&visit, version, code.as_deref(), patch).await
+    update_own_account(&page_context, version, code.as_deref(), patch).await
 }
 
 /// Resends the verification link.
 pub(crate) async fn resend_verification(
-    visit: PageContext,
+    page_context: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    require_email_enabled(&visit)?;
-    let context = visit.context();
+    require_email_enabled(&page_context)?;
+    let context = page_context.context();
     emails::queue_confirmation(&context, use_cases::own_account(&context)?);
     Ok(redirect_to("/account?saved=sent"))
 }
 
 /// Shows the confirmation form for a verification link.
 pub(crate) async fn show_verify_email(
-    visit: PageContext,
+    page_context: PageContext,
     Query(LinkTokenParams { token }): Query<LinkTokenParams>,
 ) -> Result<Response, Problem> {
-    require_email_enabled(&visit)?;
-    let over = parse_account_link(&visit, &token, LinkAction::ProveAddress)
+    require_email_enabled(&page_context)?;
+    let over = parse_account_link(&page_context, &token, LinkAction::ProveAddress)
         .is_none()
         .then(|| Problem::new(kinds::LINK_OVER));
     let problem = over.as_ref().map(ProblemView::new);
-    visit.render(&VerifyEmailPage { frame: visit.layout(NavItem::Account), problem, token })
+    page_context.render(&VerifyEmailPage { frame: page_context.layout(NavItem::Account), problem, token })
 }
 
 /// Verifies the e-mail address.
 pub(crate) async fn verify_email(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<LinkTokenParams>,
 ) -> Result<Response, Problem> {
-    require_email_enabled(&visit)?;
-    let (by, token) = (*visit.caller.caller().account()?, posted.form.token);
-    let link = parse_account_link(&visit, &token, LinkAction::ProveAddress);
-    match visit.app.accounts().verify_email(&by, link).await.map_err(Problem::from) {
-        Ok(_proved) => {
-            Ok(return_to_queue(&visit.app, &headers).unwrap_or_else(|| redirect_to("/account?saved=proved")))
-        }
+    require_email_enabled(&page_context)?;
+    let (by, token) = (*page_context.caller.caller().account()?, posted.form.token);
+    let link = parse_account_link(&page_context, &token, LinkAction::ProveAddress);
+    match page_context.app.accounts().verify_email(&by, link).await.map_err(Problem::from) {
+        Ok(_proved) => Ok(return_to_queue(&page_context.app, &headers)
+            .unwrap_or_else(|| redirect_to("/account?saved=proved"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let (frame, view) = (visit.layout(NavItem::Account), Some(ProblemView::new(&problem)));
-            visit.render_with_status(problem.status(), &VerifyEmailPage { frame, problem: view, token })
+            let (frame, view) = (page_context.layout(NavItem::Account), Some(ProblemView::new(&problem)));
+            page_context
+                .render_with_status(problem.status(), &VerifyEmailPage { frame, problem: view, token })
         }
     }
 }
 
 /// Shows the form that undoes a change of e-mail address.
 pub(crate) async fn show_restore_email(
-    visit: PageContext,
+    page_context: PageContext,
     Query(LinkTokenParams { token }): Query<LinkTokenParams>,
 ) -> Result<Response, Problem> {
-    require_email_enabled(&visit)?;
-    let over = parse_account_link(&visit, &token, LinkAction::KeepAddress)
+    require_email_enabled(&page_context)?;
+    let over = parse_account_link(&page_context, &token, LinkAction::KeepAddress)
         .is_none()
         .then(|| Problem::new(kinds::LINK_OVER));
     let problem = over.as_ref().map(ProblemView::new);
-    visit.render(&RestoreEmailPage {
-        frame: visit.layout(NavItem::SignIn),
+    page_context.render(&RestoreEmailPage {
+        frame: page_context.layout(NavItem::SignIn),
         problem,
         token,
         is_over: over.is_some(),
@@ -130,24 +130,24 @@ pub(crate) async fn show_restore_email(
 
 /// Restores the previous e-mail address, sets a new password and signs in.
 pub(crate) async fn restore_email(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<NewPasswordForm>,
 ) -> Result<Response, Problem> {
     let request = session_request(&headers, posted.derive_secret());
     let NewPasswordForm { token, password } = posted.form;
-    let link = parse_account_link(&visit, &token, LinkAction::KeepAddress);
-    match authentication::revert_email_change(&visit.context(), request, link, password).await {
-        Ok(step) => continue_sign_in(&visit, &headers, step, "/account?saved=password"),
+    let link = parse_account_link(&page_context, &token, LinkAction::KeepAddress);
+    match authentication::revert_email_change(&page_context.context(), request, link, password).await {
+        Ok(step) => continue_sign_in(&page_context, &headers, step, "/account?saved=password"),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page = RestoreEmailPage {
-                frame: visit.layout(NavItem::SignIn),
+                frame: page_context.layout(NavItem::SignIn),
                 problem: Some(ProblemView::new(&problem)),
                 token,
                 is_over: problem.code() == kinds::LINK_OVER.code,
             };
-            visit.render_with_status(problem.status(), &page)
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }

@@ -77,12 +77,12 @@ impl FollowButton {
 
 /// Returns the items the visitor follows (none for a guest). Returns `None` if they are unavailable, which
 /// hides the button.
-pub(crate) async fn load_follows(visit: &PageContext) -> Option<Vec<FollowTarget>> {
-    let (replica, Some(signed)) = (&visit.app.replica, visit.caller.claims()) else {
+pub(crate) async fn load_follows(page_context: &PageContext) -> Option<Vec<FollowTarget>> {
+    let (replica, Some(signed)) = (&page_context.app.replica, page_context.caller.claims()) else {
         return Some(Vec::new());
     };
     // Hide the button on a confined box office node, and while the account's leader runs an older version.
-    if !can_query_lists(&visit.app, signed.account) {
+    if !can_query_lists(&page_context.app, signed.account) {
         return None;
     }
     let follows = ok_within_timeout(replica.context().account_follows(replica.id(), signed.account)).await?;
@@ -90,35 +90,36 @@ pub(crate) async fn load_follows(visit: &PageContext) -> Option<Vec<FollowTarget
 }
 
 /// Lists the followed items, each with its next performance.
-pub(crate) async fn list_follows(visit: PageContext) -> Result<Response, Problem> {
-    let (replica, now_ms) = (&visit.app.replica, visit.app.now_ms());
-    let account = visit.caller.caller().account()?.account;
+pub(crate) async fn list_follows(page_context: PageContext) -> Result<Response, Problem> {
+    let (replica, now_ms) = (&page_context.app.replica, page_context.app.now_ms());
+    let account = page_context.caller.caller().account()?.account;
     let follows = replica.snapshot()?.accounts().follows(account).map_err(Failure::from)?;
-    let row = |what| FollowedItemRow::new(&replica.catalog_cache().read(), visit.texts(), what, now_ms);
+    let row =
+        |what| FollowedItemRow::new(&replica.catalog_cache().read(), page_context.texts(), what, now_ms);
     let rows = follows.iter().map(|follow| row(&follow.what)).collect();
-    visit.render(&FollowingPage { frame: visit.layout(NavItem::Account), rows })
+    page_context.render(&FollowingPage { frame: page_context.layout(NavItem::Account), rows })
 }
 
 /// Like [`set_follow`], for forms that identify their event page by the URL path.
 pub(crate) async fn set_follow_from_event(
-    visit: PageContext,
+    page_context: PageContext,
     Id(event): Id<EventId>,
     mut posted: PostedForm<FollowForm>,
 ) -> Result<Response, Problem> {
     posted.form.back = format!("/events/{event}#follow");
-    set_follow(visit, posted).await
+    set_follow(page_context, posted).await
 }
 
 /// Follows or unfollows an item and redirects back to the page with the form.
 pub(crate) async fn set_follow(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FollowForm>,
 ) -> Result<Response, Problem> {
     let FollowForm { kind, id, follow, back } = posted.form;
     let target = interests::parse_follow_target(&kind, &id)?;
     match follow.as_str() {
-        "off" => interests::unfollow(&visit.context(), target).await?,
-        _on => interests::follow(&visit.context(), target).await?,
+        "off" => interests::unfollow(&page_context.context(), target).await?,
+        _on => interests::follow(&page_context.context(), target).await?,
     }
     Ok(redirect_to(safe_redirect_path(&back)))
 }

@@ -73,9 +73,12 @@ enum ListAction {
 
 impl ListMembership {
     /// Returns `None` for a guest, or if the lists are unavailable.
-    pub(crate) async fn load(visit: &PageContext, event: EventId) -> Option<Self> {
-        let replica = &visit.app.replica;
-        let signed = visit.caller.claims().filter(|signed| can_query_lists(&visit.app, signed.account))?;
+    pub(crate) async fn load(page_context: &PageContext, event: EventId) -> Option<Self> {
+        let replica = &page_context.app.replica;
+        let signed = page_context
+            .caller
+            .claims()
+            .filter(|signed| can_query_lists(&page_context.app, signed.account))?;
         let lists = ok_within_timeout(replica.context().event_lists(replica.id(), signed.account)).await?;
         let is_watched = lists.iter().any(|list| list.name == WATCHLIST_NAME && list.events.contains(&event));
         let others = lists.into_iter().filter(|list| list.name != WATCHLIST_NAME);
@@ -88,24 +91,24 @@ impl ListMembership {
 
 /// Shows one of the visitor's lists, with tabs for the others.
 pub(crate) async fn show_own_lists(
-    visit: PageContext,
+    page_context: PageContext,
     Query(chosen): Query<ListsPageQuery>,
 ) -> Result<Response, Problem> {
-    let account = visit.caller.caller().account()?.account;
-    let lists = visit.app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
+    let account = page_context.caller.caller().account()?.account;
+    let lists = page_context.app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
     let none = EventList { name: WATCHLIST_NAME.to_owned(), events: Vec::new(), link: None };
     let list = lists.iter().find(|list| list.name == chosen.list).or(lists.first()).unwrap_or(&none);
-    visit.render(&ListsPage {
-        tabs: lists.iter().map(|list| (list.name.clone(), list_heading(&visit, list))).collect(),
+    page_context.render(&ListsPage {
+        tabs: lists.iter().map(|list| (list.name.clone(), list_heading(&page_context, list))).collect(),
         is_own: true,
-        link: shared_path(account, list).map(|path| visit.absolute_url(&path)),
-        ..build_page(&visit, NavItem::Account, list)
+        link: shared_path(account, list).map(|path| page_context.absolute_url(&path)),
+        ..build_page(&page_context, NavItem::Account, list)
     })
 }
 
 /// Shows a shared list to anyone who has its link.
 pub(crate) async fn show_shared_list(
-    visit: PageContext,
+    page_context: PageContext,
     Path(account): Path<String>,
     Query(SharedListQuery { key }): Query<SharedListQuery>,
 ) -> Result<Response, Problem> {
@@ -113,20 +116,20 @@ pub(crate) async fn show_shared_list(
     let (account, link) = account
         .parse()
         .ok()
-        .filter(|account| can_query_lists(&visit.app, *account))
+        .filter(|account| can_query_lists(&page_context.app, *account))
         .zip(guest_tokens::decode(&key))
         .ok_or_else(unknown)?;
-    let replica = &visit.app.replica;
+    let replica = &page_context.app.replica;
     let lists = replica.context().event_lists(replica.id(), account).await?;
     let list = lists.iter().find(|list| list.link == Some(link)).ok_or_else(unknown)?;
-    let mut page = build_page(&visit, NavItem::Elsewhere, list);
+    let mut page = build_page(&page_context, NavItem::Elsewhere, list);
     page.entries.retain(|(_event, card)| card.is_some());
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 /// Edits a list and redirects back to the page with the form.
 pub(crate) async fn edit_list(
-    visit: PageContext,
+    page_context: PageContext,
     PostedForm { form, .. }: PostedForm<ListEditForm>,
 ) -> Result<Response, Problem> {
     let edit = match form.edit {
@@ -136,27 +139,33 @@ pub(crate) async fn edit_list(
         ListAction::Unshare => ListEdit::Unshare,
         ListAction::Delete => ListEdit::Delete,
     };
-    interests::edit_list(&visit.context(), &form.list, edit).await?;
+    interests::edit_list(&page_context.context(), &form.list, edit).await?;
     Ok(redirect_to(safe_redirect_path(&form.back)))
 }
 
-fn build_page(visit: &PageContext, here: NavItem, list: &EventList) -> ListsPage {
-    let (frame, now_ms) = (visit.layout(here), visit.app.now_ms());
-    let catalog = visit.app.replica.catalog_cache().read();
+fn build_page(page_context: &PageContext, here: NavItem, list: &EventList) -> ListsPage {
+    let (frame, now_ms) = (page_context.layout(here), page_context.app.now_ms());
+    let catalog = page_context.app.replica.catalog_cache().read();
     let card = |id| {
-        catalog.listed_event(id).map(|event| EventCard::from_event(&catalog, visit.texts(), event, now_ms))
+        catalog
+            .listed_event(id)
+            .map(|event| EventCard::from_event(&catalog, page_context.texts(), event, now_ms))
     };
     ListsPage {
         frame,
         tabs: Vec::new(),
         is_own: false,
         name: list.name.clone(),
-        heading: list_heading(visit, list),
+        heading: list_heading(page_context, list),
         entries: list.events.iter().rev().map(|id| (*id, card(*id))).collect(),
         link: None,
     }
 }
 
-fn list_heading(visit: &PageContext, list: &EventList) -> String {
-    if list.name == WATCHLIST_NAME { visit.texts().t("watchlist").into_owned() } else { list.name.clone() }
+fn list_heading(page_context: &PageContext, list: &EventList) -> String {
+    if list.name == WATCHLIST_NAME {
+        page_context.texts().t("watchlist").into_owned()
+    } else {
+        list.name.clone()
+    }
 }

@@ -57,7 +57,7 @@ pub(crate) struct AccountPageQuery {
 
 /// Shows the account page.
 pub(crate) async fn show_account(
-    visit: PageContext,
+    page_context: PageContext,
     Query(AccountPageQuery { saved }): Query<AccountPageQuery>,
 ) -> Result<Response, Problem> {
     let saved = saved.map(|what| match what.as_str() {
@@ -66,31 +66,31 @@ pub(crate) async fn show_account(
         "sent" => "letter-address-sent",
         _else => "saved",
     });
-    visit.render(&build_page(&visit, None, saved)?)
+    page_context.render(&build_page(&page_context, None, saved)?)
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     problem: Option<&Problem>,
     saved: Option<&'static str>,
 ) -> Result<AccountPage, Problem> {
-    let context = visit.context();
+    let context = page_context.context();
     let (by, account) = (context.account()?, use_cases::own_account(&context)?);
-    let sessions = visit.app.accounts().sessions(by)?;
+    let sessions = page_context.app.accounts().sessions(by)?;
     Ok(AccountPage {
-        frame: visit.layout(NavItem::Account),
+        frame: page_context.layout(NavItem::Account),
         problem: problem.map(ProblemView::new),
         saved,
         version: account.version,
         has_second_factor: account.has_second_factor,
         email: display_email(&account.email),
-        proof: visit.app.settings.cluster.mail.is_enabled().then(|| EmailVerificationView {
+        proof: page_context.app.settings.cluster.mail.is_enabled().then(|| EmailVerificationView {
             is_proved: account.address.is_proved,
             next: account.address.next.as_ref().map(display_email),
         }),
         name: account.name.as_str().to_owned(),
         zip: account.zip.map_or_else(String::new, |zip| zip.as_str().to_owned()),
-        stays: sessions.iter().map(|session| session_view(visit, by, session)).collect(),
+        stays: sessions.iter().map(|session| session_view(page_context, by, session)).collect(),
     })
 }
 
@@ -99,9 +99,9 @@ fn display_email(email: &EmailAddress) -> String {
     email.with_unicode_domain().as_ref().unwrap_or(email).to_string()
 }
 
-fn session_view(visit: &PageContext, by: &Claims, session: &Session) -> SessionView {
-    let texts = visit.texts();
-    let age = Duration::from_millis(visit.app.now_ms().saturating_sub(session.refreshed_ms));
+fn session_view(page_context: &PageContext, by: &Claims, session: &Session) -> SessionView {
+    let texts = page_context.texts();
+    let age = Duration::from_millis(page_context.app.now_ms().saturating_sub(session.refreshed_ms));
     SessionView {
         id: session.id.to_string(),
         device: describe_device(texts, &session.agent),
@@ -110,9 +110,9 @@ fn session_view(visit: &PageContext, by: &Claims, session: &Session) -> SessionV
 }
 
 /// Downloads all data stored about the signed-in account.
-pub(crate) async fn export_account_data(visit: PageContext) -> Result<Response, Problem> {
-    let signed = *visit.caller.caller().account()?;
-    marquee_http::accounts::export::export_response(&visit.app, &signed).await
+pub(crate) async fn export_account_data(page_context: PageContext) -> Result<Response, Problem> {
+    let signed = *page_context.caller.caller().account()?;
+    marquee_http::accounts::export::export_response(&page_context.app, &signed).await
 }
 
 /// Form with the profile details.
@@ -126,15 +126,15 @@ pub(crate) struct ProfileForm {
 
 /// Saves the profile details.
 pub(crate) async fn save_profile(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<ProfileForm>,
 ) -> Result<Response, Problem> {
-    let (account, form) = (use_cases::own_account(&visit.context())?, posted.form);
+    let (account, form) = (use_cases::own_account(&page_context.context())?, posted.form);
     let patch = parse_name(&form.name).and_then(|name| {
-        let zip = parse_zip(&visit, &form.zip, account.zip.as_ref())?;
+        let zip = parse_zip(&page_context, &form.zip, account.zip.as_ref())?;
         Ok(AccountPatch { name: Some(name), zip: Some(zip), ..AccountPatch::default() })
     });
-    update_own_account(&visit, form.version, None, patch).await
+    update_own_account(&page_context, form.version, None, patch).await
 }
 
 /// Form that changes the password.
@@ -151,35 +151,35 @@ pub(crate) struct PasswordForm {
 
 /// Changes the password.
 pub(crate) async fn change_password(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<PasswordForm>,
 ) -> Result<Response, Problem> {
     let PasswordForm { version, current_password, password, code } = posted.form;
     let (password, current_password) = (Some(password), Some(current_password));
     let patch = AccountPatch { password, current_password, ..AccountPatch::default() };
-    update_own_account(&visit, version, code.as_deref(), Ok(patch)).await
+    update_own_account(&page_context, version, code.as_deref(), Ok(patch)).await
 }
 
 pub(super) async fn update_own_account(
-    visit: &PageContext,
+    page_context: &PageContext,
     version: u64,
     code: Option<&str>,
     patch: Result<AccountPatch, Problem>,
 ) -> Result<Response, Problem> {
-    let context = visit.context().with_code(code);
+    let context = page_context.context().with_code(code);
     let id = context.account()?.account;
     let update = async { use_cases::update(&context, id, Some(version), patch?).await };
     match update.await {
         Ok(_account) => Ok(redirect_to("/account?saved=yes")),
-        Err(problem) => show_error(visit, problem),
+        Err(problem) => show_error(page_context, problem),
     }
 }
 
-fn show_error(visit: &PageContext, problem: Problem) -> Result<Response, Problem> {
+fn show_error(page_context: &PageContext, problem: Problem) -> Result<Response, Problem> {
     if problem.status().is_server_error() {
         return Err(problem);
     }
-    visit.render_with_status(problem.status(), &build_page(visit, Some(&problem), None)?)
+    page_context.render_with_status(problem.status(), &build_page(page_context, Some(&problem), None)?)
 }
 
 /// Form that ends one session or all other sessions.
@@ -191,16 +191,16 @@ pub(crate) struct EndSessionsForm {
 
 /// Ends one session or all other sessions.
 pub(crate) async fn end_sessions(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<EndSessionsForm>,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.caller().account()?;
+    let by = *page_context.caller.caller().account()?;
     if posted.form.session.is_empty() {
-        visit.app.accounts().end_sessions(&by, true).await?;
+        page_context.app.accounts().end_sessions(&by, true).await?;
     } else {
         let session: SessionId =
             posted.form.session.parse().map_err(|_error| Problem::not_found("session"))?;
-        visit.app.accounts().end_session(&by, session).await?;
+        page_context.app.accounts().end_session(&by, session).await?;
     }
     Ok(redirect_to("/account?saved=yes#sessions"))
 }
@@ -216,13 +216,13 @@ pub(crate) struct DeletionForm {
 
 /// Deletes the account.
 pub(crate) async fn delete_account(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<DeletionForm>,
 ) -> Result<Response, Problem> {
-    let context = visit.context().with_code(posted.form.code.as_deref());
+    let context = page_context.context().with_code(posted.form.code.as_deref());
     let (key, id) = (posted.content_idempotency_key(), context.account()?.account);
     match use_cases::delete(&context, key, id, Some(posted.form.current_password)).await {
-        Ok(_retained) => Ok(signed_out_redirect(&visit.app)),
-        Err(problem) => show_error(&visit, problem),
+        Ok(_retained) => Ok(signed_out_redirect(&page_context.app)),
+        Err(problem) => show_error(&page_context, problem),
     }
 }

@@ -49,18 +49,18 @@ impl RecoveryKind {
     /// Builds the page with the form or its result.
     fn build_page(
         self,
-        visit: &PageContext,
+        page_context: &PageContext,
         email: String,
         is_sent: bool,
         problem: Option<&Problem>,
     ) -> RecoveryPage {
-        let texts = visit.texts();
+        let texts = page_context.texts();
         let (title, words, action) = match self {
             Self::Password => ("forgotten-password", "forgotten-password-words", "/forgotten-password"),
             Self::Bookings => ("find-bookings", "find-bookings-words", "/find-bookings"),
         };
         RecoveryPage {
-            frame: visit.layout(NavItem::SignIn),
+            frame: page_context.layout(NavItem::SignIn),
             problem: problem.map(ProblemView::new),
             title: texts.t(title).into_owned(),
             words: texts.t(words).into_owned(),
@@ -70,25 +70,38 @@ impl RecoveryKind {
         }
     }
 
-    fn show_form(self, visit: &PageContext) -> Result<Response, Problem> {
-        require_email_enabled(visit)?;
-        visit.render(&self.build_page(visit, String::new(), false, None))
+    fn show_form(self, page_context: &PageContext) -> Result<Response, Problem> {
+        require_email_enabled(page_context)?;
+        page_context.render(&self.build_page(page_context, String::new(), false, None))
     }
 
-    fn submit_form(self, visit: &PageContext, email: String) -> Result<Response, Problem> {
-        require_email_enabled(visit)?;
-        match authentication::request_recovery(&visit.context(), &email, matches!(self, Self::Password)) {
-            Ok(()) => visit.render(&self.build_page(visit, email, true, None)),
+    fn submit_form(self, page_context: &PageContext, email: String) -> Result<Response, Problem> {
+        require_email_enabled(page_context)?;
+        match authentication::request_recovery(
+            &page_context.context(),
+            &email,
+            matches!(self, Self::Password),
+        ) {
+            Ok(()) => page_context.render(&self.build_page(page_context, email, true, None)),
             Err(problem) if problem.status().is_server_error() => Err(problem),
-            Err(problem) => visit
-                .render_with_status(problem.status(), &self.build_page(visit, email, false, Some(&problem))),
+            Err(problem) => page_context.render_with_status(
+                problem.status(),
+                &self.build_page(page_context, email, false, Some(&problem)),
+            ),
         }
     }
 }
 
 /// Fails as not found if e-mail delivery is not configured.
-pub(crate) fn require_email_enabled(visit: &PageContext) -> Result<(), Problem> {
-    visit.app.settings.cluster.mail.is_enabled().then_some(()).ok_or_else(|| Problem::new(kinds::NOT_FOUND))
+pub(crate) fn require_email_enabled(page_context: &PageContext) -> Result<(), Problem> {
+    page_context
+        .app
+        .settings
+        .cluster
+        .mail
+        .is_enabled()
+        .then_some(())
+        .ok_or_else(|| Problem::new(kinds::NOT_FOUND))
 }
 
 /// Form that requests a recovery e-mail.
@@ -99,29 +112,29 @@ pub(crate) struct RecoveryForm {
 }
 
 /// Shows the forgotten password form.
-pub(crate) async fn show_forgot_password(visit: PageContext) -> Result<Response, Problem> {
-    RecoveryKind::Password.show_form(&visit)
+pub(crate) async fn show_forgot_password(page_context: PageContext) -> Result<Response, Problem> {
+    RecoveryKind::Password.show_form(&page_context)
 }
 
 /// Sends a password reset link.
 pub(crate) async fn send_password_reset(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Password.submit_form(&visit, posted.form.email)
+    RecoveryKind::Password.submit_form(&page_context, posted.form.email)
 }
 
 /// Shows the form for recovering booking links.
-pub(crate) async fn show_find_bookings(visit: PageContext) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.show_form(&visit)
+pub(crate) async fn show_find_bookings(page_context: PageContext) -> Result<Response, Problem> {
+    RecoveryKind::Bookings.show_form(&page_context)
 }
 
 /// Sends the links to all bookings made with an e-mail address.
 pub(crate) async fn send_booking_links(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.submit_form(&visit, posted.form.email)
+    RecoveryKind::Bookings.submit_form(&page_context, posted.form.email)
 }
 
 /// The token of an e-mailed link.
@@ -133,16 +146,21 @@ pub(crate) struct LinkTokenParams {
 
 /// Shows the new password form.
 pub(crate) async fn show_new_password(
-    visit: PageContext,
+    page_context: PageContext,
     Query(LinkTokenParams { token }): Query<LinkTokenParams>,
 ) -> Result<Response, Problem> {
-    require_email_enabled(&visit)?;
-    let link = AccountLink::parse_reset_token(&token, &visit.app.request_secret, visit.app.now_ms());
+    require_email_enabled(&page_context)?;
+    let link =
+        AccountLink::parse_reset_token(&token, &page_context.app.request_secret, page_context.app.now_ms());
     let over = link.is_none().then(|| Problem::new(kinds::LINK_OVER));
     let problem = over.as_ref().map(ProblemView::new);
-    let page =
-        NewPasswordPage { frame: visit.layout(NavItem::SignIn), problem, token, is_over: over.is_some() };
-    visit.render(&page)
+    let page = NewPasswordPage {
+        frame: page_context.layout(NavItem::SignIn),
+        problem,
+        token,
+        is_over: over.is_some(),
+    };
+    page_context.render(&page)
 }
 
 /// Form that sets a new password.
@@ -156,23 +174,23 @@ pub(crate) struct NewPasswordForm {
 
 /// Sets the new password and signs in.
 pub(crate) async fn set_new_password(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<NewPasswordForm>,
 ) -> Result<Response, Problem> {
     let request = session_request(&headers, posted.derive_secret());
     let NewPasswordForm { token, password } = posted.form;
-    match authentication::reset_password(&visit.context(), request, &token, password).await {
-        Ok(step) => continue_sign_in(&visit, &headers, step, "/account?saved=password"),
+    match authentication::reset_password(&page_context.context(), request, &token, password).await {
+        Ok(step) => continue_sign_in(&page_context, &headers, step, "/account?saved=password"),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page = NewPasswordPage {
-                frame: visit.layout(NavItem::SignIn),
+                frame: page_context.layout(NavItem::SignIn),
                 problem: Some(ProblemView::new(&problem)),
                 token,
                 is_over: problem.code() == kinds::LINK_OVER.code,
             };
-            visit.render_with_status(problem.status(), &page)
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }

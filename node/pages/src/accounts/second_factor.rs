@@ -40,25 +40,25 @@ struct EnrollmentView {
 }
 
 /// Shows the enrollment form, or the settings of an enabled second factor.
-pub(crate) async fn show_settings(visit: PageContext) -> Result<Response, Problem> {
-    let restriction = visit.caller.caller().account()?.roles.staff_restriction();
+pub(crate) async fn show_settings(page_context: PageContext) -> Result<Response, Problem> {
+    let restriction = page_context.caller.caller().account()?.roles.staff_restriction();
     let is_required = restriction == Some(StaffRestriction::NoSecondFactor);
     let problem = is_required.then(|| Problem::new(kinds::STAFF_TWO_FACTOR_REQUIRED));
-    visit.render(&build_page(&visit, problem.as_ref(), Vec::new())?)
+    page_context.render(&build_page(&page_context, problem.as_ref(), Vec::new())?)
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     problem: Option<&Problem>,
     new_codes: Vec<String>,
 ) -> Result<TwoFactorPage, Problem> {
     let (is_enabled, codes_left) =
-        match visit.app.accounts().second_factor_status(visit.caller.caller().account()?)? {
+        match page_context.app.accounts().second_factor_status(page_context.caller.caller().account()?)? {
             Status::Enabled { recovery_codes_left } => (true, recovery_codes_left),
             Status::Disabled => (false, 0),
         };
     Ok(TwoFactorPage {
-        frame: visit.layout(NavItem::Account),
+        frame: page_context.layout(NavItem::Account),
         problem: problem.map(ProblemView::for_form),
         request: random_token(),
         is_enabled,
@@ -96,22 +96,22 @@ fn deserialize_some_password<'de, D: serde::Deserializer<'de>>(
 
 /// Applies a form. New recovery codes are shown in the response, because only their hashes are stored.
 pub(crate) async fn change_settings(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<SettingsForm>,
 ) -> Result<Response, Problem> {
     let (key, seed) = (posted.content_idempotency_key(), posted.derive_secret());
     let SettingsForm { change, code, current_password: password } = posted.form;
     let is_confirming = matches!(change, SettingsChange::Enable);
-    let context = visit.context().with_code(Some(&code));
+    let context = page_context.context().with_code(Some(&code));
     let changed = async {
         let codes = match change {
             SettingsChange::ShowKey => {
                 let (secret, email) = use_cases::enrollment_key(&context, password).await?;
-                let (url, text) = (enrollment_url(&visit.app, &secret, &email), secret.to_base32());
+                let (url, text) = (enrollment_url(&page_context.app, &secret, &email), secret.to_base32());
                 let groups: Vec<_> = text.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
                 let enrollment = Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") });
-                let page = build_page(&visit, None, Vec::new())?;
-                return visit.render(&TwoFactorPage { is_confirming: true, enrollment, ..page });
+                let page = build_page(&page_context, None, Vec::new())?;
+                return page_context.render(&TwoFactorPage { is_confirming: true, enrollment, ..page });
             }
             SettingsChange::Enable => use_cases::enable_second_factor(&context, key, password, seed).await?,
             SettingsChange::ReplaceCodes => use_cases::replace_recovery_codes(&context, key, seed).await?,
@@ -120,12 +120,12 @@ pub(crate) async fn change_settings(
                 return Ok(redirect_to("/account?saved=yes"));
             }
         };
-        visit.render(&build_page(&visit, None, codes)?)
+        page_context.render(&build_page(&page_context, None, codes)?)
     };
     match Box::pin(changed).await {
         Err(problem) if !problem.status().is_server_error() => {
-            let page = build_page(&visit, Some(&problem), Vec::new())?;
-            visit.render_with_status(problem.status(), &TwoFactorPage { is_confirming, ..page })
+            let page = build_page(&page_context, Some(&problem), Vec::new())?;
+            page_context.render_with_status(problem.status(), &TwoFactorPage { is_confirming, ..page })
         }
         response => response,
     }

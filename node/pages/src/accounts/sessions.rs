@@ -67,41 +67,41 @@ pub(crate) struct RedirectQuery {
 
 /// Shows the sign-in form.
 pub(crate) async fn show_sign_in(
-    visit: PageContext,
+    page_context: PageContext,
     uri: axum::http::Uri,
     Query(RedirectQuery { then }): Query<RedirectQuery>,
 ) -> Result<Response, Problem> {
     // With `again`, a security policy has rejected the visitor's session as too old.
     let is_renewal = uri.query().is_some_and(|query| query.split('&').any(|parameter| parameter == "again"));
-    let restriction = visit.caller.claims().and_then(|signed| signed.roles.staff_restriction());
+    let restriction = page_context.caller.claims().and_then(|signed| signed.roles.staff_restriction());
     let is_too_old = restriction == Some(StaffRestriction::SessionTooOld);
-    if visit.caller.claims().is_some() && !is_too_old && !is_renewal {
+    if page_context.caller.claims().is_some() && !is_too_old && !is_renewal {
         return Ok(redirect_to(safe_redirect_path(&then)));
     }
     let reason = match is_too_old {
         true => Some(kinds::STAFF_SESSION_EXPIRED),
         false => is_renewal.then_some(kinds::SESSION_TOO_OLD),
     };
-    visit.render(&SignInPage {
-        frame: visit.layout(NavItem::SignIn),
+    page_context.render(&SignInPage {
+        frame: page_context.layout(NavItem::SignIn),
         problem: reason.map(|kind| ProblemView::new(&Problem::new(kind))),
         then: safe_redirect_path(&then).to_owned(),
         email: String::new(),
-        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+        sends_mail: page_context.app.settings.cluster.mail.is_enabled(),
     })
 }
 
 /// Shows the sign-up form.
 pub(crate) async fn show_sign_up(
-    visit: PageContext,
+    page_context: PageContext,
     Query(RedirectQuery { then }): Query<RedirectQuery>,
 ) -> Result<Response, Problem> {
-    if visit.caller.claims().is_some() {
+    if page_context.caller.claims().is_some() {
         return Ok(redirect_to(safe_redirect_path(&then)));
     }
-    let frame = visit.layout(NavItem::SignIn);
+    let frame = page_context.layout(NavItem::SignIn);
     let [name, email, zip] = std::array::from_fn(|_field| String::new());
-    visit.render(&SignUpPage {
+    page_context.render(&SignUpPage {
         frame,
         request: random_token(),
         problem: None,
@@ -124,45 +124,49 @@ pub(crate) struct SignInForm {
 
 /// Signs in.
 pub(crate) async fn sign_in(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<SignInForm>,
 ) -> Result<Response, Problem> {
     let request = session_request(&headers, posted.derive_secret());
     let SignInForm { email, password, then } = posted.form;
-    let is_known = |email: &str| cookies::is_known_browser(&visit.app, &headers, email);
-    match authentication::sign_in(&visit.context(), request, &email, password, &is_known).await {
-        Err(problem) if !problem.status().is_server_error() => reject_sign_in(&visit, &problem, email, &then),
-        step => continue_sign_in(&visit, &headers, step?, &then),
+    let is_known = |email: &str| cookies::is_known_browser(&page_context.app, &headers, email);
+    match authentication::sign_in(&page_context.context(), request, &email, password, &is_known).await {
+        Err(problem) if !problem.status().is_server_error() => {
+            reject_sign_in(&page_context, &problem, email, &then)
+        }
+        step => continue_sign_in(&page_context, &headers, step?, &then),
     }
 }
 
 fn reject_sign_in(
-    visit: &PageContext,
+    page_context: &PageContext,
     problem: &Problem,
     email: String,
     then: &str,
 ) -> Result<Response, Problem> {
     let view = match problem.code() == kinds::LINK_OVER.code {
-        true => ProblemView::with_words(problem, visit.texts().t("two-factor-start-over").into_owned()),
+        true => {
+            ProblemView::with_words(problem, page_context.texts().t("two-factor-start-over").into_owned())
+        }
         false => ProblemView::new(problem),
     };
     let page = SignInPage {
-        frame: visit.layout(NavItem::SignIn),
+        frame: page_context.layout(NavItem::SignIn),
         problem: Some(view),
         then: safe_redirect_path(then).to_owned(),
         email,
-        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+        sends_mail: page_context.app.settings.cluster.mail.is_enabled(),
     };
-    visit.render_with_status(problem.status(), &page)
+    page_context.render_with_status(problem.status(), &page)
 }
 
-fn ask_for_code(visit: &PageContext, link: &AccountLink, then: &str) -> Result<Response, Problem> {
-    visit.render(&CodePage {
-        frame: visit.layout(NavItem::SignIn),
+fn ask_for_code(page_context: &PageContext, link: &AccountLink, then: &str) -> Result<Response, Problem> {
+    page_context.render(&CodePage {
+        frame: page_context.layout(NavItem::SignIn),
         problem: None,
         then: safe_redirect_path(then).to_owned(),
-        token: link.token(&visit.app.request_secret),
+        token: link.token(&page_context.app.request_secret),
     })
 }
 
@@ -177,25 +181,25 @@ pub(crate) struct CodeForm {
 
 /// Finishes a sign-in with a one-time code.
 pub(crate) async fn finish_sign_in(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<CodeForm>,
 ) -> Result<Response, Problem> {
     let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
     let CodeForm { token, code, then } = posted.form;
-    let is_known = |email: &str| cookies::is_known_browser(&visit.app, &headers, email);
+    let is_known = |email: &str| cookies::is_known_browser(&page_context.app, &headers, email);
     let code = OneTimeCode::parse(&code);
     let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
-    match authentication::finish_sign_in(&visit.context(), request, &token, &is_known).await {
-        Ok(session) => continue_sign_in(&visit, &headers, Ok(session), &then),
+    match authentication::finish_sign_in(&page_context.context(), request, &token, &is_known).await {
+        Ok(session) => continue_sign_in(&page_context, &headers, Ok(session), &then),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) if problem.code() == kinds::LINK_OVER.code => {
-            reject_sign_in(&visit, &problem, String::new(), &then)
+            reject_sign_in(&page_context, &problem, String::new(), &then)
         }
         Err(problem) => {
-            let (frame, view) = (visit.layout(NavItem::SignIn), Some(ProblemView::new(&problem)));
+            let (frame, view) = (page_context.layout(NavItem::SignIn), Some(ProblemView::new(&problem)));
             let then = safe_redirect_path(&then).to_owned();
-            visit.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
+            page_context.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
         }
     }
 }
@@ -216,9 +220,9 @@ pub(crate) struct SignUpForm {
 }
 
 impl SignUpForm {
-    fn page_with_error(&self, visit: &PageContext, problem: &Problem) -> SignUpPage {
+    fn page_with_error(&self, page_context: &PageContext, problem: &Problem) -> SignUpPage {
         SignUpPage {
-            frame: visit.layout(NavItem::SignIn),
+            frame: page_context.layout(NavItem::SignIn),
             request: random_token(),
             problem: Some(ProblemView::new(problem)),
             then: safe_redirect_path(&self.then).to_owned(),
@@ -228,11 +232,11 @@ impl SignUpForm {
         }
     }
 
-    fn to_new_account(&self, visit: &PageContext) -> Result<NewAccount, Problem> {
+    fn to_new_account(&self, page_context: &PageContext) -> Result<NewAccount, Problem> {
         Ok(NewAccount {
             email: parse_email(&self.email)?,
             name: parse_name(&self.name)?,
-            zip: parse_zip(visit, &self.zip, None)?,
+            zip: parse_zip(page_context, &self.zip, None)?,
             password: self.password.clone(),
         })
     }
@@ -249,7 +253,7 @@ pub(crate) fn parse_name(text: &str) -> Result<PersonName, Problem> {
 /// Parses a postal code. One that exists in several countries is stored with the visitor's likely country,
 /// unless it is unchanged from `before`.
 pub(crate) fn parse_zip(
-    visit: &PageContext,
+    page_context: &PageContext,
     text: &str,
     before: Option<&ZipCode>,
 ) -> Result<Option<ZipCode>, Problem> {
@@ -257,8 +261,8 @@ pub(crate) fn parse_zip(
         "" => Ok(None),
         text if before.is_some_and(|before| before.as_str() == text) => Ok(before.cloned()),
         text => {
-            let code = marquee_http::search::locations::location_parser(visit.texts())
-                .qualify_account_postal_code(text, visit.app.finder.index());
+            let code = marquee_http::search::locations::location_parser(page_context.texts())
+                .qualify_account_postal_code(text, page_context.app.finder.index());
             code.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}")))
         }
     }
@@ -266,22 +270,21 @@ pub(crate) fn parse_zip(
 
 /// Creates an account and signs in.
 pub(crate) async fn sign_up(
-    visit: PageContext,
+    page_context: PageContext,
     headers: HeaderMap,
     posted: PostedForm<SignUpForm>,
 ) -> Result<Response, Problem> {
     let key = posted.content_idempotency_key();
     let request = SessionRequest { key, ..session_request(&headers, posted.derive_secret()) };
     let step = async {
-        let account = posted.form.to_new_account(&visit)?;
-        authentication::sign_up_with_session(&visit.context(), request, account).await
+        let account = posted.form.to_new_account(&page_context)?;
+        authentication::sign_up_with_session(&page_context.context(), request, account).await
     };
     match step.await {
-        Ok(step) => continue_sign_in(&visit, &headers, step, &posted.form.then),
+        Ok(step) => continue_sign_in(&page_context, &headers, step, &posted.form.then),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            visit.render_with_status(problem.status(), &posted.form.page_with_error(&visit, &problem))
-        }
+        Err(problem) => page_context
+            .render_with_status(problem.status(), &posted.form.page_with_error(&page_context, &problem)),
     }
 }
 
@@ -291,18 +294,18 @@ pub(super) fn session_request(headers: &HeaderMap, secret: [u8; 32]) -> SessionR
 
 /// Asks for a code, or redirects to `then` with the cookies of the session and of a known browser.
 pub(super) fn continue_sign_in(
-    visit: &PageContext,
+    page_context: &PageContext,
     headers: &HeaderMap,
     step: SignInStep,
     then: &str,
 ) -> Result<Response, Problem> {
     let (tokens, folded_email) = match step {
         Ok(session) => session,
-        Err(link) => return ask_for_code(visit, &link, then),
+        Err(link) => return ask_for_code(page_context, &link, then),
     };
     let mut response = redirect_to(safe_redirect_path(then));
-    let known = cookies::known_browser_cookie(&visit.app, headers, &folded_email);
-    for cookie in cookies::sign_in_cookies(&visit.app, &tokens).into_iter().chain([known]).flatten() {
+    let known = cookies::known_browser_cookie(&page_context.app, headers, &folded_email);
+    for cookie in cookies::sign_in_cookies(&page_context.app, &tokens).into_iter().chain([known]).flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
     Ok(response)
@@ -311,10 +314,10 @@ pub(super) fn continue_sign_in(
 /// Signs out.
 pub(crate) async fn sign_out(
     State(app): State<App>,
-    visit: PageContext,
+    page_context: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    if let Some(signed) = visit.caller.claims() {
+    if let Some(signed) = page_context.caller.claims() {
         app.accounts().end_session(signed, signed.session).await?;
     }
     Ok(signed_out_redirect(&app))

@@ -46,18 +46,18 @@ impl HomeHighlights {
     /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
     /// Without an `entered` location, the account's postal code or the IP address is used.
     pub(crate) async fn load(
-        visit: &PageContext,
+        page_context: &PageContext,
         address: IpAddr,
         entered: Option<Point>,
         now_ms: u64,
     ) -> Self {
-        let (app, texts) = (&visit.app, visit.texts());
+        let (app, texts) = (&page_context.app, page_context.texts());
         let request = FeedRequest {
             near: entered.map(|point| format!("{},{}", point.lat_deg(), point.lon_deg())),
             limit: Some(FEED_EVENT_COUNT.to_string()),
             ..FeedRequest::default()
         };
-        let account = visit.caller.claims().map(|signed| signed.account);
+        let account = page_context.caller.claims().map(|signed| signed.account);
         let made = build_feed(app, account, IpPrefix::from_ip(address), &request).await;
         let (picked, near) = made.map(|made| (made.picked, made.near)).unwrap_or_default();
         let around = app.finder.themed_lists(entered.or(near.map(|(point, _by)| point)), now_ms).await;

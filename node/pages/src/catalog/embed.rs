@@ -71,8 +71,11 @@ pub(crate) struct EmbedQuery {
 }
 
 /// Returns the embed code for a venue's website.
-pub(crate) fn embed_snippet(visit: &PageContext, venue: VenueId) -> String {
-    format!("<script src=\"{}\" data-venue=\"{venue}\" async></script>", visit.absolute_url("/embed.js"))
+pub(crate) fn embed_snippet(page_context: &PageContext, venue: VenueId) -> String {
+    format!(
+        "<script src=\"{}\" data-venue=\"{venue}\" async></script>",
+        page_context.absolute_url("/embed.js")
+    )
 }
 
 /// Serves the embed script. Its URL never changes, so browsers must revalidate it.

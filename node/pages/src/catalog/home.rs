@@ -71,15 +71,15 @@ struct KindFilterLink {
 
 /// Lists upcoming events. A `place` parameter replaces the remembered location, and an empty one clears it.
 pub(crate) async fn list_events(
-    visit: PageContext,
+    page_context: PageContext,
     ClientIp(address): ClientIp,
     uri: Uri,
     headers: HeaderMap,
     Query(filter): Query<EventListQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let now_ms = visit.app.now_ms();
-    let texts = visit.texts();
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
     let cursor = page
         .decode_cursor::<(u64, EventListPosition)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
@@ -87,13 +87,13 @@ pub(crate) async fn list_events(
     let has_param = |name: &str| form_urlencoded::parse(query.as_bytes()).any(|(key, _value)| key == name);
     let has_place = has_param("place");
     let location = match has_place {
-        true => VisitorLocation::resolve(&visit, &filter.place),
-        false => VisitorLocation::remembered(&visit, &headers),
+        true => VisitorLocation::resolve(&page_context, &filter.place),
+        false => VisitorLocation::remembered(&page_context, &headers),
     };
     let cookie = match &location {
-        Some(location) if has_place => location.to_cookie(&visit.app),
+        Some(location) if has_place => location.to_cookie(&page_context.app),
         None if has_place && filter.place.trim().is_empty() => {
-            cookies::set_cookie_header(&visit.app, cookies::LOCATION, "", 0)
+            cookies::set_cookie_header(&page_context.app, cookies::LOCATION, "", 0)
         }
         Some(_) | None => None,
     };
@@ -103,7 +103,7 @@ pub(crate) async fn list_events(
         applied.place.clone_from(&location.label);
     }
     let (wanted, problem) = match applied
-        .to_event_filter(&visit.app, Some(marquee_http::search::locations::location_parser(texts)))
+        .to_event_filter(&page_context.app, Some(marquee_http::search::locations::location_parser(texts)))
     {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
@@ -113,12 +113,12 @@ pub(crate) async fn list_events(
         && filter.date.is_empty()
         && (point.is_some() || filter.place.trim().is_empty());
     let billboard = match is_unfiltered && cursor.is_none() {
-        true => HomeHighlights::load(&visit, address, point, now_ms).await,
+        true => HomeHighlights::load(&page_context, address, point, now_ms).await,
         false => HomeHighlights::default(),
     };
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
     let (cards, next, is_nothing_near) = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let is_nothing_near =
             is_unfiltered && point.is_some() && catalog.events(&wanted, None, now_ms, 1).items.is_empty();
         let wanted = if is_nothing_near { EventFilter::default() } else { wanted };
@@ -129,7 +129,7 @@ pub(crate) async fn list_events(
     };
     let next = next.and_then(|next| encode_cursor((next.from_ms, EventListPosition::from(next.after))));
     let page = EventsPage {
-        frame: visit.layout(NavItem::Events),
+        frame: page_context.layout(NavItem::Events),
         kinds: EventKind::ALL
             .iter()
             .map(|kind| KindFilterLink {
@@ -150,7 +150,7 @@ pub(crate) async fn list_events(
         calendar: applied.build_url("/calendar.ics", None),
         filter: applied,
     };
-    let mut response = visit.render(&page)?;
+    let mut response = page_context.render(&page)?;
     if let Some(cookie) = cookie {
         response.headers_mut().append(header::SET_COOKIE, cookie);
         response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));

@@ -59,13 +59,14 @@ pub(crate) fn find_portrait(events: &[&Arc<Event>], name: &str) -> Option<ImageV
 
 /// Shows a performer's events, ordered by next performance. Events without one come last.
 pub(crate) async fn show_performer(
-    visit: PageContext,
+    page_context: PageContext,
     Path(asked): Path<String>,
 ) -> Result<Response, Problem> {
-    let (now_ms, texts, frame) = (visit.app.now_ms(), visit.texts(), visit.layout(NavItem::Elsewhere));
-    let followed = load_follows(&visit).await;
+    let (now_ms, texts, frame) =
+        (page_context.app.now_ms(), page_context.texts(), page_context.layout(NavItem::Elsewhere));
+    let followed = load_follows(&page_context).await;
     let page = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let mut events: Vec<_> = catalog.events_by_performer(&asked).take(EVENT_SCAN_LIMIT).collect();
         // Take the name's spelling from the earliest event, so that later events cannot change it.
         let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
@@ -90,5 +91,5 @@ pub(crate) async fn show_performer(
             person,
         }
     };
-    visit.render(&page)
+    page_context.render(&page)
 }

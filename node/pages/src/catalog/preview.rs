@@ -30,41 +30,45 @@ pub(crate) struct PreviewKeyQuery {
 
 /// Shows a draft, or redirects to the event once it is published.
 pub(crate) async fn show_draft_preview(
-    mut visit: PageContext,
+    mut page_context: PageContext,
     front: StorefrontUrl,
     Id(id): Id<EventId>,
     Query(PreviewKeyQuery { key }): Query<PreviewKeyQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
     let banner = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let event = catalog.event_or_preview(id, &key).ok_or_else(|| Problem::not_found("event"))?;
         if !event.is_draft() {
             return Ok(redirect_to(&format!("/events/{id}")));
         }
-        describe_publication(&visit, &catalog, event)
+        describe_publication(&page_context, &catalog, event)
     };
-    visit.preview = Some(DraftPreview { key, banner });
+    page_context.preview = Some(DraftPreview { key, banner });
     let page = build_event_page(
-        &visit,
+        &page_context,
         &front,
         id,
         ShowtimeFilter { after: page.decode_cursor()?, ..ShowtimeFilter::default() },
         ReviewFormView::default(),
     )
     .await?;
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 /// Describes a draft's publication schedule, in the time zone of its first venue.
-pub(crate) fn describe_publication(visit: &PageContext, catalog: &CatalogIndex, draft: &Event) -> String {
-    let texts = visit.texts();
+pub(crate) fn describe_publication(
+    page_context: &PageContext,
+    catalog: &CatalogIndex,
+    draft: &Event,
+) -> String {
+    let texts = page_context.texts();
     let Some(at_ms) = draft.publish_at_ms() else { return texts.t("draft-unscheduled").into_owned() };
     let zone = catalog
         .performances_of(draft.id)
         .next()
         .map_or(TimeZone::UTC, |first| catalog.time_zone(first.venue));
-    texts.with("draft-scheduled", "when", texts.format_time(at_ms, &zone, visit.app.now_ms()).text)
+    texts.with("draft-scheduled", "when", texts.format_time(at_ms, &zone, page_context.app.now_ms()).text)
 }
 
 impl PageContext {

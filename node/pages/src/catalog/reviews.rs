@@ -86,26 +86,27 @@ impl ReviewFormView {
 
 /// Loads the signed-in visitor's review of an event. Returns `None` if the home node does not respond in
 /// time.
-pub(crate) async fn load_own_review(visit: &PageContext, event: EventId) -> Option<Review> {
-    let replica = &visit.app.replica;
-    let account = visit.caller.claims()?.account;
+pub(crate) async fn load_own_review(page_context: &PageContext, event: EventId) -> Option<Review> {
+    let replica = &page_context.app.replica;
+    let account = page_context.caller.claims()?.account;
     let found = replica.context().reviews_by(replica.id(), account, vec![event]);
     ok_within_timeout(found).await?.into_iter().next()
 }
 
 /// Saves a review and redirects to the event page, or shows that page with the errors.
 pub(crate) async fn submit_review(
-    visit: PageContext,
+    page_context: PageContext,
     front: StorefrontUrl,
     Id(event): Id<EventId>,
     posted: PostedForm<ReviewForm>,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?;
-    let (mut form, sound) = ReviewFormView::from_review(load_own_review(&visit, event).await)
-        .apply_submission(visit.texts(), &posted.form);
+    let by = *page_context.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?;
+    let (mut form, sound) = ReviewFormView::from_review(load_own_review(&page_context, event).await)
+        .apply_submission(page_context.texts(), &posted.form);
     let status = match sound {
         None => StatusCode::UNPROCESSABLE_ENTITY,
-        Some((stars, text)) => match service::write(&visit.app.replica, &by, event, stars, text).await {
+        Some((stars, text)) => match service::write(&page_context.app.replica, &by, event, stars, text).await
+        {
             Ok(_review) => return Ok(redirect_to(&format!("/events/{event}#reviews"))),
             Err(error) => {
                 let problem = Problem::from(error);
@@ -118,6 +119,6 @@ pub(crate) async fn submit_review(
         },
     };
     form.is_refused = true;
-    let page = build_event_page(&visit, &front, event, ShowtimeFilter::default(), form).await?;
-    visit.render_with_status(status, &page)
+    let page = build_event_page(&page_context, &front, event, ShowtimeFilter::default(), form).await?;
+    page_context.render_with_status(status, &page)
 }

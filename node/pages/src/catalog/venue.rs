@@ -63,19 +63,19 @@ impl VenueSummary {
 
 /// Shows a venue.
 pub(crate) async fn show_venue(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let now_ms = visit.app.now_ms();
-    let texts = visit.texts();
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
     let cursor = page
         .decode_cursor::<(u64, EventListPosition)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
     let filter = EventFilter { venue: Some(id), ..EventFilter::default() };
-    let followed = load_follows(&visit).await;
+    let followed = load_follows(&page_context).await;
     let page = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let venue = catalog.venue(id).ok_or_else(|| Problem::not_found("venue"))?;
         let found = catalog.events(&filter, cursor, now_ms, PAGE_SIZE);
         let card =
@@ -83,7 +83,7 @@ pub(crate) async fn show_venue(
         let next = found.next.map(|next| (next.from_ms, EventListPosition::from(next.after)));
         let next = next.and_then(encode_cursor);
         VenuePage {
-            frame: visit.layout(NavItem::Elsewhere),
+            frame: page_context.layout(NavItem::Elsewhere),
             kind: texts.word("venue", venue.facts.kind.word()),
             house: VenueSummary::new(venue),
             gallery: ImageView::gallery(&venue.pictures),
@@ -93,5 +93,5 @@ pub(crate) async fn show_venue(
             next: next.map(|cursor| format!("/venues/{id}?cursor={cursor}")),
         }
     };
-    visit.render(&page)
+    page_context.render(&page)
 }

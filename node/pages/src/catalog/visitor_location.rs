@@ -21,10 +21,10 @@ pub(crate) struct VisitorLocation {
 
 impl VisitorLocation {
     /// Returns `None` if the text is not a known location, or has no coordinates.
-    pub(crate) fn resolve(visit: &PageContext, text: &str) -> Option<Self> {
+    pub(crate) fn resolve(page_context: &PageContext, text: &str) -> Option<Self> {
         let text = Some(text.trim()).filter(|text| !text.is_empty())?;
-        let catalog = visit.app.replica.catalog_cache().read();
-        let place = location_parser(visit.texts()).resolve(text, &*catalog).ok()?.place;
+        let catalog = page_context.app.replica.catalog_cache().read();
+        let place = location_parser(page_context.texts()).resolve(text, &*catalog).ok()?.place;
         let label = place.label();
         let name = if place.country == Country::US && !place.code.is_empty() {
             format!("{}, {} {}", place.city, place.region, place.code)
@@ -35,9 +35,9 @@ impl VisitorLocation {
     }
 
     /// Reads the cookie. An invalid value counts as no location.
-    pub(crate) fn remembered(visit: &PageContext, headers: &HeaderMap) -> Option<Self> {
+    pub(crate) fn remembered(page_context: &PageContext, headers: &HeaderMap) -> Option<Self> {
         let (label, _value) = form_urlencoded::parse(cookies::location(headers)?.as_bytes()).next()?;
-        Self::resolve(visit, &label)
+        Self::resolve(page_context, &label)
     }
 
     /// Returns the `Set-Cookie` header that remembers this location.

@@ -30,7 +30,7 @@ struct NotificationsPage {
 }
 
 struct NotificationItem {
-    told: RenderedNotification,
+    rendered: RenderedNotification,
     age: String,
     is_read: bool,
 }
@@ -71,30 +71,30 @@ pub(crate) struct SavedFlagQuery {
 
 /// Shows the visitor's notifications.
 pub(crate) async fn list_notifications(
-    visit: PageContext,
+    page_context: PageContext,
     page: Pagination,
     marquee_http::extract::Query(SavedFlagQuery { saved }): marquee_http::extract::Query<SavedFlagQuery>,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.caller().account()?;
-    let (app, texts) = (&visit.app, visit.texts());
+    let by = *page_context.caller.caller().account()?;
+    let (app, texts) = (&page_context.app, page_context.texts());
     let (shown, last) =
         inbox::load_page(app, by.account, page.decode_cursor::<NotificationCursor>()?, PAGE_SIZE)?;
     let items = shown.iter().map(|notification| NotificationItem {
-        told: render_notification(app, texts, &notification.noted),
+        rendered: render_notification(app, texts, &notification.noted),
         age: format_age(
             texts,
             std::time::Duration::from_millis(app.now_ms().saturating_sub(notification.at_ms)),
         ),
         is_read: notification.is_read,
     });
-    visit.render(&NotificationsPage {
-        frame: visit.layout(NavItem::Notifications),
+    page_context.render(&NotificationsPage {
+        frame: page_context.layout(NavItem::Notifications),
         saved: saved.is_some(),
         unread: inbox::unread_count(app, by.account)?,
         latest: shown.first().map_or_else(String::new, |latest| latest.id.to_string()),
         items: items.collect(),
         next: last.and_then(encode_cursor).map(|cursor| format!("/account/notifications?cursor={cursor}")),
-        choices: topic_checkboxes(texts, preferences::load_email_opt_outs(&visit.context()).await?),
+        choices: topic_checkboxes(texts, preferences::load_email_opt_outs(&page_context.context()).await?),
     })
 }
 
@@ -106,11 +106,11 @@ pub(crate) struct MarkReadForm {
 
 /// Marks the displayed notifications as read.
 pub(crate) async fn mark_read(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<MarkReadForm>,
 ) -> Result<Response, Problem> {
     let id: MessageId = posted.form.up_to.parse().map_err(|_no_id| Problem::new(kinds::INVALID))?;
-    inbox::mark_read_up_to(&visit.context(), Some(id)).await?;
+    inbox::mark_read_up_to(&page_context.context(), Some(id)).await?;
     Ok(redirect_to("/account/notifications"))
 }
 
@@ -138,9 +138,9 @@ impl EmailPreferencesForm {
 
 /// Saves the e-mail preferences.
 pub(crate) async fn save_email_preferences(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<EmailPreferencesForm>,
 ) -> Result<Response, Problem> {
-    preferences::save_email_opt_outs(&visit.context(), posted.form.opted_out_topics()).await?;
+    preferences::save_email_opt_outs(&page_context.context(), posted.form.opted_out_topics()).await?;
     Ok(redirect_to("/account/notifications?saved=yes#letters"))
 }

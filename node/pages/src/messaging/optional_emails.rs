@@ -66,10 +66,12 @@ impl MessageComposer {
         held: &HeldTickets,
         to: &EmailAddress,
     ) -> Result<Option<EmailContent>, Problem> {
-        let visit = self.load_attendance(texts, held, false, to, receives_reminders).await?;
-        let Some(visit) = visit.filter(|visit| !visit.is_cancelled()) else { return Ok(None) };
-        let schedule = visit.showing.performance.schedule;
-        let day = |at_ms: u64| texts.format_time(at_ms, &visit.showing.zone, 0).date;
+        let page_context = self.load_attendance(texts, held, false, to, receives_reminders).await?;
+        let Some(page_context) = page_context.filter(|page_context| !page_context.is_cancelled()) else {
+            return Ok(None);
+        };
+        let schedule = page_context.showing.performance.schedule;
+        let day = |at_ms: u64| texts.format_time(at_ms, &page_context.showing.zone, 0).date;
         let now_ms = self.0.now_ms();
         if schedule.starts_at_ms <= now_ms {
             return Ok(None);
@@ -80,13 +82,13 @@ impl MessageComposer {
             () if starts == day(now_ms + DAY_MS) => "letter-tomorrow",
             () => "notification-reminder",
         };
-        let title = texts.with(key, "title", &visit.showing.event.facts.title);
+        let title = texts.with(key, "title", &page_context.showing.event.facts.title);
         let doors = schedule.doors_at_ms.map(|at_ms| {
-            let at = texts.format_time(at_ms, &visit.showing.zone, 0).time;
+            let at = texts.format_time(at_ms, &page_context.showing.zone, 0).time;
             texts.with("letter-doors", "time", at)
         });
         let words = texts.t("letter-reminder-words").into_owned();
-        Ok(Some(visit.into_email_content(texts, title, doors.into_iter().chain([words]).collect())))
+        Ok(Some(page_context.into_email_content(texts, title, doors.into_iter().chain([words]).collect())))
     }
 
     async fn compose_announcement(
@@ -97,18 +99,18 @@ impl MessageComposer {
         text: &str,
     ) -> Result<Option<EmailContent>, Problem> {
         let counts: fn(&Order, usize) -> bool = |order, index| receives_announcements(&order.tickets[index]);
-        let visit = self.load_attendance(texts, held, to_buyer, &message.draft.to, counts).await?;
-        let Some(visit) = visit else { return Ok(None) };
-        let is_cancelled = visit.is_cancelled();
+        let page_context = self.load_attendance(texts, held, to_buyer, &message.draft.to, counts).await?;
+        let Some(page_context) = page_context else { return Ok(None) };
+        let is_cancelled = page_context.is_cancelled();
         // A message queued before the cancellation assumes that the performance takes place. The cancellation
         // is the performance's last update.
-        if is_cancelled && message.written_ms < visit.showing.performance.stamp.updated_ms {
+        if is_cancelled && message.written_ms < page_context.showing.performance.stamp.updated_ms {
             return Ok(None);
         }
-        let title = texts.with("letter-announcement", "title", &visit.showing.event.facts.title);
+        let title = texts.with("letter-announcement", "title", &page_context.showing.event.facts.title);
         let said = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned);
         let paragraphs = std::iter::once(texts.t("letter-announcement-words").into_owned()).chain(said);
-        let mut content = visit.into_email_content(texts, title, paragraphs.collect());
+        let mut content = page_context.into_email_content(texts, title, paragraphs.collect());
         if is_cancelled {
             content.action = None;
             content.foot = texts.t("letter-former-holder-foot").into_owned();

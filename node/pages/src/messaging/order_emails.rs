@@ -54,15 +54,15 @@ impl OrderEmailContext<'_> {
     fn paragraphs(&self, notice: OrderNotice) -> Vec<String> {
         let Self { texts, order, showing, now_ms } = *self;
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
-        let say = |key: &str| texts.t(key).into_owned();
+        let translate = |key: &str| texts.t(key).into_owned();
         let is_blocked = has_blocked_tickets(order);
-        let unless_blocked = |key: &str| say(if is_blocked { "letter-blocked-words" } else { key });
+        let unless_blocked = |key: &str| translate(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {
             let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
             let starts = when(showing.performance.schedule.starts_at_ms).text;
             [texts.with("confirmation-new-time", "when", starts), moved]
                 .into_iter()
-                .chain(is_blocked.then(|| say("letter-blocked-words")))
+                .chain(is_blocked.then(|| translate("letter-blocked-words")))
         };
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
         let reason = (is_off && !showing.performance.cancelled_because.is_empty())
@@ -71,11 +71,11 @@ impl OrderEmailContext<'_> {
             OrderNotice::Booked => vec![unless_blocked("letter-booked-words")],
             OrderNotice::Unfulfilled if order.is_paid_by_transfer() => {
                 let refund = describe_refund(texts, order, RefundId(0));
-                std::iter::once(say("bank-transfer-too-late")).chain(refund).collect()
+                std::iter::once(translate("bank-transfer-too-late")).chain(refund).collect()
             }
             OrderNotice::Unfulfilled => {
-                let exchange = order.replacement().map(|_failed| say("email-exchange-failed"));
-                std::iter::once(say("letter-unfulfilled-words")).chain(exchange).collect()
+                let exchange = order.replacement().map(|_failed| translate("email-exchange-failed"));
+                std::iter::once(translate("letter-unfulfilled-words")).chain(exchange).collect()
             }
             OrderNotice::Exchanged => {
                 let mut paragraphs = describe_exchange(texts, order);
@@ -91,7 +91,7 @@ impl OrderEmailContext<'_> {
             | OrderNotice::RefundSent { refund } => {
                 describe_refund(texts, order, refund).into_iter().collect()
             }
-            OrderNotice::ChargedBack => vec![say("letter-charged-back-words")],
+            OrderNotice::ChargedBack => vec![translate("letter-charged-back-words")],
             OrderNotice::Reissued => vec![unless_blocked("letter-reissued-words")],
             OrderNotice::Moved { from_ms } => {
                 moved(from_ms).chain([format_order_refund_terms(texts, order, when, now_ms)]).collect()
@@ -102,7 +102,7 @@ impl OrderEmailContext<'_> {
                 paragraphs.push(unless_blocked("letter-venue-changed-words"));
                 paragraphs
             }
-            OrderNotice::Declined => vec![say("letter-unpaid-words")],
+            OrderNotice::Declined => vec![translate("letter-unpaid-words")],
             OrderNotice::PaymentDue => {
                 let Some(due) = order.transfer_due() else { return Vec::new() };
                 let amount = texts.money(order.total, order.currency);
@@ -117,13 +117,15 @@ impl OrderEmailContext<'_> {
                     .extend(due.instructions.lines().filter(|line| !line.is_empty()).map(str::to_owned));
                 paragraphs.push(format!(
                     "{}: {}",
-                    say("bank-transfer-reference"),
+                    translate("bank-transfer-reference"),
                     BookingNumber::from(order.id)
                 ));
-                paragraphs.extend([say("bank-transfer-next"), say("bank-transfer-see-booking")]);
+                paragraphs.extend([translate("bank-transfer-next"), translate("bank-transfer-see-booking")]);
                 paragraphs
             }
-            OrderNotice::Expired => reason.into_iter().chain([say("bank-transfer-ended-words")]).collect(),
+            OrderNotice::Expired => {
+                reason.into_iter().chain([translate("bank-transfer-ended-words")]).collect()
+            }
             OrderNotice::Ticket { ticket, what: TicketNotice::Offered } => {
                 vec![texts.with("letter-offered-words", "name", self.transfer_sender_name(ticket))]
             }
@@ -131,11 +133,13 @@ impl OrderEmailContext<'_> {
                 vec![unless_blocked("letter-booked-words")]
             }
             OrderNotice::Ticket { what: TicketNotice::Cancelled, .. } => {
-                reason.into_iter().chain([say("letter-holder-cancelled-words")]).collect()
+                reason.into_iter().chain([translate("letter-holder-cancelled-words")]).collect()
             }
-            OrderNotice::Ticket { what: TicketNotice::Blocked, .. } => vec![say("letter-blocked-words")],
+            OrderNotice::Ticket { what: TicketNotice::Blocked, .. } => {
+                vec![translate("letter-blocked-words")]
+            }
             OrderNotice::Ticket { what: TicketNotice::ValidAgain, .. } => {
-                vec![say("letter-valid-again-words")]
+                vec![translate("letter-valid-again-words")]
             }
             OrderNotice::Ticket { what: TicketNotice::Moved { from_ms }, .. } => moved(from_ms).collect(),
         }

@@ -52,15 +52,15 @@ struct Checkbox {
 
 /// Shows the preferences.
 pub(crate) async fn show_preferences(
-    visit: PageContext,
+    page_context: PageContext,
     Query(SavedFlagQuery { saved }): Query<SavedFlagQuery>,
 ) -> Result<Response, Problem> {
-    visit.render(&PreferencesPage { saved: saved.is_some(), ..build_page(&visit)? })
+    page_context.render(&PreferencesPage { saved: saved.is_some(), ..build_page(&page_context)? })
 }
 
 /// Saves the preferences.
 pub(crate) async fn save_preferences(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<BTreeMap<String, String>>,
 ) -> Result<Response, Problem> {
     let all = Channel::ALL.into_iter().flat_map(|channel| NotificationKind::ALL.map(|kind| (channel, kind)));
@@ -72,9 +72,9 @@ pub(crate) async fn save_preferences(
             .into_iter()
             .filter(|lead| posted.form.contains_key(lead.name()))
             .collect(),
-        language: visit.texts().language().tag().to_owned(),
+        language: page_context.texts().language().tag().to_owned(),
     };
-    preferences::update_profile(&visit.context(), ProfileChange::Prefer(chosen)).await?;
+    preferences::update_profile(&page_context.context(), ProfileChange::Prefer(chosen)).await?;
     Ok(redirect_to(SAVED_REDIRECT_PATH))
 }
 
@@ -85,13 +85,17 @@ pub(crate) struct PhoneNumberForm {
 
 /// Sends a verification code to a mobile number.
 pub(crate) async fn send_verification_code(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<PhoneNumberForm>,
 ) -> Result<Response, Problem> {
     let typed = posted.form.number;
-    match preferences::send_verification_code(&visit.context(), &typed).await {
+    match preferences::send_verification_code(&page_context.context(), &typed).await {
         Ok(()) => Ok(redirect_to(PAGE_PATH)),
-        Err(problem) => show_rejected_form(&visit, problem, PreferencesPage { typed, ..build_page(&visit)? }),
+        Err(problem) => show_rejected_form(
+            &page_context,
+            problem,
+            PreferencesPage { typed, ..build_page(&page_context)? },
+        ),
     }
 }
 
@@ -102,48 +106,48 @@ pub(crate) struct VerificationCodeForm {
 
 /// Verifies the mobile number with the code.
 pub(crate) async fn verify_phone_number(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<VerificationCodeForm>,
 ) -> Result<Response, Problem> {
-    match preferences::verify_code(&visit.context(), &posted.form.code).await {
+    match preferences::verify_code(&page_context.context(), &posted.form.code).await {
         Ok(()) => Ok(redirect_to(SAVED_REDIRECT_PATH)),
-        Err(problem) => show_rejected_form(&visit, problem, build_page(&visit)?),
+        Err(problem) => show_rejected_form(&page_context, problem, build_page(&page_context)?),
     }
 }
 
 /// Removes the mobile number.
 pub(crate) async fn remove_phone_number(
-    visit: PageContext,
+    page_context: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    preferences::update_profile(&visit.context(), ProfileChange::RemovePhone).await?;
+    preferences::update_profile(&page_context.context(), ProfileChange::RemovePhone).await?;
     Ok(redirect_to(SAVED_REDIRECT_PATH))
 }
 
 fn show_rejected_form(
-    visit: &PageContext,
+    page_context: &PageContext,
     problem: Problem,
     page: PreferencesPage,
 ) -> Result<Response, Problem> {
     if problem.status().is_server_error() {
         return Err(problem);
     }
-    visit.render_with_status(
+    page_context.render_with_status(
         problem.status(),
         &PreferencesPage { problem: Some(ProblemView::new(&problem)), ..page },
     )
 }
 
-fn build_page(visit: &PageContext) -> Result<PreferencesPage, Problem> {
-    let (app, texts) = (&visit.app, visit.texts());
-    let (profile, written) = preferences::load_profile(app, visit.caller.caller().account()?)?;
+fn build_page(page_context: &PageContext) -> Result<PreferencesPage, Problem> {
+    let (app, texts) = (&page_context.app, page_context.texts());
+    let (profile, written) = preferences::load_profile(app, page_context.caller.caller().account()?)?;
     let channels = preferences::enabled_channels(app);
     let number = profile.phone.number.as_ref().map(|number| number.as_str().to_owned());
     let next_number = profile.phone.unverified_number().map(|number| number.as_str().to_owned());
     let last = written.iter().find(|message| message.channel == Channel::Sms);
     let sections = channels.iter().map(|channel| channel_section(texts, *channel, &profile.preferences));
     Ok(PreferencesPage {
-        frame: visit.layout(NavItem::Account),
+        frame: page_context.layout(NavItem::Account),
         problem: None,
         saved: false,
         has_sms: channels.contains(&Channel::Sms) || number.is_some(),

@@ -31,22 +31,23 @@ struct UnsubscribePage {
 
 /// Asks the visitor to confirm unsubscribing from the e-mail's topic.
 pub(crate) async fn show_unsubscribe(
-    visit: PageContext,
+    page_context: PageContext,
     Path(token): Path<String>,
 ) -> Result<Response, Problem> {
-    let link = parse_unsubscribe_token(&visit, &token)?;
-    let unwanted = email_preferences::fetch_opt_outs(&visit.app.replica, link.at, link.account).await?;
-    render_page(&visit, &token, &link, unwanted, false)
+    let link = parse_unsubscribe_token(&page_context, &token)?;
+    let unwanted =
+        email_preferences::fetch_opt_outs(&page_context.app.replica, link.at, link.account).await?;
+    render_page(&page_context, &token, &link, unwanted, false)
 }
 
 /// Unsubscribes from the topic, or saves the preferences for all topics.
 pub(crate) async fn submit_unsubscribe(
-    visit: PageContext,
+    page_context: PageContext,
     Path(token): Path<String>,
     RawBody(body): RawBody,
 ) -> Result<Response, Problem> {
-    let link = parse_unsubscribe_token(&visit, &token)?;
-    let replica = &visit.app.replica;
+    let link = parse_unsubscribe_token(&page_context, &token)?;
+    let replica = &page_context.app.replica;
     let chooses = form_urlencoded::parse(&body).any(|(name, _value)| name == "choices");
     let unwanted = if chooses {
         let form: EmailPreferencesForm = serde_urlencoded::from_bytes(&body)
@@ -58,27 +59,27 @@ pub(crate) async fn submit_unsubscribe(
         email_preferences::unsubscribe(replica, link.at, link.topic).await?;
         email_preferences::fetch_opt_outs(replica, link.at, link.account).await?
     };
-    render_page(&visit, &token, &link, unwanted, true)
+    render_page(&page_context, &token, &link, unwanted, true)
 }
 
-fn parse_unsubscribe_token(visit: &PageContext, token: &str) -> Result<UnsubscribeLink, Problem> {
-    UnsubscribeLink::from_token(token, &visit.app.request_secret)
+fn parse_unsubscribe_token(page_context: &PageContext, token: &str) -> Result<UnsubscribeLink, Problem> {
+    UnsubscribeLink::from_token(token, &page_context.app.request_secret)
         .ok_or_else(|| Problem::new(kinds::NOT_FOUND))
 }
 
 fn render_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     token: &str,
     link: &UnsubscribeLink,
     unwanted: OptOuts,
     saved: bool,
 ) -> Result<Response, Problem> {
-    visit.render(&UnsubscribePage {
-        frame: visit.layout(NavItem::Elsewhere),
+    page_context.render(&UnsubscribePage {
+        frame: page_context.layout(NavItem::Elsewhere),
         here: format!("/letters/{token}"),
-        topic: topic_label(visit.texts(), link.topic),
+        topic: topic_label(page_context.texts(), link.topic),
         is_wanted: !unwanted.has(link.topic),
         saved,
-        choices: listed(visit.texts(), unwanted),
+        choices: listed(page_context.texts(), unwanted),
     })
 }

@@ -22,8 +22,9 @@ struct ScannerPage {
     frame: PageLayout,
 }
 
-pub(crate) async fn show_scanner(visit: PageContext) -> Result<Response, Problem> {
-    let mut response = visit.render(&ScannerPage { frame: visit.layout(NavItem::Elsewhere) })?;
+pub(crate) async fn show_scanner(page_context: PageContext) -> Result<Response, Problem> {
+    let mut response =
+        page_context.render(&ScannerPage { frame: page_context.layout(NavItem::Elsewhere) })?;
     response.headers_mut().insert("permissions-policy", PERMISSIONS_POLICY);
     Ok(response)
 }

@@ -20,8 +20,8 @@ use super::view_models::Breadcrumb;
 
 /// An authorized request to the organizer pages.
 pub(super) struct OrganizerContext {
-    pub(super) visit: PageContext,
-    pub(super) say: Localizer,
+    pub(super) page_context: PageContext,
+    pub(super) localizer: Localizer,
     pub(super) writer: CatalogWriter,
     /// The caller's authorization for the route and the resource in its path.
     pub(super) grant: Grant,
@@ -36,32 +36,39 @@ impl OrganizerContext {
     ///
     /// # Errors
     /// `forbidden` if the route is not one for an organization's members.
-    pub(super) fn authorize(visit: PageContext) -> Result<Self, Problem> {
-        let access = visit.access.as_deref().cloned();
+    pub(super) fn authorize(page_context: PageContext) -> Result<Self, Problem> {
+        let access = page_context.access.as_deref().cloned();
         let (grant, permission) = access.ok_or_else(|| Problem::forbidden("this page is for organizers"))?;
-        let writer = CatalogWriter::for_grant(&visit.app.replica, &grant);
-        let say = Localizer::new(&visit);
-        Ok(Self { visit, say, writer, grant, permission, helps: false })
+        let writer = CatalogWriter::for_grant(&page_context.app.replica, &grant);
+        let localizer = Localizer::new(&page_context);
+        Ok(Self { page_context, localizer, writer, grant, permission, helps: false })
     }
 
     /// Authorizes a request to an order page. Under `/support`, it requires the support role instead.
     ///
     /// # Errors
     /// See [`authorize`](Self::authorize).
-    pub(super) fn authorize_for_orders(visit: PageContext) -> Result<Self, Problem> {
-        if !visit.is_under_path("/support") {
-            return Self::authorize(visit);
+    pub(super) fn authorize_for_orders(page_context: PageContext) -> Result<Self, Problem> {
+        if !page_context.is_under_path("/support") {
+            return Self::authorize(page_context);
         }
-        let account = visit.caller.caller().require(Role::Support)?.account;
+        let account = page_context.caller.caller().require(Role::Support)?.account;
         // Support agents own nothing in the catalog.
-        let writer = CatalogWriter::new(visit.app.replica.clone(), account, false);
+        let writer = CatalogWriter::new(page_context.app.replica.clone(), account, false);
         let grant = Grant {
             account,
             organization: OrganizationId::from_owner(account),
             authority: Authority::Support,
         };
         let permission = Permission::ViewOrders;
-        Ok(Self { say: Localizer::new(&visit), visit, writer, grant, permission, helps: true })
+        Ok(Self {
+            localizer: Localizer::new(&page_context),
+            page_context,
+            writer,
+            grant,
+            permission,
+            helps: true,
+        })
     }
 
     /// Returns whether the caller acts as a support agent, with access to all orders.
@@ -81,17 +88,17 @@ impl OrganizerContext {
         when: &FormattedTime,
     ) -> Vec<Breadcrumb> {
         if self.helps {
-            return vec![Breadcrumb::new("/support", self.say.t("support-desk"))];
+            return vec![Breadcrumb::new("/support", self.localizer.t("support-desk"))];
         }
-        let mut trail = Breadcrumb::performance_trail(&self.say, showing, when);
+        let mut trail = Breadcrumb::performance_trail(&self.localizer, showing, when);
         let here = format!("/organizer/performances/{}", showing.performance.id);
-        trail.push(Breadcrumb::new(format!("{here}/orders"), self.say.t("org-orders")));
+        trail.push(Breadcrumb::new(format!("{here}/orders"), self.localizer.t("org-orders")));
         trail
     }
 
     /// Returns the layout data of an order page, with the support or organizer navigation item selected.
     pub(super) fn order_page_layout(&self) -> PageLayout {
-        self.visit.layout(if self.helps { NavItem::Support } else { NavItem::Organize })
+        self.page_context.layout(if self.helps { NavItem::Support } else { NavItem::Organize })
     }
 
     /// Returns whether the caller may see objects that belong to `owner`. Operators see all.
@@ -106,17 +113,23 @@ impl OrganizerContext {
 
     /// Returns whether the caller has a permission for a resource, which may be another organization's.
     pub(super) fn is_allowed(&self, permission: Permission, resource: Resource) -> bool {
-        let replica = &self.visit.app.replica;
-        self.visit.caller.claims().is_some_and(|claims| is_allowed(replica, claims, permission, resource))
+        let replica = &self.page_context.app.replica;
+        self.page_context
+            .caller
+            .claims()
+            .is_some_and(|claims| is_allowed(replica, claims, permission, resource))
     }
 
     fn check_permission(&self, resource: Resource) -> Result<(), Problem> {
-        self.visit.app.authorize(self.visit.caller.caller(), self.permission, resource).map(drop)
+        self.page_context
+            .app
+            .authorize(self.page_context.caller.caller(), self.permission, resource)
+            .map(drop)
     }
 
     /// Loads a venue, checking the route's permission.
     pub(super) fn load_venue(&self, id: VenueId) -> Result<Arc<Venue>, Problem> {
-        let venue = self.visit.app.replica.catalog_cache().read().venue(id).cloned();
+        let venue = self.page_context.app.replica.catalog_cache().read().venue(id).cloned();
         let venue = venue.ok_or_else(|| Problem::not_found("venue"))?;
         self.check_permission(Resource::Venue(id))?;
         Ok(venue)
@@ -124,7 +137,7 @@ impl OrganizerContext {
 
     /// Loads an event or draft, checking the route's permission.
     pub(super) fn load_event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
-        let event = self.visit.app.replica.catalog_cache().read().event_or_draft(id).cloned();
+        let event = self.page_context.app.replica.catalog_cache().read().event_or_draft(id).cloned();
         let event = event.ok_or_else(|| Problem::not_found("event"))?;
         self.check_permission(Resource::Event(id))?;
         Ok(event)
@@ -132,7 +145,7 @@ impl OrganizerContext {
 
     /// Loads an event or draft to add performances to it. The catalog writer checks their halls.
     pub(super) fn load_event_to_schedule(&self, id: EventId) -> Result<Arc<Event>, Problem> {
-        let catalog = self.visit.app.replica.catalog_cache().read();
+        let catalog = self.page_context.app.replica.catalog_cache().read();
         let event = catalog.event_or_draft(id).ok_or_else(|| Problem::not_found("event"))?;
         self.check_permission(Resource::Event(id).for_scheduling(&catalog))?;
         Ok(Arc::clone(event))
@@ -141,7 +154,7 @@ impl OrganizerContext {
     /// Loads a performance, checking the route's permission.
     pub(super) fn load_performance(&self, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
         let showing = self
-            .visit
+            .page_context
             .app
             .selling
             .performance_details_or_draft(id)
@@ -153,14 +166,19 @@ impl OrganizerContext {
     /// Loads an order for one of the caller's events. Support agents may load any order except their own.
     pub(super) fn load_order(&self, id: OrderId) -> Result<(OrderWithReceipt, PerformanceDetails), Problem> {
         let unknown = || Problem::not_found("order");
-        let proved = self.visit.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
-        let showing =
-            self.visit.app.selling.performance_details(proved.order.performance).ok_or_else(unknown)?;
+        let proved = self.page_context.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
+        let showing = self
+            .page_context
+            .app
+            .selling
+            .performance_details(proved.order.performance)
+            .ok_or_else(unknown)?;
         if !self.helps {
             self.check_permission(Resource::sale(&proved.order))?;
         }
         // An organizer may also be the buyer. On these pages they act as the seller.
-        let standing = self.visit.app.selling.order_role(&proved.order, &self.visit.credentials());
+        let standing =
+            self.page_context.app.selling.order_role(&proved.order, &self.page_context.credentials());
         match standing {
             // Support agents must not refund or change orders that they bought themselves.
             Some(OrderRole::Buyer) if self.helps => Err(Problem::forbidden("you bought this yourself")),
@@ -172,6 +190,6 @@ impl OrganizerContext {
 
     /// Returns whether the caller sees the data of all organizers.
     pub(super) fn is_operator(&self) -> bool {
-        self.visit.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
+        self.page_context.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
     }
 }

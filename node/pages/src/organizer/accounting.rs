@@ -104,15 +104,20 @@ pub(super) struct ClosingForm {
 
 /// Shows the settlement report, and the periods if one venue is selected.
 pub(super) async fn show_accounting(
-    visit: PageContext,
+    page_context: PageContext,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(GatewayChoice { gateway }): Query<GatewayChoice>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (app, say, is_compared) = (&desk.visit.app, &desk.say, gateway.unwrap_or(false));
-    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (app, localizer, is_compared) =
+        (&organizer.page_context.app, &organizer.localizer, gateway.unwrap_or(false));
+    let mut books = settlement::open_books(
+        &organizer.page_context.context(),
+        organizer.grant.organization,
+        &venue.venue_id,
+    )?;
     let only = books.venues.first().filter(|_first| books.venues.len() == 1).cloned();
     let (from, to) = settlement::select_period(&mut books, &period.period, &days).await?;
     let last_entry =
@@ -126,17 +131,17 @@ pub(super) async fn show_accounting(
     if let Some(only) = &only
         && let Ok(closed) = books.periods(only.id, u64::MAX, PERIODS_MAX).await
     {
-        periods = Some(PeriodsView::new(&desk, only, &closed));
+        periods = Some(PeriodsView::new(&organizer, only, &closed));
     }
     let settlement = Settlement::load(app, books, is_compared).await;
     let missing = settlement.unreachable.iter();
     let mut warnings: Vec<String> = missing
-        .map(|(missing, _failure)| say.with("accounting-venue-unavailable", "venue", &missing.name))
+        .map(|(missing, _failure)| localizer.with("accounting-venue-unavailable", "venue", &missing.name))
         .collect();
     let mut tables = vec![SettlementTable::Sales, SettlementTable::Accounts];
     match &settlement.comparison {
         None => {}
-        Some(Err(error)) => warnings.push(say.texts().word("accounting-error", error.name())),
+        Some(Err(error)) => warnings.push(localizer.texts().word("accounting-error", error.name())),
         Some(Ok(comparison)) => {
             tables.push(SettlementTable::Gateway);
             tables.extend((!comparison.differences.is_empty()).then_some(SettlementTable::Differences));
@@ -144,10 +149,10 @@ pub(super) async fn show_accounting(
     }
     let sections = tables
         .into_iter()
-        .map(|table| ReportSection::new(say, table.sheet(), &table.rows(&settlement, Some(say))));
-    let venues = Books::new(&app.replica, &desk.grant).venues.into_iter();
-    desk.visit.render(&AccountingPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        .map(|table| ReportSection::new(localizer, table.sheet(), &table.rows(&settlement, Some(localizer))));
+    let venues = Books::new(&app.replica, &organizer.grant).venues.into_iter();
+    organizer.page_context.render(&AccountingPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         venues: venues
             .map(|listed| (listed.id.to_string(), listed.name, listed.id.to_string() == venue_id))
             .collect(),
@@ -164,50 +169,58 @@ pub(super) async fn show_accounting(
 
 /// Closes the venue's journal through the chosen month, and shows the period.
 pub(super) async fn close_period(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<ClosingForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let (key, through) = (posted.idempotency_key(), Some(posted.form.through.as_str()));
-    let period = settlement::close_period(&desk.visit.context(), key, id, through, None).await?;
+    let period = settlement::close_period(&organizer.page_context.context(), key, id, through, None).await?;
     Ok(redirect_to(&period_path(id, &period)))
 }
 
 /// Exports one table of the settlement report. Fails instead of omitting a venue.
 pub(super) async fn export_settlement(
-    visit: PageContext,
+    page_context: PageContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(TableChoice { report: table }): Query<TableChoice>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let mut books = settlement::open_books(
+        &organizer.page_context.context(),
+        organizer.grant.organization,
+        &venue.venue_id,
+    )?;
     settlement::select_period(&mut books, &period.period, &days).await?;
     let compares = matches!(table, SettlementTable::Gateway | SettlementTable::Differences);
-    let mut settlement = Settlement::load(&desk.visit.app, books, compares).await;
+    let mut settlement = Settlement::load(&organizer.page_context.app, books, compares).await;
     if let Some((_venue, failure)) = settlement.unreachable.pop() {
         return Err(failure.into());
     }
     if let Some(Err(error)) = &settlement.comparison {
         return Err(Problem::new(kinds::GATEWAY_FAILED)
-            .detail(desk.say.texts().word("accounting-error", error.name())));
+            .detail(organizer.localizer.texts().word("accounting-error", error.name())));
     }
     Ok(table.sheet().respond(Format::from_uri(&uri), table.rows(&settlement, None)))
 }
 
 /// Exports the journal, with one row for each line of an entry.
 pub(super) async fn export_journal(
-    visit: PageContext,
+    page_context: PageContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let mut books = settlement::open_books(&desk.visit.context(), desk.grant.organization, &venue.venue_id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let mut books = settlement::open_books(
+        &organizer.page_context.context(),
+        organizer.grant.organization,
+        &venue.venue_id,
+    )?;
     settlement::select_period(&mut books, &period.period, &days).await?;
     let batches = stream::try_unfold(Some((Arc::new(books), None)), next_journal_batch);
     Ok(JOURNAL.stream(Format::from_uri(&uri), batches.boxed()))
@@ -266,22 +279,23 @@ fn period_path(venue: VenueId, period: &AccountingPeriod) -> String {
 }
 
 impl PeriodsView {
-    fn new(desk: &OrganizerContext, venue: &VenueBooks, periods: &[AccountingPeriod]) -> Self {
-        let say = &desk.say;
+    fn new(organizer: &OrganizerContext, venue: &VenueBooks, periods: &[AccountingPeriod]) -> Self {
+        let localizer = &organizer.localizer;
         let closed = periods.iter().map(|period| {
             let (from, to) = period_days(period);
-            let label = say.with2("accounting-period", "from", &from.to_string(), "to", &to.to_string());
+            let label =
+                localizer.with2("accounting-period", "from", &from.to_string(), "to", &to.to_string());
             (period_path(venue.id, period), label)
         });
         let month_before = |day: Date| day.first_of_month().yesterday().unwrap_or(day);
-        let last_month = month_before(local_date(say.now_ms(), &venue.zone));
-        let may_close = venue.is_own && desk.grant.has(Permission::SettleBalances);
+        let last_month = month_before(local_date(localizer.now_ms(), &venue.zone));
+        let may_close = venue.is_own && organizer.grant.has(Permission::SettleBalances);
         let open_from_ms = periods.first().map_or(venue.id.millis(), |latest| latest.until_ms);
         let months = std::iter::successors(Some(last_month), |day| Some(month_before(*day)))
             .take(if may_close { PERIODS_MAX } else { 0 })
             .map(|day| (day, time_of_days(day, day, &venue.zone)))
             .take_while(|(_day, time)| time.end > open_from_ms)
-            .map(|(day, time)| (day.to_string(), say.format_month(time.start, &venue.zone)));
+            .map(|(day, time)| (day.to_string(), localizer.format_month(time.start, &venue.zone)));
         Self {
             closed: closed.collect(),
             action: format!("/organizer/venues/{}/accounting-periods", venue.id),
@@ -312,10 +326,10 @@ impl SettlementTable {
         }
     }
 
-    /// Returns the rows, with translated labels if `say` is given, and otherwise with stable names.
-    fn rows(self, settlement: &Settlement, say: Option<&Localizer>) -> Vec<Row> {
-        let label = |group: &str, name: &str| match say {
-            Some(say) => Cell::Text(say.texts().word("accounting", &format!("{group}-{name}"))),
+    /// Returns the rows, with translated labels if `localizer` is given, and otherwise with stable names.
+    fn rows(self, settlement: &Settlement, localizer: Option<&Localizer>) -> Vec<Row> {
+        let label = |group: &str, name: &str| match localizer {
+            Some(localizer) => Cell::Text(localizer.texts().word("accounting", &format!("{group}-{name}"))),
             None => Cell::text(name),
         };
         let comparison = settlement.comparison.as_ref().and_then(|compared| compared.as_ref().ok());
@@ -323,9 +337,9 @@ impl SettlementTable {
         match self {
             Self::Sales => {
                 for (&(currency, channel, method, class), &(net, tax)) in &settlement.totals.sales {
-                    let rate = match (class, say) {
-                        (TaxClass::Rate(rate), Some(say)) => {
-                            Cell::Text(say.with("accounting-rate", "rate", &rate.to_string()))
+                    let rate = match (class, localizer) {
+                        (TaxClass::Rate(rate), Some(localizer)) => {
+                            Cell::Text(localizer.with("accounting-rate", "rate", &rate.to_string()))
                         }
                         _ => label("tax", &class.name()),
                     };

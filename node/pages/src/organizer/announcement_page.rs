@@ -75,59 +75,67 @@ pub(super) struct SentFlagQuery {
 
 /// Shows the form and the previous announcements.
 pub(super) async fn show_announcements(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(SentFlagQuery { done }): Query<SentFlagQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    organizer_messages::require_email_enabled(&desk.visit.app)?;
-    let details = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer_messages::require_email_enabled(&organizer.page_context.app)?;
+    let details = organizer.load_performance(id)?;
     // Without a default, the organizer has to enter a reply-to e-mail address.
-    let reply_to = organizer_messages::default_reply_to(&desk.visit.context(), details.event.id)
+    let reply_to = organizer_messages::default_reply_to(&organizer.page_context.context(), details.event.id)
         .map(|email| email.to_string());
     let form =
         AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
-    desk.visit.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&desk, &details, form)? })
+    organizer
+        .page_context
+        .render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&organizer, &details, form)? })
 }
 
 /// Shows the preview, or sends the announcement once it is confirmed.
 pub(super) async fn submit_announcement(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<AnnouncementDraftForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
     let secret = posted.derive_token().0;
     let form = posted.form;
     if form.step == "change" {
-        return desk.visit.render(&build_page(&desk, &details, form)?);
+        return organizer.page_context.render(&build_page(&organizer, &details, form)?);
     }
-    match preview_or_send(&desk, id, &form, secret).await {
+    match preview_or_send(&organizer, id, &form, secret).await {
         Ok(None) => Ok(redirect_to(&format!("/organizer/performances/{id}/announcements?done=yes"))),
         Ok(Some((text, recipients))) => {
-            let subject = desk.visit.texts().with("letter-announcement", "title", &details.event.facts.title);
+            let subject = organizer.page_context.texts().with(
+                "letter-announcement",
+                "title",
+                &details.event.facts.title,
+            );
             let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
             let preview = Some(AnnouncementPreview { subject, lines, recipients, request: random_token() });
-            desk.visit.render(&AnnouncementPage { preview, ..build_page(&desk, &details, form)? })
+            organizer
+                .page_context
+                .render(&AnnouncementPage { preview, ..build_page(&organizer, &details, form)? })
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let view = Some(ProblemView::new(&problem));
-            let page = AnnouncementPage { problem: view, ..build_page(&desk, &details, form)? };
-            desk.visit.render_with_status(problem.status(), &page)
+            let page = AnnouncementPage { problem: view, ..build_page(&organizer, &details, form)? };
+            organizer.page_context.render_with_status(problem.status(), &page)
         }
     }
 }
 
 /// Returns the text and the number of recipients for the preview, or `None` after sending.
 async fn preview_or_send(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     performance: PerformanceId,
     form: &AnnouncementDraftForm,
     secret: u128,
 ) -> Result<Option<(String, usize)>, Problem> {
-    let context = desk.visit.context();
+    let context = organizer.page_context.context();
     let announcement = AnnouncementForm {
         text: form.text.clone(),
         reply_to: Some(form.reply_to.clone()),
@@ -144,21 +152,21 @@ async fn preview_or_send(
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     details: &PerformanceDetails,
     form: AnnouncementDraftForm,
 ) -> Result<AnnouncementPage, Problem> {
     let id = details.performance.id;
-    let when = desk.say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let written = organizer_messages::list_announcements(&desk.visit.context(), id)?;
+    let when = organizer.localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let written = organizer_messages::list_announcements(&organizer.page_context.context(), id)?;
     let written = written.into_iter().map(|announcement| PastAnnouncement {
         text: announcement.announced.text,
-        at: desk.say.format_time(announcement.at_ms, &details.zone),
+        at: organizer.localizer.format_time(announcement.at_ms, &details.zone),
         recipients: announcement.recipients,
     });
     Ok(AnnouncementPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(&desk.say, details, &when),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(&organizer.localizer, details, &when),
         lead: format!("{}, {}", details.event.facts.title, when.text),
         here: format!("/organizer/performances/{id}"),
         timed_href: format!("/organizer/events/{}/messages?performance={id}", details.event.id),

@@ -49,25 +49,25 @@ struct KeyRow {
     is_expired: bool,
 }
 
-pub(super) async fn show_api_keys(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(visit).await?;
+pub(super) async fn show_api_keys(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(page_context).await?;
     let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
-    context.desk.visit.render(&build_page(&context, revoked, &FormState::default()).await)
+    context.organizer.page_context.render(&build_page(&context, revoked, &FormState::default()).await)
 }
 
 /// Creates or revokes a key.
 pub(super) async fn update_api_keys(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let revoked = selected_key(&context, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
     match filled
         .record_result(Box::pin(apply_change(&context, revoked, &posted)).await, first_pointer_segment)?
     {
         Some(response) => Ok(response),
-        None => context.desk.show_rejected_form(&filled, &build_page(&context, revoked, &filled).await),
+        None => context.organizer.show_rejected_form(&filled, &build_page(&context, revoked, &filled).await),
     }
 }
 
@@ -86,12 +86,12 @@ async fn apply_change(
     let new = NewApiKey {
         name: form.get("name"),
         membership: read_membership(form)?,
-        expires_ms: days.map(|days| context.desk.say.now_ms() + u64::from(days) * DAY_MS),
+        expires_ms: days.map(|days| context.organizer.localizer.now_ms() + u64::from(days) * DAY_MS),
         secret: posted.derive_secret(),
     };
     let (_created, text) = use_cases::create_api_key(&context.caller, key, context.record.id, new).await?;
     let page = build_page(context, None, &FormState::default()).await;
-    context.desk.visit.render(&ApiKeysPage { secret: Some(text), ..page })
+    context.organizer.page_context.render(&ApiKeysPage { secret: Some(text), ..page })
 }
 
 fn selected_key<'c>(
@@ -110,29 +110,32 @@ async fn build_page(
 ) -> ApiKeysPage {
     let record = context.current_record();
     let creators = api_key_creators(context.caller.replica(), record.id).await;
-    let (say, path) = (&context.desk.say, routes::ORGANIZER_API_KEYS.path);
+    let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_API_KEYS.path);
     let editor = if let Some(key) = revoked {
         context
             .sensitive_form(path, FieldGroup::new(String::new(), Vec::new()), filled)
             .with_hidden_field("revoke", format_id(key.id))
-            .with_submit_label(say.t("api-keys-revoke"))
+            .with_submit_label(localizer.t("api-keys-revoke"))
             .with_cancel_link(path)
     } else {
-        let mut lifetimes = vec![FieldOption::new("", say.t("api-keys-never"))];
-        lifetimes.extend(LIFETIMES.map(|days| FieldOption::new(days.to_string(), say.count("days", days))));
+        let mut lifetimes = vec![FieldOption::new("", localizer.t("api-keys-never"))];
+        lifetimes
+            .extend(LIFETIMES.map(|days| FieldOption::new(days.to_string(), localizer.count("days", days))));
         let mut fields = vec![
-            Field::text("name", say.t("api-keys-name")).with_hint(say.t("api-keys-name-hint")).required(),
-            Field::select("days", say.t("api-keys-lifetime"), lifetimes),
+            Field::text("name", localizer.t("api-keys-name"))
+                .with_hint(localizer.t("api-keys-name-hint"))
+                .required(),
+            Field::select("days", localizer.t("api-keys-lifetime"), lifetimes),
         ];
         fields.extend(context.membership_fields());
-        let group = FieldGroup::new(say.t("api-keys-create"), fields);
-        context.sensitive_form(path, group, filled).with_submit_label(say.t("api-keys-create"))
+        let group = FieldGroup::new(localizer.t("api-keys-create"), fields);
+        context.sensitive_form(path, group, filled).with_submit_label(localizer.t("api-keys-create"))
     };
     let shown = revoked.map_or(record.api_keys.as_slice(), std::slice::from_ref);
     ApiKeysPage {
-        frame: context.desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say)],
-        heading: say.t("api-keys-title"),
+        frame: context.organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("api-keys-title"),
         problem: filled.problem_view(),
         secret: None,
         keys: shown.iter().map(|key| key_row(context, key, creators.get(&key.id))).collect(),
@@ -142,14 +145,14 @@ async fn build_page(
 }
 
 fn key_row(context: &OrganizationContext, key: &ApiKey, creator: Option<&CredentialCreator>) -> KeyRow {
-    let say = &context.desk.say;
+    let localizer = &context.organizer.localizer;
     KeyRow {
         id: format_id(key.id),
         name: key.name.clone(),
         access: context.describe_access(&key.membership),
-        creator: describe_creator(say, creator),
-        last_used: key.last_used_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
-        expires: key.expires_ms.map(|ms| say.format_time(ms, &TimeZone::UTC)),
-        is_expired: key.expires_ms.is_some_and(|ms| ms <= say.now_ms()),
+        creator: describe_creator(localizer, creator),
+        last_used: key.last_used_ms.map(|ms| localizer.format_time(ms, &TimeZone::UTC)),
+        expires: key.expires_ms.map(|ms| localizer.format_time(ms, &TimeZone::UTC)),
+        is_expired: key.expires_ms.is_some_and(|ms| ms <= localizer.now_ms()),
     }
 }

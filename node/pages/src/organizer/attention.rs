@@ -35,61 +35,69 @@ impl AttentionItem {
     }
 }
 
-pub(super) async fn list_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
+pub(super) async fn list_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
     let (balances, questions, webhooks) =
-        tokio::join!(balance_items(desk), question_item(desk), webhook_item(desk, frame));
-    let mut items = organization_items(desk, frame);
-    items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(desk, frame)));
+        tokio::join!(balance_items(organizer), question_item(organizer), webhook_item(organizer, frame));
+    let mut items = organization_items(organizer, frame);
+    items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(organizer, frame)));
     items
 }
 
-fn organization_items(desk: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
-    let say = &desk.say;
-    let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
+fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
+    let localizer = &organizer.localizer;
+    let record = record_or_implicit(
+        &organizer.page_context.app.replica.catalog_cache().read(),
+        organizer.grant.organization,
+    );
     let mut items = Vec::new();
-    for notice in super::setup::restrictions(desk) {
+    for notice in super::setup::restrictions(organizer) {
         items.push(AttentionItem::new("status", notice.title, "/organizer/setup"));
     }
     {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let taken_down = &catalog.organizations().extension(record.id).taken_down;
         for event in taken_down.iter().filter_map(|id| catalog.event_or_draft(*id)) {
-            let text = say.with("takedown-notice", "title", &event.facts.title);
+            let text = localizer.with("takedown-notice", "title", &event.facts.title);
             items.push(AttentionItem::new("takedown", text, &format!("/organizer/events/{}", event.id)));
         }
     }
     if frame.may_open("/organizer/payouts")
         && record.payout_account.as_ref().is_some_and(|account| !account.is_ready)
     {
-        items.push(AttentionItem::new("payouts", say.t("dashboard-payouts"), "/organizer/payouts"));
+        items.push(AttentionItem::new("payouts", localizer.t("dashboard-payouts"), "/organizer/payouts"));
     }
     if frame.may_open("/organizer/api-keys") {
-        let known = credentials::in_catalog(&desk.visit.app.replica.catalog_cache().read(), &record);
+        let known =
+            credentials::in_catalog(&organizer.page_context.app.replica.catalog_cache().read(), &record);
         if known.iter().any(|credential| credential.needs_review(&record)) {
             items.push(AttentionItem::new(
                 "credentials",
-                say.t("credentials-attention"),
+                localizer.t("credentials-attention"),
                 "/organizer/team?credentials#credentials",
             ));
         }
-        let soon = say.now_ms()..say.now_ms() + KEY_EXPIRY_WARNING_MS;
+        let soon = localizer.now_ms()..localizer.now_ms() + KEY_EXPIRY_WARNING_MS;
         for key in
             record.api_keys.iter().filter(|key| key.expires_ms.is_some_and(|at_ms| soon.contains(&at_ms)))
         {
-            let text = say.with("dashboard-key-expires", "name", &key.name);
+            let text = localizer.with("dashboard-key-expires", "name", &key.name);
             items.push(AttentionItem::new("api-key", text, "/organizer/api-keys"));
         }
     }
     items
 }
 
-async fn balance_items(desk: &OrganizerContext) -> Vec<AttentionItem> {
-    let venues = venues_with_open_balances(desk).await;
-    let causes = join_all(venues.iter().map(|venue| balance_causes(desk, venue.0))).await;
+async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
+    let venues = venues_with_open_balances(organizer).await;
+    let causes = join_all(venues.iter().map(|venue| balance_causes(organizer, venue.0))).await;
     let mut items = Vec::new();
     for ((id, name), causes) in venues.iter().zip(causes) {
         let mut add = |kind: &'static str, text_key: &str| {
-            items.push(AttentionItem::new(kind, desk.say.with(text_key, "venue", name), &balances_path(*id)));
+            items.push(AttentionItem::new(
+                kind,
+                organizer.localizer.with(text_key, "venue", name),
+                &balances_path(*id),
+            ));
         };
         if causes.has_failed_refund {
             add("failed-refund", "dashboard-failed-refunds");
@@ -102,8 +110,8 @@ async fn balance_items(desk: &OrganizerContext) -> Vec<AttentionItem> {
     items
 }
 
-async fn balance_causes(desk: &OrganizerContext, id: VenueId) -> BalanceCauses {
-    let (replica, venue) = (&desk.visit.app.replica, id.partition());
+async fn balance_causes(organizer: &OrganizerContext, id: VenueId) -> BalanceCauses {
+    let (replica, venue) = (&organizer.page_context.app.replica, id.partition());
     if office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS {
         return BalanceCauses::default();
     }
@@ -111,9 +119,9 @@ async fn balance_causes(desk: &OrganizerContext, id: VenueId) -> BalanceCauses {
     if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await.unwrap_or_default()
 }
 
-async fn question_item(desk: &OrganizerContext) -> Option<AttentionItem> {
-    let organization = desk.grant.organization;
-    if !desk.is_allowed(Permission::ContactCustomers, Resource::Organization(organization)) {
+async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
+    let organization = organizer.grant.organization;
+    if !organizer.is_allowed(Permission::ContactCustomers, Resource::Organization(organization)) {
         return None;
     }
     let query = ConversationSearchQuery {
@@ -124,13 +132,18 @@ async fn question_item(desk: &OrganizerContext) -> Option<AttentionItem> {
         after: None,
         limit: 1,
     };
-    let open = if_prompt(list_for_agent(&desk.visit.app.replica, desk.visit.caller.claims()?, query)).await?;
+    let open = if_prompt(list_for_agent(
+        &organizer.page_context.app.replica,
+        organizer.page_context.caller.claims()?,
+        query,
+    ))
+    .await?;
     (!open.conversations.is_empty())
-        .then(|| AttentionItem::new("questions", desk.say.t("dashboard-questions"), "/support"))
+        .then(|| AttentionItem::new("questions", organizer.localizer.t("dashboard-questions"), "/support"))
 }
 
-async fn webhook_item(desk: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
-    let (app, owner) = (&desk.visit.app, desk.grant.organization.owner());
+async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
+    let (app, owner) = (&organizer.page_context.app, organizer.grant.organization.owner());
     let replica = &app.replica;
     if !frame.may_open("/organizer/webhooks")
         || allowed_destinations(app.settings.cluster.webhooks.receivers).is_none()
@@ -140,14 +153,19 @@ async fn webhook_item(desk: &OrganizerContext, frame: &PageLayout) -> Option<Att
     }
     let group = replica.context().owning_group(Partition::Shard(owner.partition()), replica.id());
     let is_failing = if_prompt(replica.context().query(group, HasFailingWebhookQuery(owner))).await?;
-    is_failing
-        .then(|| AttentionItem::new("webhooks", desk.say.t("dashboard-webhooks"), "/organizer/webhooks"))
+    is_failing.then(|| {
+        AttentionItem::new("webhooks", organizer.localizer.t("dashboard-webhooks"), "/organizer/webhooks")
+    })
 }
 
-fn draft_item(desk: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let count = catalog.drafts().filter(|event| desk.can_access(event.stamp.owner)).count() as u64;
+fn draft_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let count = catalog.drafts().filter(|event| organizer.can_access(event.stamp.owner)).count() as u64;
     (count > 0 && frame.may_open("/organizer/programme")).then(|| {
-        AttentionItem::new("drafts", desk.say.count("dashboard-drafts", count), "/organizer/programme")
+        AttentionItem::new(
+            "drafts",
+            organizer.localizer.count("dashboard-drafts", count),
+            "/organizer/programme",
+        )
     })
 }

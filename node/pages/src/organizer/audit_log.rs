@@ -64,25 +64,25 @@ struct EntryView {
 }
 
 /// Returns the acting organization on a route for members, and otherwise the platform's log.
-fn selected_log(visit: &PageContext) -> OrganizationId {
-    visit.access.as_deref().map_or(PLATFORM_LOG, |(grant, _permission)| grant.organization)
+fn selected_log(page_context: &PageContext) -> OrganizationId {
+    page_context.access.as_deref().map_or(PLATFORM_LOG, |(grant, _permission)| grant.organization)
 }
 
 /// Shows the search form and one page of entries.
 pub(super) async fn show_audit_log(
-    visit: PageContext,
+    page_context: PageContext,
     Query(params): Query<AuditParams>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let log = selected_log(&visit);
+    let log = selected_log(&page_context);
     let query = AuditQuery {
         log,
         filter: params.to_filter()?,
         before: page.decode_cursor()?,
         limit: ENTRIES_PER_PAGE,
     };
-    let (entries, next) = audit_log::search(&visit.context(), query).await?;
-    let (say, is_platform) = (Localizer::new(&visit), log == PLATFORM_LOG);
+    let (entries, next) = audit_log::search(&page_context.context(), query).await?;
+    let (localizer, is_platform) = (Localizer::new(&page_context), log == PLATFORM_LOG);
     let fields = [
         ("action", "search", "audit-action", params.action),
         ("target", "search", "audit-target", params.target),
@@ -93,19 +93,19 @@ pub(super) async fn show_audit_log(
     .map(|(name, kind, label, value)| FilterField {
         name,
         kind,
-        label: say.t(label),
+        label: localizer.t(label),
         value: value.unwrap_or_default(),
     });
     let filters = form_urlencoded::Serializer::new(String::new())
         .extend_pairs(fields.iter().map(|field| (field.name, field.value.as_str())))
         .finish();
     let to_view = |entry: AuditRow| EntryView {
-        at: say.format_time(entry.at_ms, &TimeZone::UTC),
-        capacity: say.texts().word("audit-capacity", entry.capacity),
+        at: localizer.format_time(entry.at_ms, &TimeZone::UTC),
+        capacity: localizer.texts().word("audit-capacity", entry.capacity),
         entry,
     };
-    visit.render(&AuditLogPage {
-        frame: visit.layout(NavItem::Organize),
+    page_context.render(&AuditLogPage {
+        frame: page_context.layout(NavItem::Organize),
         is_platform,
         here: if is_platform { "/operator/audit" } else { "/organizer/audit" },
         fields: fields.into(),
@@ -117,13 +117,13 @@ pub(super) async fn show_audit_log(
 
 /// Downloads all matching entries.
 pub(super) async fn export_audit_log(
-    visit: PageContext,
+    page_context: PageContext,
     uri: Uri,
     Query(params): Query<AuditParams>,
 ) -> Result<Response, Problem> {
-    let (log, filter) = (selected_log(&visit), params.to_filter()?);
+    let (log, filter) = (selected_log(&page_context), params.to_filter()?);
     let query = AuditQuery { log, filter, before: None, limit: EXPORT_BATCH_SIZE };
-    let batches = stream::try_unfold(Some((visit.context(), query)), next_batch);
+    let batches = stream::try_unfold(Some((page_context.context(), query)), next_batch);
     Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
 }
 

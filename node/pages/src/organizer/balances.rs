@@ -63,34 +63,34 @@ pub(super) struct BalancesQuery {
 
 /// Shows the open balances of a venue, or of one of its performances.
 pub(super) async fn show_balances(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     Query(query): Query<BalancesQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let say = &desk.say;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let localizer = &organizer.localizer;
     let (trail, lead) = if let Some(performance) = query.performance {
         // An event's organizer need not own the venue.
-        let details = desk.load_performance(performance)?;
+        let details = organizer.load_performance(performance)?;
         if details.venue.id != id {
             return Err(Problem::not_found("performance"));
         }
-        let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+        let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
         (
-            Breadcrumb::performance_trail(say, &details, &when),
+            Breadcrumb::performance_trail(localizer, &details, &when),
             format!("{}, {}", details.event.facts.title, when.text),
         )
     } else {
-        let name = desk.load_venue(id)?.facts.name.clone();
+        let name = organizer.load_venue(id)?.facts.name.clone();
         (
             vec![
-                Breadcrumb::dashboard(say),
+                Breadcrumb::dashboard(localizer),
                 Breadcrumb::new(format!("/organizer/venues/{id}"), name.clone()),
             ],
             name,
         )
     };
-    let context = desk.visit.context();
+    let context = organizer.page_context.context();
     let read = move || {
         let list = |list, after| list_balances(&context, id, list, after, PAGE_SIZE);
         Ok::<_, Problem>(match query.performance {
@@ -107,12 +107,12 @@ pub(super) async fn show_balances(
         query.performance.map_or_else(String::new, |performance| format!("&performance={performance}"));
     let next_balances = last_open.map(|last| format!("{here}?after={last}{filter}"));
     let next_returns = last_returned.map(|last| format!("{here}?returns_after={last}#returns"));
-    let returns = return_rows(&desk, &returned).await;
-    desk.visit.render(&BalancesPage {
-        frame: desk.visit.layout(NavItem::Organize),
+    let returns = return_rows(&organizer, &returned).await;
+    organizer.page_context.render(&BalancesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail,
         lead,
-        balances: balance_rows(&desk, &open),
+        balances: balance_rows(&organizer, &open),
         next_balances,
         has_returns: query.performance.is_none(),
         returns,
@@ -126,12 +126,13 @@ pub(super) fn balances_path(venue: VenueId) -> String {
 
 /// Returns the id and name of each of the caller's own venues that has an open balance. Omits a venue whose
 /// home node does not respond in time.
-pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(VenueId, String)> {
-    let (replica, owner) = (&desk.visit.app.replica, desk.grant.organization.owner());
+pub(super) async fn venues_with_open_balances(organizer: &OrganizerContext) -> Vec<(VenueId, String)> {
+    let (replica, owner) = (&organizer.page_context.app.replica, organizer.grant.organization.owner());
     let venues: Vec<(VenueId, String)> = {
         let catalog = replica.catalog_cache().read();
-        let own =
-            catalog.venues_all().filter(|venue| venue.stamp.owner == owner && desk.can_access_venue(venue));
+        let own = catalog
+            .venues_all()
+            .filter(|venue| venue.stamp.owner == owner && organizer.can_access_venue(venue));
         own.take(NOTICE_VENUES_MAX).map(|venue| (venue.id, venue.facts.name.clone())).collect()
     };
     let checks = venues.into_iter().map(|(id, name)| async move {
@@ -147,45 +148,51 @@ pub(super) async fn venues_with_open_balances(desk: &OrganizerContext) -> Vec<(V
     join_all(checks).await.into_iter().flatten().collect()
 }
 
-fn balance_rows(desk: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, OpenBalance)> {
+fn balance_rows(organizer: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, OpenBalance)> {
     let mut rows = Vec::new();
     for order in orders {
         // Orders of another organizer's event at this venue stay private.
-        let Ok(details) = desk.load_performance(order.performance) else { continue };
-        for balance in open_balances(desk, order) {
-            rows.push((OrderLabel::new(desk, order, &details, balance.since_ms), balance));
+        let Ok(details) = organizer.load_performance(order.performance) else { continue };
+        for balance in open_balances(organizer, order) {
+            rows.push((OrderLabel::new(organizer, order, &details, balance.since_ms), balance));
         }
     }
     rows
 }
 
-async fn return_rows(desk: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, String)> {
+async fn return_rows(organizer: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, String)> {
     let accounts: Vec<AccountId> = orders.iter().flat_map(|order| acting_accounts(order, &[])).collect();
-    let names = load_account_names(&desk.visit, accounts.into_iter()).await;
+    let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
     let mut rows = Vec::new();
     for order in orders {
-        let Ok(details) = desk.load_performance(order.performance) else { continue };
-        let history =
-            OrderHistory { say: &desk.say, order, seats: &[], attendance: &[], calls: &[], names: &names };
+        let Ok(details) = organizer.load_performance(order.performance) else { continue };
+        let history = OrderHistory {
+            localizer: &organizer.localizer,
+            order,
+            seats: &[],
+            attendance: &[],
+            calls: &[],
+            names: &names,
+        };
         for (at_ms, remark) in order.remarks() {
             let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.deed else { continue };
-            let text = describe_used_return(&desk.say, tickets, are_seats_freed);
+            let text = describe_used_return(&organizer.localizer, tickets, are_seats_freed);
             let text = format!("{text} {}", history.remark_details(remark));
-            rows.push((OrderLabel::new(desk, order, &details, at_ms), text));
+            rows.push((OrderLabel::new(organizer, order, &details, at_ms), text));
         }
     }
     rows
 }
 
 impl OrderLabel {
-    fn new(desk: &OrganizerContext, order: &Order, details: &PerformanceDetails, at_ms: u64) -> Self {
-        let when = desk.say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    fn new(organizer: &OrganizerContext, order: &Order, details: &PerformanceDetails, at_ms: u64) -> Self {
+        let when = organizer.localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
         Self {
-            href: desk.order_path(order.id),
+            href: organizer.order_path(order.id),
             number: BookingNumber::from(order.id).to_string(),
             buyer: order.buyer.name.clone(),
             performance: format!("{}, {}", details.event.facts.title, when.text),
-            at: desk.say.format_time(at_ms, &details.zone),
+            at: organizer.localizer.format_time(at_ms, &details.zone),
         }
     }
 }

@@ -22,11 +22,14 @@ struct BoxOfficePage {
 }
 
 /// Shows the box office of one of the organizer's venues.
-pub(super) async fn show_box_office(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let venue = desk.load_venue(id)?;
-    desk.visit.render(&BoxOfficePage {
-        frame: desk.visit.layout(NavItem::Organize),
+pub(super) async fn show_box_office(
+    page_context: PageContext,
+    Id(id): Id<VenueId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
+    organizer.page_context.render(&BoxOfficePage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         office: OfficeId::for_venue(id.partition()),
         venue_id: id,
         venue: venue.facts.name.clone(),

@@ -106,34 +106,35 @@ impl Change {
     /// Describes the effect on a performance, without changing it.
     pub(super) async fn plan(
         &self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         details: &PerformanceDetails,
     ) -> Result<Plan, NotChanged> {
-        let (say, app, performance) = (&desk.say, &desk.visit.app, &details.performance);
-        check_upcoming(say, details)?;
+        let (localizer, app, performance) =
+            (&organizer.localizer, &organizer.page_context.app, &details.performance);
+        check_upcoming(localizer, details)?;
         let (mut seats, mut revenue) = (String::new(), RevenueTotals::default());
         let lines = match self {
-            Self::Terms(terms) => terms.to_offer(say, details)?.1,
+            Self::Terms(terms) => terms.to_offer(localizer, details)?.1,
             Self::Rules(copy) => {
                 seats = copy.source_version();
-                copy.to_offer(say, details)?.1
+                copy.to_offer(localizer, details)?.1
             }
             Self::Kills(copy) => {
-                let (wanted, found) = copy.read_target(desk, performance).await?;
+                let (wanted, found) = copy.read_target(organizer, performance).await?;
                 seats = digest_seats(wanted) + &digest_seats(&found.free);
                 let map = app.selling.seat_map(performance)?;
                 let count = found.free.len() as u64;
                 let names = name_seats(&map, &found.free);
-                let line = say.texts().count_with("bulk-kills-seats", count, "seats", names);
+                let line = localizer.texts().count_with("bulk-kills-seats", count, "seats", names);
                 if count == 0 { Vec::new() } else { vec![line] }
             }
             Self::Cancel { .. } => {
                 revenue = app.selling.uncached_revenue(performance.id).await?;
-                vec![describe_refunds(say, &revenue, Some(performance.sale.currency))]
+                vec![describe_refunds(localizer, &revenue, Some(performance.sale.currency))]
             }
         };
         if lines.is_empty() {
-            return Err(NotChanged::Skipped(say.t("bulk-skip-same")));
+            return Err(NotChanged::Skipped(localizer.t("bulk-skip-same")));
         }
         let reviewed = Reviewed { id: performance.id, version: performance.stamp.version, seats };
         Ok(Plan { reviewed, lines, revenue })
@@ -143,13 +144,13 @@ impl Change {
     /// without a further change.
     pub(super) async fn apply(
         &self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         details: &PerformanceDetails,
         reviewed: &Reviewed,
         key: Option<RequestKey>,
     ) -> Result<(), NotChanged> {
-        let (say, current) = (&desk.say, details.performance.stamp.version);
-        let changed = || NotChanged::Skipped(say.t("bulk-skip-changed"));
+        let (localizer, current) = (&organizer.localizer, details.performance.stamp.version);
+        let changed = || NotChanged::Skipped(localizer.t("bulk-skip-changed"));
         if current < reviewed.version {
             // This node's catalog lags behind the preview. An offer built from it would undo a later edit.
             return Err(changed());
@@ -157,26 +158,26 @@ impl Change {
         // A newer version may be the result of this very form. The command is then sent without checks: the
         // catalog either repeats its first response or rejects the old version.
         if current == reviewed.version {
-            check_upcoming(say, details)?;
+            check_upcoming(localizer, details)?;
         }
         let (performance, version) = (reviewed.id, Some(reviewed.version));
         let action = match self {
             Self::Terms(terms) => {
-                let (offer, _lines) = terms.to_offer(say, details)?;
+                let (offer, _lines) = terms.to_offer(localizer, details)?;
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Rules(copy) => {
                 if copy.source_version() != reviewed.seats {
                     return Err(changed());
                 }
-                let (offer, _lines) = copy.to_offer(say, details)?;
+                let (offer, _lines) = copy.to_offer(localizer, details)?;
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Cancel { reason } => {
                 Action::CancelPerformance { performance, version, reason: reason.clone() }
             }
             Self::Kills(copy) => {
-                let (wanted, found) = copy.read_target(desk, &details.performance).await?;
+                let (wanted, found) = copy.read_target(organizer, &details.performance).await?;
                 let free_digest = reviewed.seats.strip_prefix(&digest_seats(wanted)).ok_or_else(changed)?;
                 if found.free.is_empty() {
                     return Ok(());
@@ -184,12 +185,12 @@ impl Change {
                 if current != reviewed.version || free_digest != digest_seats(&found.free) {
                     return Err(changed());
                 }
-                let context = desk.visit.context();
+                let context = organizer.page_context.context();
                 let kill = kill_seats(&context, key, performance, found.free, copy.reason.clone());
                 return kill.await.map_err(NotChanged::Failed);
             }
         };
-        match Box::pin(desk.writer.write(key, action)).await.map_err(Problem::from) {
+        match Box::pin(organizer.writer.write(key, action)).await.map_err(Problem::from) {
             Ok(_outcome) => Ok(()),
             Err(problem) if problem.code() == kinds::PRECONDITION_FAILED.code => Err(changed()),
             Err(problem) => Err(NotChanged::Failed(problem)),
@@ -198,25 +199,28 @@ impl Change {
 }
 
 /// Rejects a performance that is canceled or has started.
-pub(super) fn check_upcoming(say: &Localizer, details: &PerformanceDetails) -> Result<(), NotChanged> {
+pub(super) fn check_upcoming(localizer: &Localizer, details: &PerformanceDetails) -> Result<(), NotChanged> {
     if !is_still_scheduled(details) {
-        return Err(NotChanged::Skipped(say.t("bulk-skip-canceled")));
+        return Err(NotChanged::Skipped(localizer.t("bulk-skip-canceled")));
     }
-    if details.performance.schedule.starts_at_ms <= say.now_ms() {
-        return Err(NotChanged::Skipped(say.t("bulk-skip-past")));
+    if details.performance.schedule.starts_at_ms <= localizer.now_ms() {
+        return Err(NotChanged::Skipped(localizer.t("bulk-skip-past")));
     }
     Ok(())
 }
 
 /// Describes the orders and the amounts that a cancellation refunds.
 pub(super) fn describe_refunds(
-    say: &Localizer,
+    localizer: &Localizer,
     revenue: &RevenueTotals,
     currency: Option<Currency>,
 ) -> String {
-    let amount = format_amounts(say, revenue, currency, |sums| sums.at_stake);
-    let (orders, tickets) = (say.format_number(revenue.booked), say.format_number(revenue.tickets));
-    say.texts().with_all("bulk-refunds", &[("orders", orders), ("tickets", tickets), ("amount", amount)])
+    let amount = format_amounts(localizer, revenue, currency, |sums| sums.at_stake);
+    let (orders, tickets) =
+        (localizer.format_number(revenue.booked), localizer.format_number(revenue.tickets));
+    localizer
+        .texts()
+        .with_all("bulk-refunds", &[("orders", orders), ("tickets", tickets), ("amount", amount)])
 }
 
 /// Returns the price categories of the seat map version that a performance sells.
@@ -228,13 +232,17 @@ impl TermsChange {
     /// Returns the performance's offer with this change, and one line for each value that differs.
     fn to_offer(
         &self,
-        say: &Localizer,
+        localizer: &Localizer,
         details: &PerformanceDetails,
     ) -> Result<(PerformanceOffer, Vec<String>), NotChanged> {
         let (mut offer, mut lines) = (current_offer(details), Vec::new());
         let currency = offer.currency;
         if self.currency.is_some_and(|entered| entered != currency) {
-            return Err(NotChanged::Skipped(say.with("bulk-skip-currency", "currency", currency.code())));
+            return Err(NotChanged::Skipped(localizer.with(
+                "bulk-skip-currency",
+                "currency",
+                currency.code(),
+            )));
         }
         let mut describe = |label: String, before: String, after: String| {
             if before != after {
@@ -242,44 +250,48 @@ impl TermsChange {
             }
         };
         for price in &self.prices {
-            let concession = say.concession_label(&price.concession);
+            let concession = localizer.concession_label(&price.concession);
             let category = price_categories(details).iter().find(|known| known.key == price.category);
             let Some(category) = category else {
-                return Err(NotChanged::Skipped(say.with("bulk-skip-category", "name", &price.category)));
+                return Err(NotChanged::Skipped(localizer.with(
+                    "bulk-skip-category",
+                    "name",
+                    &price.category,
+                )));
             };
             if !offer.concessions.contains(&price.concession) {
-                return Err(NotChanged::Skipped(say.with("bulk-skip-concession", "name", &concession)));
+                return Err(NotChanged::Skipped(localizer.with("bulk-skip-concession", "name", &concession)));
             }
             let is_same =
                 |old: &OfferedPrice| old.category == price.category && old.concession == price.concession;
             let before = match offer.prices.iter().position(is_same) {
                 Some(index) => {
                     let amount = std::mem::replace(&mut offer.prices[index].amount, price.amount);
-                    say.format_money(amount, currency)
+                    localizer.format_money(amount, currency)
                 }
                 None => {
                     offer.prices.push(price.clone());
-                    say.t("bulk-not-sold")
+                    localizer.t("bulk-not-sold")
                 }
             };
             describe(
                 format!("{}, {concession}", category.name),
                 before,
-                say.format_money(price.amount, currency),
+                localizer.format_money(price.amount, currency),
             );
         }
         if let Some(hours) = self.refund_hours {
             let before = offer.refund.until_ms_before as f64 / HOUR_MS as f64;
-            describe(say.t("org-refund-hours"), before.to_string(), hours.to_string());
+            describe(localizer.t("org-refund-hours"), before.to_string(), hours.to_string());
             offer.refund.until_ms_before = u64::from(hours) * HOUR_MS;
         }
         if let Some(fee) = self.fee_percent {
             let before = f64::from(10_000_u16.saturating_sub(offer.refund.share_basis_points)) / 100.0;
-            describe(say.t("org-fee"), before.to_string(), fee.to_string());
+            describe(localizer.t("org-fee"), before.to_string(), fee.to_string());
             offer.refund.share_basis_points = (100 - fee) * 100;
         }
         if let Some(limit) = self.ticket_limit {
-            describe(say.t("org-ticket-limit"), offer.ticket_limit.to_string(), limit.to_string());
+            describe(localizer.t("org-ticket-limit"), offer.ticket_limit.to_string(), limit.to_string());
             offer.ticket_limit = limit;
         }
         Ok((offer, lines))
@@ -350,19 +362,23 @@ impl KillCopy {
     /// Returns the copied seats in a performance and their state. Skips it unless each is free or killed.
     async fn read_target(
         &self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         performance: &Performance,
     ) -> Result<(&[SeatIndex], SeatKills), NotChanged> {
-        let (say, app) = (&desk.say, &desk.visit.app);
+        let (localizer, app) = (&organizer.localizer, &organizer.page_context.app);
         let Some(Some(wanted)) = self.seats.get(&(performance.hall, performance.seat_map_version)) else {
-            return Err(NotChanged::Skipped(say.t("bulk-skip-hall")));
+            return Err(NotChanged::Skipped(localizer.t("bulk-skip-hall")));
         };
         let found = read_kills(app, performance.id, Some(wanted.clone())).await?;
         let usable: BTreeSet<SeatIndex> = found.free.iter().chain(&found.killed).copied().collect();
         let taken: Vec<SeatIndex> = wanted.iter().copied().filter(|seat| !usable.contains(seat)).collect();
         if !taken.is_empty() {
             let map = app.selling.seat_map(performance)?;
-            return Err(NotChanged::Skipped(say.with("bulk-skip-taken", "seats", &name_seats(&map, &taken))));
+            return Err(NotChanged::Skipped(localizer.with(
+                "bulk-skip-taken",
+                "seats",
+                &name_seats(&map, &taken),
+            )));
         }
         Ok((wanted.as_slice(), found))
     }

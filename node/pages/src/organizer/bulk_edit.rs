@@ -71,7 +71,7 @@ struct Selection {
 
 impl Selection {
     /// Returns `None` if there are no performances, or too many.
-    fn load(desk: &OrganizerContext, event: EventId, fields: &FormValues) -> Option<Self> {
+    fn load(organizer: &OrganizerContext, event: EventId, fields: &FormValues) -> Option<Self> {
         let ids: BTreeSet<PerformanceId> =
             fields.get_all(SELECTED).iter().filter_map(|id| id.parse().ok()).collect();
         if ids.is_empty() || ids.len() > PERFORMANCES_MAX {
@@ -79,7 +79,7 @@ impl Selection {
         }
         let (mut editable, mut unavailable) = (Vec::new(), Vec::new());
         for id in ids {
-            match desk.load_performance(id) {
+            match organizer.load_performance(id) {
                 Ok(details) if details.event.id == event => editable.push(details),
                 Ok(_) | Err(_) => unavailable.push(id),
             }
@@ -88,12 +88,12 @@ impl Selection {
         Some(Self { editable, unavailable })
     }
 
-    fn unavailable_rows(&self, say: &Localizer) -> Vec<OutcomeRow> {
+    fn unavailable_rows(&self, localizer: &Localizer) -> Vec<OutcomeRow> {
         let row = |id: &PerformanceId| OutcomeRow {
             id: *id,
             name: id.to_string(),
-            status: skipped_badge(say),
-            lines: vec![say.t("bulk-skip-unavailable")],
+            status: skipped_badge(localizer),
+            lines: vec![localizer.t("bulk-skip-unavailable")],
         };
         self.unavailable.iter().map(row).collect()
     }
@@ -101,71 +101,75 @@ impl Selection {
 
 /// Shows the form for the performances and the kind of change that were chosen on the event's page.
 pub(super) async fn show_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
     let mut fields = FormValues::from_query(&uri);
-    let mut page = BulkEditPage::new(&desk, &event, &fields);
+    let mut page = BulkEditPage::new(&organizer, &event, &fields);
     if fields.contains("upcoming") {
-        let upcoming = upcoming_ids(&desk, id, &fields.get("from"), fields.get("venue").parse().ok());
+        let upcoming = upcoming_ids(&organizer, id, &fields.get("from"), fields.get("venue").parse().ok());
         if upcoming.len() > PERFORMANCES_MAX {
-            page.warning = Some(desk.say.with("bulk-first-only", "most", &PERFORMANCES_MAX.to_string()));
+            page.warning =
+                Some(organizer.localizer.with("bulk-first-only", "most", &PERFORMANCES_MAX.to_string()));
         }
         fields.remove_matching(|name| name == SELECTED);
         upcoming.iter().take(PERFORMANCES_MAX).for_each(|id| fields.push(SELECTED, id.to_string()));
     }
-    let Some(selection) = Selection::load(&desk, id, &fields) else { return page.reject_selection(&desk) };
+    let Some(selection) = Selection::load(&organizer, id, &fields) else {
+        return page.reject_selection(&organizer);
+    };
     fields.remove_matching(|name| ![SELECTED, "change", "source", "rule"].contains(&name));
     if ChangeKind::from_fields(&fields) == ChangeKind::Prices {
-        bulk_form::add_price_grid(&desk.say, &selection.editable, &mut fields);
+        bulk_form::add_price_grid(&organizer.localizer, &selection.editable, &mut fields);
     }
-    page.add_form(&desk, id, &selection, &FormState::from_fields(fields));
-    desk.visit.render(&page)
+    page.add_form(&organizer, id, &selection, &FormState::from_fields(fields));
+    organizer.page_context.render(&page)
 }
 
 /// Previews the change, applies it (button `confirm`), or returns to the form (button `edit`).
 pub(super) async fn submit_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
     let mut filled = FormState::from_submission(&posted);
-    let mut page = BulkEditPage::new(&desk, &event, &filled.fields);
-    let Some(selection) = Selection::load(&desk, id, &filled.fields) else {
-        return page.reject_selection(&desk);
+    let mut page = BulkEditPage::new(&organizer, &event, &filled.fields);
+    let Some(selection) = Selection::load(&organizer, id, &filled.fields) else {
+        return page.reject_selection(&organizer);
     };
     if filled.fields.contains("edit") {
-        page.add_form(&desk, id, &selection, &filled);
-        return desk.visit.render(&page);
+        page.add_form(&organizer, id, &selection, &filled);
+        return organizer.page_context.render(&page);
     }
-    let Some(change) = bulk_form::parse_change(&desk, &selection.editable, &mut filled).await? else {
-        page.add_form(&desk, id, &selection, &filled);
-        return desk.show_rejected_form(&filled, &page);
+    let Some(change) = bulk_form::parse_change(&organizer, &selection.editable, &mut filled).await? else {
+        page.add_form(&organizer, id, &selection, &filled);
+        return organizer.show_rejected_form(&filled, &page);
     };
     if filled.fields.contains("confirm") {
-        page.apply(&desk, &selection, &change, &filled.fields, posted.content_idempotency_key()).await;
+        page.apply(&organizer, &selection, &change, &filled.fields, posted.content_idempotency_key()).await;
     } else {
-        page.preview(&desk, &selection, &change, &filled.fields).await;
+        page.preview(&organizer, &selection, &change, &filled.fields).await;
     }
-    page.rows.extend(selection.unavailable_rows(&desk.say));
-    desk.visit.render(&page)
+    page.rows.extend(selection.unavailable_rows(&organizer.localizer));
+    organizer.page_context.render(&page)
 }
 
 /// Returns the performances that start after now and on or after `day`, up to one more than the maximum.
 /// With a `venue`, it returns only those that take place there.
 fn upcoming_ids(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     day: &str,
     venue: Option<VenueId>,
 ) -> Vec<PerformanceId> {
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let from_ms = parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(desk.say.now_ms());
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let from_ms =
+        parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(organizer.localizer.now_ms());
     let is_at_venue = |found: VenueId| venue.is_none_or(|venue| venue == found);
     catalog
         .upcoming_for_event(event, from_ms)
@@ -177,65 +181,68 @@ fn upcoming_ids(
 
 /// Lists the performances to copy from: the selected ones, then other upcoming ones and the `chosen` one.
 fn source_options(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     selection: &Selection,
     chosen: Option<PerformanceId>,
 ) -> Vec<FieldOption> {
-    let upcoming = upcoming_ids(desk, event, "", None)
+    let upcoming = upcoming_ids(organizer, event, "", None)
         .into_iter()
         .chain(chosen)
-        .filter_map(|id| desk.load_performance(id).ok());
+        .filter_map(|id| organizer.load_performance(id).ok());
     let mut seen = BTreeSet::new();
     let all = selection.editable.iter().cloned().chain(upcoming);
     all.filter(|details| seen.insert(details.performance.id))
         .map(|details| {
-            FieldOption::new(details.performance.id.to_string(), performance_name(&desk.say, &details))
+            FieldOption::new(
+                details.performance.id.to_string(),
+                performance_name(&organizer.localizer, &details),
+            )
         })
         .collect()
 }
 
-fn performance_name(say: &Localizer, details: &PerformanceDetails) -> String {
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+fn performance_name(localizer: &Localizer, details: &PerformanceDetails) -> String {
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     format!("{} · {}, {}", when.text, details.venue.facts.name, details.hall.name)
 }
 
-fn skipped_badge(say: &Localizer) -> Badge {
-    Badge { key: "skipped", name: say.t("bulk-skipped"), kind: "warn" }
+fn skipped_badge(localizer: &Localizer) -> Badge {
+    Badge { key: "skipped", name: localizer.t("bulk-skipped"), kind: "warn" }
 }
 
 impl OutcomeRow {
-    fn new(say: &Localizer, details: &PerformanceDetails, status: Badge, lines: Vec<String>) -> Self {
-        Self { id: details.performance.id, name: performance_name(say, details), status, lines }
+    fn new(localizer: &Localizer, details: &PerformanceDetails, status: Badge, lines: Vec<String>) -> Self {
+        Self { id: details.performance.id, name: performance_name(localizer, details), status, lines }
     }
 
-    fn not_changed(say: &Localizer, details: &PerformanceDetails, reason: NotChanged) -> Self {
+    fn not_changed(localizer: &Localizer, details: &PerformanceDetails, reason: NotChanged) -> Self {
         match reason {
-            NotChanged::Skipped(line) => Self::new(say, details, skipped_badge(say), vec![line]),
+            NotChanged::Skipped(line) => Self::new(localizer, details, skipped_badge(localizer), vec![line]),
             NotChanged::Failed(problem) => {
-                let text = ProblemView::new(&problem).translate(say.texts());
+                let text = ProblemView::new(&problem).translate(localizer.texts());
                 let status = if problem.status().is_server_error() {
-                    Badge { key: "unknown", name: say.t("bulk-unknown"), kind: "bad" }
+                    Badge { key: "unknown", name: localizer.t("bulk-unknown"), kind: "bad" }
                 } else {
-                    Badge { key: "failed", name: say.t("bulk-failed"), kind: "bad" }
+                    Badge { key: "failed", name: localizer.t("bulk-failed"), kind: "bad" }
                 };
-                Self::new(say, details, status, vec![text.title, text.words])
+                Self::new(localizer, details, status, vec![text.title, text.words])
             }
         }
     }
 }
 
 impl BulkEditPage {
-    fn new(desk: &OrganizerContext, event: &Event, fields: &FormValues) -> Self {
-        let (say, kind) = (&desk.say, ChangeKind::from_fields(fields));
+    fn new(organizer: &OrganizerContext, event: &Event, fields: &FormValues) -> Self {
+        let (localizer, kind) = (&organizer.localizer, ChangeKind::from_fields(fields));
         let event_href = format!("/organizer/events/{}", event.id);
         Self {
-            frame: desk.visit.layout(NavItem::Organize),
+            frame: organizer.page_context.layout(NavItem::Organize),
             trail: vec![
-                Breadcrumb::dashboard(say),
+                Breadcrumb::dashboard(localizer),
                 Breadcrumb::new(event_href.clone(), event.facts.title.clone()),
             ],
-            heading: kind.label(say),
+            heading: kind.label(localizer),
             problem: None,
             summary: event.facts.title.clone(),
             warning: None,
@@ -249,9 +256,10 @@ impl BulkEditPage {
         }
     }
 
-    fn reject_selection(mut self, desk: &OrganizerContext) -> Result<Response, Problem> {
-        self.warning = Some(desk.say.with("bulk-select-some", "most", &PERFORMANCES_MAX.to_string()));
-        desk.visit.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &self)
+    fn reject_selection(mut self, organizer: &OrganizerContext) -> Result<Response, Problem> {
+        self.warning =
+            Some(organizer.localizer.with("bulk-select-some", "most", &PERFORMANCES_MAX.to_string()));
+        organizer.page_context.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &self)
     }
 
     fn action(&self) -> String {
@@ -260,28 +268,29 @@ impl BulkEditPage {
 
     fn add_form(
         &mut self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         event: EventId,
         selection: &Selection,
         filled: &FormState,
     ) {
-        let say = &desk.say;
-        let sources = source_options(desk, event, selection, filled.fields.get("source").parse().ok());
-        let group = bulk_form::field_group(say, &selection.editable, sources, &filled.fields);
-        let mut form = FormView::new(say, self.action(), vec![group], filled);
+        let localizer = &organizer.localizer;
+        let sources = source_options(organizer, event, selection, filled.fields.get("source").parse().ok());
+        let group = bulk_form::field_group(localizer, &selection.editable, sources, &filled.fields);
+        let mut form = FormView::new(localizer, self.action(), vec![group], filled);
         for (name, value) in filled.fields.iter() {
             if [SELECTED, "change", "currency", "category", "concession"].contains(&name) {
                 form = form.with_hidden_field(name, value);
             }
         }
-        self.summary = say.count("bulk-selected", selection.editable.len() as u64);
-        self.form =
-            Some(form.with_submit_label(say.t("bulk-preview")).with_cancel_link(self.event_href.clone()));
+        self.summary = localizer.count("bulk-selected", selection.editable.len() as u64);
+        self.form = Some(
+            form.with_submit_label(localizer.t("bulk-preview")).with_cancel_link(self.event_href.clone()),
+        );
     }
 
     /// Builds a form that submits `fields` again, in the same order.
-    fn repeat_fields(&self, say: &Localizer, fields: &FormValues) -> FormView {
-        let mut form = FormView::new(say, self.action(), Vec::new(), &FormState::default());
+    fn repeat_fields(&self, localizer: &Localizer, fields: &FormValues) -> FormView {
+        let mut form = FormView::new(localizer, self.action(), Vec::new(), &FormState::default());
         for (name, value) in fields.iter().filter(|(name, _)| !["csrf", "request", "confirm"].contains(name))
         {
             form = form.with_hidden_field(name, value);
@@ -291,18 +300,18 @@ impl BulkEditPage {
 
     async fn preview(
         &mut self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         selection: &Selection,
         change: &Change,
         fields: &FormValues,
     ) {
-        let say = &desk.say;
+        let localizer = &organizer.localizer;
         let mut requests = Vec::new();
         for details in &selection.editable {
-            requests.push(change.plan(desk, details));
+            requests.push(change.plan(organizer, details));
         }
         let plans = join_all(requests).await;
-        let mut form = self.repeat_fields(say, fields);
+        let mut form = self.repeat_fields(localizer, fields);
         let (mut count, mut revenue, mut currency) = (0_u64, RevenueTotals::default(), None);
         for (details, plan) in selection.editable.iter().zip(plans) {
             self.rows.push(match plan {
@@ -311,16 +320,16 @@ impl BulkEditPage {
                     revenue.merge(&plan.revenue);
                     currency = Some(details.performance.sale.currency);
                     form = form.with_hidden_field("reviewed", plan.reviewed.to_token());
-                    let status = Badge { key: "planned", name: say.t("bulk-planned"), kind: "good" };
-                    OutcomeRow::new(say, details, status, plan.lines)
+                    let status = Badge { key: "planned", name: localizer.t("bulk-planned"), kind: "good" };
+                    OutcomeRow::new(localizer, details, status, plan.lines)
                 }
-                Err(reason) => OutcomeRow::not_changed(say, details, reason),
+                Err(reason) => OutcomeRow::not_changed(localizer, details, reason),
             });
         }
-        self.summary = say.count("bulk-will-change", count);
+        self.summary = localizer.count("bulk-will-change", count);
         if self.is_destructive && count > 0 {
-            self.refunds = Some(describe_refunds(say, &revenue, currency));
-            self.warning = Some(say.t("org-call-off-words"));
+            self.refunds = Some(describe_refunds(localizer, &revenue, currency));
+            self.warning = Some(localizer.t("org-call-off-words"));
         }
         self.is_preview = true;
         // Without a label, the template omits the confirm button.
@@ -330,13 +339,13 @@ impl BulkEditPage {
 
     async fn apply(
         &mut self,
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         selection: &Selection,
         change: &Change,
         fields: &FormValues,
         key: Option<RequestKey>,
     ) {
-        let say = &desk.say;
+        let localizer = &organizer.localizer;
         // A key depends on the token's position, which is the same in every repetition of the form.
         let mut tokens = BTreeMap::new();
         for (nth, token) in (0_u64..).zip(fields.get_all("reviewed")) {
@@ -349,26 +358,26 @@ impl BulkEditPage {
             let token = tokens.get(&details.performance.id);
             requests.push(async move {
                 match token {
-                    Some((reviewed, key)) => change.apply(desk, details, reviewed, *key).await,
-                    None => Err(NotChanged::Skipped(say.t("bulk-skip-preview"))),
+                    Some((reviewed, key)) => change.apply(organizer, details, reviewed, *key).await,
+                    None => Err(NotChanged::Skipped(localizer.t("bulk-skip-preview"))),
                 }
             });
         }
         let results = join_all(requests).await;
         self.summary =
-            say.count("bulk-changed", results.iter().filter(|result| result.is_ok()).count() as u64);
+            localizer.count("bulk-changed", results.iter().filter(|result| result.is_ok()).count() as u64);
         for (details, result) in selection.editable.iter().zip(results) {
             self.rows.push(match result {
                 Ok(()) => {
-                    let status = Badge { key: "done", name: say.t("bulk-done"), kind: "good" };
-                    OutcomeRow::new(say, details, status, Vec::new())
+                    let status = Badge { key: "done", name: localizer.t("bulk-done"), kind: "good" };
+                    OutcomeRow::new(localizer, details, status, Vec::new())
                 }
-                Err(reason) => OutcomeRow::not_changed(say, details, reason),
+                Err(reason) => OutcomeRow::not_changed(localizer, details, reason),
             });
         }
         if self.rows.iter().any(|row| row.status.key == "unknown") {
-            self.warning = Some(say.t("bulk-unknown-words"));
-            let retry = self.repeat_fields(say, fields).with_submit_label(say.t("bulk-retry"));
+            self.warning = Some(localizer.t("bulk-unknown-words"));
+            let retry = self.repeat_fields(localizer, fields).with_submit_label(localizer.t("bulk-retry"));
             self.confirmation = Some(FormView { request: fields.get("request"), ..retry });
         }
     }

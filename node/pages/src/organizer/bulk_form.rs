@@ -46,21 +46,25 @@ impl ChangeKind {
         }
     }
 
-    pub(super) fn label(self, say: &Localizer) -> String {
+    pub(super) fn label(self, localizer: &Localizer) -> String {
         match self {
-            Self::Prices => say.t("bulk-prices"),
-            Self::Policy => say.t("bulk-policy"),
-            Self::Rules => say.t("rules-bulk"),
-            Self::Kills => say.t("bulk-kills"),
-            Self::Cancel => say.t("bulk-cancel"),
+            Self::Prices => localizer.t("bulk-prices"),
+            Self::Policy => localizer.t("bulk-policy"),
+            Self::Rules => localizer.t("rules-bulk"),
+            Self::Kills => localizer.t("bulk-kills"),
+            Self::Cancel => localizer.t("bulk-cancel"),
         }
     }
 }
 
 /// Stores the currency, rows and columns of the price table in the form, from the first performance that can
 /// be changed. The entered prices then keep their meaning if that performance is edited.
-pub(super) fn add_price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &mut FormValues) {
-    let upcoming = selected.iter().find(|details| check_upcoming(say, details).is_ok());
+pub(super) fn add_price_grid(
+    localizer: &Localizer,
+    selected: &[PerformanceDetails],
+    fields: &mut FormValues,
+) {
+    let upcoming = selected.iter().find(|details| check_upcoming(localizer, details).is_ok());
     let Some(model) = upcoming.or(selected.first()) else { return };
     fields.push("currency", model.performance.sale.currency.code());
     for category in price_categories(model) {
@@ -75,9 +79,9 @@ fn grid_side(fields: &FormValues, name: &str) -> Vec<String> {
     fields.get_all(name).into_iter().take(GRID_SIDE_MAX).collect()
 }
 
-fn price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &FormValues) -> PriceGrid {
+fn price_grid(localizer: &Localizer, selected: &[PerformanceDetails], fields: &FormValues) -> PriceGrid {
     let columns: Vec<String> =
-        grid_side(fields, "concession").iter().map(|key| say.concession_label(key)).collect();
+        grid_side(fields, "concession").iter().map(|key| localizer.concession_label(key)).collect();
     let mut rows = Vec::new();
     for (row, key) in grid_side(fields, "category").into_iter().enumerate() {
         let known = selected.iter().flat_map(price_categories).find(|known| known.key == key);
@@ -101,41 +105,45 @@ fn price_grid(say: &Localizer, selected: &[PerformanceDetails], fields: &FormVal
 
 /// Builds the visible fields. `sources` are the performances whose kills or rules can be copied.
 pub(super) fn field_group(
-    say: &Localizer,
+    localizer: &Localizer,
     selected: &[PerformanceDetails],
     sources: Vec<FieldOption>,
     fields: &FormValues,
 ) -> FieldGroup {
-    let reason =
-        Field::text("reason", say.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width().required();
+    let reason = Field::text("reason", localizer.t("org-reason"))
+        .with_max_chars(REASON_CHARS_MAX)
+        .full_width()
+        .required();
     let (hint, fields) = match ChangeKind::from_fields(fields) {
         ChangeKind::Prices => {
-            let label = format!("{} ({})", say.t("org-prices"), fields.get("currency"));
-            let grid = Some(price_grid(say, selected, fields));
+            let label = format!("{} ({})", localizer.t("org-prices"), fields.get("currency"));
+            let grid = Some(price_grid(localizer, selected, fields));
             let prices = Field { grid, ..Field::with_kind("prices", "prices", label) };
-            (say.t("org-note-prices"), vec![prices.with_hint(say.t("bulk-blank-hint"))])
+            (localizer.t("org-note-prices"), vec![prices.with_hint(localizer.t("bulk-blank-hint"))])
         }
         ChangeKind::Policy => (
-            format!("{} {}", say.t("bulk-blank-hint"), say.t("org-note-refunds")),
+            format!("{} {}", localizer.t("bulk-blank-hint"), localizer.t("org-note-refunds")),
             vec![
-                Field::number("refund_hours", say.t("org-refund-hours"))
-                    .with_hint(say.t("org-refund-hours-hint")),
-                Field::number("fee_percent", say.t("org-fee")).with_hint(say.t("org-fee-hint")),
-                Field::number("ticket_limit", say.t("org-ticket-limit"))
-                    .with_hint(say.t("org-ticket-limit-hint")),
+                Field::number("refund_hours", localizer.t("org-refund-hours"))
+                    .with_hint(localizer.t("org-refund-hours-hint")),
+                Field::number("fee_percent", localizer.t("org-fee")).with_hint(localizer.t("org-fee-hint")),
+                Field::number("ticket_limit", localizer.t("org-ticket-limit"))
+                    .with_hint(localizer.t("org-ticket-limit-hint")),
             ],
         ),
         ChangeKind::Rules => {
-            let source = Field::select("source", say.t("rules-copy-source"), sources).full_width().required();
-            (say.t("rules-bulk-hint"), vec![source, copied_rules_field(say)])
+            let source =
+                Field::select("source", localizer.t("rules-copy-source"), sources).full_width().required();
+            (localizer.t("rules-bulk-hint"), vec![source, copied_rules_field(localizer)])
         }
         ChangeKind::Kills => {
-            let source = Field::select("source", say.t("bulk-source"), sources).full_width().required();
-            (say.t("bulk-kills-hint"), vec![source, reason])
+            let source = Field::select("source", localizer.t("bulk-source"), sources).full_width().required();
+            (localizer.t("bulk-kills-hint"), vec![source, reason])
         }
-        ChangeKind::Cancel => {
-            (say.t("org-call-off-words"), vec![reason.with_hint(say.t("org-call-off-reason-hint"))])
-        }
+        ChangeKind::Cancel => (
+            localizer.t("org-call-off-words"),
+            vec![reason.with_hint(localizer.t("org-call-off-reason-hint"))],
+        ),
     };
     FieldGroup::new(String::new(), fields).with_hint(hint)
 }
@@ -145,21 +153,21 @@ pub(super) fn field_group(
 /// # Errors
 /// Fails if the performance to copy kills or rules from cannot be accessed or read.
 pub(super) async fn parse_change(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
     filled: &mut FormState,
 ) -> Result<Option<Change>, Problem> {
     let change = match ChangeKind::from_fields(&filled.fields) {
-        ChangeKind::Prices => Some(Change::Terms(parse_prices(desk, filled))),
-        ChangeKind::Policy => Some(Change::Terms(parse_policy(&desk.say, filled))),
-        ChangeKind::Rules => parse_rules(desk, filled)?.map(Change::Rules),
-        ChangeKind::Kills => parse_kills(desk, selected, filled).await?.map(Change::Kills),
+        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, filled))),
+        ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, filled))),
+        ChangeKind::Rules => parse_rules(organizer, filled)?.map(Change::Rules),
+        ChangeKind::Kills => parse_kills(organizer, selected, filled).await?.map(Change::Kills),
         ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(filled) }),
     };
     Ok(change.filter(|_change| filled.faulty.is_empty()))
 }
 
-fn parse_prices(desk: &OrganizerContext, filled: &mut FormState) -> TermsChange {
+fn parse_prices(organizer: &OrganizerContext, filled: &mut FormState) -> TermsChange {
     let FormState { fields, faulty, .. } = filled;
     let currency: Option<Currency> = fields.get("currency").parse().ok();
     let (categories, concessions) = (grid_side(fields, "category"), grid_side(fields, "concession"));
@@ -175,7 +183,8 @@ fn parse_prices(desk: &OrganizerContext, filled: &mut FormState) -> TermsChange 
         let (Some((category, concession)), Some(currency)) = (keys, currency) else { continue };
         match parse_amount(text.trim(), currency) {
             Ok(amount) => {
-                let payable = desk.visit.app.replica.context().check_price(amount, currency.code());
+                let payable =
+                    organizer.page_context.app.replica.context().check_price(amount, currency.code());
                 faults.ok_or_record(&format!("/{name}"), payable);
                 prices.push(OfferedPrice {
                     category: category.clone(),
@@ -193,7 +202,7 @@ fn parse_prices(desk: &OrganizerContext, filled: &mut FormState) -> TermsChange 
     TermsChange { currency, prices, ..TermsChange::default() }
 }
 
-fn parse_policy(say: &Localizer, filled: &mut FormState) -> TermsChange {
+fn parse_policy(localizer: &Localizer, filled: &mut FormState) -> TermsChange {
     let FormState { fields, faulty, .. } = filled;
     let refund_hours = fields.parse_number::<u32>("refund_hours", faulty);
     let fee_percent = fields.parse_number::<u16>("fee_percent", faulty);
@@ -205,19 +214,19 @@ fn parse_policy(say: &Localizer, filled: &mut FormState) -> TermsChange {
         faulty.add("fee_percent", "must be between 0 and 100");
     }
     if refund_hours.is_none() && fee_percent.is_none() && ticket_limit.is_none() && faulty.is_empty() {
-        faulty.add("refund_hours", say.t("bulk-fault-blank"));
+        faulty.add("refund_hours", localizer.t("bulk-fault-blank"));
     }
     TermsChange { refund_hours, fee_percent, ticket_limit, ..TermsChange::default() }
 }
 
-fn parse_rules(desk: &OrganizerContext, filled: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
+fn parse_rules(organizer: &OrganizerContext, filled: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
     let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
         filled.faulty.add("source", "must not be empty");
         return Ok(None);
     };
-    let copy = RulesCopy::new(desk.load_performance(id)?, &filled.fields.get_all("rule"));
+    let copy = RulesCopy::new(organizer.load_performance(id)?, &filled.fields.get_all("rule"));
     if copy.is_none() {
-        filled.faulty.add("rule", desk.say.t("rules-fault-none-chosen"));
+        filled.faulty.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
     }
     Ok(copy)
 }
@@ -233,20 +242,20 @@ fn parse_reason(filled: &mut FormState) -> String {
 }
 
 async fn parse_kills(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
     filled: &mut FormState,
 ) -> Result<Option<KillCopy>, Problem> {
-    let (app, reason) = (&desk.visit.app, parse_reason(filled));
+    let (app, reason) = (&organizer.page_context.app, parse_reason(filled));
     let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
         filled.faulty.add("source", "must not be empty");
         return Ok(None);
     };
-    let source = desk.load_performance(id)?;
+    let source = organizer.load_performance(id)?;
     let killed = read_kills(app, id, None).await?.killed;
     if killed.is_empty() || killed.len() > COPIED_SEATS_MAX {
-        let most = desk.say.format_number(COPIED_SEATS_MAX as u64);
-        filled.faulty.add("source", desk.say.with("bulk-fault-source", "most", &most));
+        let most = organizer.localizer.format_number(COPIED_SEATS_MAX as u64);
+        filled.faulty.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
         return Ok(None);
     }
     Ok(Some(KillCopy::new(app, &source.performance, &killed, selected, reason)?))

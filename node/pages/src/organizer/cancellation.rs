@@ -38,16 +38,16 @@ struct CancelPerformancePage {
 
 /// Shows the affected orders, tickets and amounts.
 pub(super) async fn preview_cancellation(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
     if !is_still_scheduled(&showing) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
     let filled = FormState::from_fields(version_field(&showing));
-    desk.visit.render(&build_page(&desk, &showing, &filled).await?)
+    organizer.page_context.render(&build_page(&organizer, &showing, &filled).await?)
 }
 
 fn version_field(showing: &PerformanceDetails) -> FormValues {
@@ -62,66 +62,66 @@ pub(super) fn is_still_scheduled(showing: &PerformanceDetails) -> bool {
 
 /// Cancels the performance.
 pub(super) async fn cancel_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let (version, reason) = (filled.version(), filled.fields.get("reason"));
     let action = Action::CancelPerformance { performance: id, version, reason };
     // Do not check the status first, so that a repeated submission gets the original response.
-    let showing = desk.load_performance(id)?;
-    match desk.submit_action(&posted, &mut filled, Some(action), first_pointer_segment).await? {
+    let showing = organizer.load_performance(id)?;
+    match organizer.submit_action(&posted, &mut filled, Some(action), first_pointer_segment).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=cancelled"))),
         None if !is_still_scheduled(&showing) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
         None => {
             filled.refresh_after_conflict(version_field(&showing));
-            desk.show_rejected_form(&filled, &build_page(&desk, &showing, &filled).await?)
+            organizer.show_rejected_form(&filled, &build_page(&organizer, &showing, &filled).await?)
         }
     }
 }
 
 async fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     filled: &FormState,
 ) -> Result<CancelPerformancePage, Problem> {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let performance = &showing.performance;
     let event = &showing.event;
-    let takings = desk.visit.app.selling.uncached_revenue(performance.id).await?;
-    let counts = desk
-        .visit
+    let takings = organizer.page_context.app.selling.uncached_revenue(performance.id).await?;
+    let counts = organizer
+        .page_context
         .app
         .selling
         .ledger_performance(performance.id)?
         .map(|sold| SeatStatusCounts::from_performance(&sold));
     let held = counts.map_or(0, |counts| counts.held);
     let here = format!("/organizer/performances/{}", performance.id);
-    let when = say.format_time(performance.schedule.starts_at_ms, &showing.zone);
-    let reason = Field::with_kind("textarea", "reason", say.t("org-reason"))
-        .with_hint(say.t("org-call-off-reason-hint"))
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))
+        .with_hint(localizer.t("org-call-off-reason-hint"))
         .with_max_chars(REASON_CHARS_MAX)
         .full_width()
         .required();
     let groups = vec![FieldGroup::new(String::new(), vec![reason])];
-    let form = FormView::new(say, format!("{here}/cancellation"), groups, filled);
+    let form = FormView::new(localizer, format!("{here}/cancellation"), groups, filled);
     Ok(CancelPerformancePage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, showing, &when),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, showing, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
         orders_href: format!("{here}/orders"),
         problem: filled.problem_view(),
-        orders: say.format_number(takings.booked),
-        tickets: say.format_number(takings.tickets),
-        money: format_amounts(say, &takings, Some(performance.sale.currency), |sums| sums.at_stake),
-        waiting: say.format_number(takings.waiting),
-        held: say.format_number(held.into()),
+        orders: localizer.format_number(takings.booked),
+        tickets: localizer.format_number(takings.tickets),
+        money: format_amounts(localizer, &takings, Some(performance.sale.currency), |sums| sums.at_stake),
+        waiting: localizer.format_number(takings.waiting),
+        held: localizer.format_number(held.into()),
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
             .with_hidden_field("version", filled.fields.get("version"))
-            .with_submit_label(say.t("org-call-off"))
+            .with_submit_label(localizer.t("org-call-off"))
             .with_cancel_link(here),
     })
 }

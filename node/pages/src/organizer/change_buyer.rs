@@ -47,65 +47,79 @@ struct BuyerChangeReview {
 }
 
 /// Shows the form for changing the buyer.
-pub(super) async fn show_buyer_form(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
+pub(super) async fn show_buyer_form(
+    page_context: PageContext,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
     let buyer = &stored.order.buyer;
     let filled =
         FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
-    desk.visit.render(&build_page(&desk, &stored, &details, &filled, None))
+    organizer.page_context.render(&build_page(&organizer, &stored, &details, &filled, None))
 }
 
 /// Shows the review step, or applies the change once it is confirmed.
 pub(super) async fn submit_buyer_change(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
-    if desk.visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
-        return Ok(redirect_to(&desk.order_path(id)));
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
+    if organizer
+        .page_context
+        .app
+        .selling
+        .recorded_outcome(id.partition(), posted.idempotency_key())
+        .await?
+        .is_some()
+    {
+        return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
     let mut edit = BuyerEdit::default();
     (edit.name, edit.email) = (Some(filled.fields.get("name")), Some(filled.fields.get("email")));
     (edit.leaves_account, edit.reason) = (filled.fields.contains("leaves"), filled.fields.get("reason"));
-    let read = edit.validate(&desk.visit.app, &stored.order);
+    let read = edit.validate(&organizer.page_context.app, &stored.order);
     let Some((buyer, _reason)) = filled.record_result(read, first_pointer_segment)? else {
-        return desk.show_rejected_form(&filled, &build_page(&desk, &stored, &details, &filled, None));
+        return organizer
+            .show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None));
     };
     // If the order changed after the review, show the review again.
     let seen = filled.fields.get("seen");
     if seen.parse() != Ok(stored.order.changed_at_index) {
-        let page = build_page(&desk, &stored, &details, &filled, Some(&buyer));
+        let page = build_page(&organizer, &stored, &details, &filled, Some(&buyer));
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
-        return desk.visit.render_with_status(status, &page);
+        return organizer.page_context.render_with_status(status, &page);
     }
     let (key, secret) = (posted.idempotency_key(), posted.derive_token());
-    let done = use_cases::change_buyer(&desk.visit.context(), key, secret, id, &edit).await;
+    let done = use_cases::change_buyer(&organizer.page_context.context(), key, secret, id, &edit).await;
     match filled.record_result(done, first_pointer_segment)? {
-        Some(()) => Ok(redirect_to(&desk.order_path(id))),
-        None => desk.show_rejected_form(&filled, &build_page(&desk, &stored, &details, &filled, None)),
+        Some(()) => Ok(redirect_to(&organizer.order_path(id))),
+        None => {
+            organizer.show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None))
+        }
     }
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     stored: &OrderWithReceipt,
     details: &PerformanceDetails,
     filled: &FormState,
     review: Option<&Buyer>,
 ) -> ChangeBuyerPage {
-    let (order, say, fields) = (&stored.order, &desk.say, &filled.fields);
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let back = desk.order_path(order.id);
-    let mut trail = desk.order_breadcrumbs(details, &when);
-    trail.push(Breadcrumb::new(back.clone(), say.t("org-order")));
+    let (order, localizer, fields) = (&stored.order, &organizer.localizer, &filled.fields);
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let back = organizer.order_path(order.id);
+    let mut trail = organizer.order_breadcrumbs(details, &when);
+    trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
     let names = ["name", "email", "reason"];
-    let faults = names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, say)?)));
+    let faults =
+        names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, localizer)?)));
     ChangeBuyerPage {
-        frame: desk.order_page_layout(),
+        frame: organizer.order_page_layout(),
         trail,
         action: format!("{back}/buyer"),
         back,

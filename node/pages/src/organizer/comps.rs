@@ -33,48 +33,56 @@ struct CompsPage {
 
 /// Shows the form for issuing complimentary tickets.
 pub(super) async fn show_comp_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
-    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
     let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
-    desk.visit.render(&build_page(&desk, &details, &hall, &filled))
+    organizer.page_context.render(&build_page(&organizer, &details, &hall, &filled))
 }
 
 /// Books the tickets and redirects to their order.
 pub(super) async fn submit_comps(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
-    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
     let mut filled = FormState::from_submission(&posted);
-    if let Some(body) = parse_selection(&desk, &hall, &mut filled) {
+    if let Some(body) = parse_selection(&organizer, &hall, &mut filled) {
         let issued = async {
-            let selection = exchanges::parse_selection(&desk.visit.app, id, &body.to_string())?;
+            let selection = exchanges::parse_selection(&organizer.page_context.app, id, &body.to_string())?;
             let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
             let (key, secret) = (posted.idempotency_key(), posted.derive_token());
             let recipient = Contact::new(Some(email), Some(name));
-            use_cases::issue_comps(&desk.visit.context(), key, secret, id, selection, recipient, &reason)
-                .await
+            use_cases::issue_comps(
+                &organizer.page_context.context(),
+                key,
+                secret,
+                id,
+                selection,
+                recipient,
+                &reason,
+            )
+            .await
         };
         let field_of = |pointer: &str| match first_pointer_segment(pointer).as_str() {
             "best_available" | "areas" => "quantity".to_owned(),
             other => other.to_owned(),
         };
         if let Some(order) = filled.record_result(issued.await, field_of)? {
-            return Ok(redirect_to(&desk.order_path(order)));
+            return Ok(redirect_to(&organizer.order_path(order)));
         }
     }
-    desk.show_rejected_form(&filled, &build_page(&desk, &details, &hall, &filled))
+    organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &hall, &filled))
 }
 
 /// Returns the chosen seats as the API's JSON, or `None` after recording an error.
-fn parse_selection(desk: &OrganizerContext, hall: &HallMap, filled: &mut FormState) -> Option<Value> {
+fn parse_selection(organizer: &OrganizerContext, hall: &HallMap, filled: &mut FormState) -> Option<Value> {
     let FormState { fields, faulty, .. } = filled;
     let (place, row, numbers) = (fields.get("place"), fields.get("row"), fields.get("seats"));
     let section = place.strip_prefix("section:");
@@ -99,7 +107,10 @@ fn parse_selection(desk: &OrganizerContext, hall: &HallMap, filled: &mut FormSta
     for number in numbers.split(',').map(str::trim).take(MAX_NAMED_SEATS + 1) {
         let mut found = in_row.iter().filter(|(_index, seat)| seat.number.eq_ignore_ascii_case(number));
         let (Some((index, _seat)), None) = (found.next(), found.next()) else {
-            faulty.add("seats", desk.say.with("comps-unknown-seat", "seat", &format!("{row} {number}")));
+            faulty.add(
+                "seats",
+                organizer.localizer.with("comps-unknown-seat", "seat", &format!("{row} {number}")),
+            );
             return None;
         };
         ids.push(hall.id_prefix().seat_id(*index).to_string());
@@ -108,13 +119,13 @@ fn parse_selection(desk: &OrganizerContext, hall: &HallMap, filled: &mut FormSta
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     details: &PerformanceDetails,
     hall: &HallMap,
     filled: &FormState,
 ) -> CompsPage {
-    let say = &desk.say;
-    let mut places = vec![FieldOption::new("", say.t("comps-any-section"))];
+    let localizer = &organizer.localizer;
+    let mut places = vec![FieldOption::new("", localizer.t("comps-any-section"))];
     places.extend(
         hall.map
             .sections
@@ -122,37 +133,38 @@ fn build_page(
             .map(|section| FieldOption::new(format!("section:{}", section.name), &section.name)),
     );
     places.extend((0..).zip(&hall.map.areas).map(|(index, area)| {
-        let label = say.with("comps-area", "name", &area.name);
+        let label = localizer.with("comps-area", "name", &area.name);
         FieldOption::new(format!("area:{}", hall.id_prefix().area_id(index)), label)
     }));
     let seats = vec![
-        Field::select("place", say.t("comps-place"), places),
-        Field::number("quantity", say.t("comps-quantity")),
-        Field::text("row", say.t("comps-row")),
-        Field::text("seats", say.t("comps-seats")).with_hint(say.t("comps-seats-hint")),
+        Field::select("place", localizer.t("comps-place"), places),
+        Field::number("quantity", localizer.t("comps-quantity")),
+        Field::text("row", localizer.t("comps-row")),
+        Field::text("seats", localizer.t("comps-seats")).with_hint(localizer.t("comps-seats-hint")),
     ];
-    let reason = Field::text("reason", say.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
+    let reason =
+        Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
     let recipient = vec![
-        Field::text("name", say.t("name")),
-        Field::with_kind("email", "email", say.t("email")).required(),
-        reason.with_hint(say.t("comps-reason-hint")).required(),
+        Field::text("name", localizer.t("name")),
+        Field::with_kind("email", "email", localizer.t("email")).required(),
+        reason.with_hint(localizer.t("comps-reason-hint")).required(),
     ];
     let groups = vec![
-        FieldGroup::new(say.t("comps-tickets"), seats).with_hint(say.t("comps-tickets-hint")),
-        FieldGroup::new(say.t("comps-recipient"), recipient),
+        FieldGroup::new(localizer.t("comps-tickets"), seats).with_hint(localizer.t("comps-tickets-hint")),
+        FieldGroup::new(localizer.t("comps-recipient"), recipient),
     ];
     let form = FormView::new(
-        say,
+        localizer,
         format!("/organizer/performances/{}/comps", details.performance.id),
         groups,
         filled,
     );
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     CompsPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, details, &when),
-        heading: say.t("comps-title"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, details, &when),
+        heading: localizer.t("comps-title"),
         problem: filled.problem_view(),
-        form: form.with_submit_label(say.t("comps-issue")),
+        form: form.with_submit_label(localizer.t("comps-issue")),
     }
 }

@@ -26,14 +26,14 @@ impl CredentialSection {
         context: &OrganizationContext,
         member: Option<AccountId>,
     ) -> Result<Self, Problem> {
-        let (say, record) = (&context.desk.say, &context.record);
+        let (localizer, record) = (&context.organizer.localizer, &context.record);
         let (mut list, creators) = credentials::list(&context.caller, record.id).await?;
         list.items.retain(|credential| member.is_none_or(|member| credential.concerns(record, member)));
         list.items.sort_by_key(|credential| !credential.needs_review(record));
         let rows = list.items.iter().map(|credential| {
-            let mut details = vec![say.texts().word("credential-kind", credential.kind)];
+            let mut details = vec![localizer.texts().word("credential-kind", credential.kind)];
             details.extend(credential.venue.map(|venue| context.venue_name(venue)));
-            details.push(describe_creator(say, creators.get(credential.creator).as_ref()));
+            details.push(describe_creator(localizer, creators.get(credential.creator).as_ref()));
             CredentialRow {
                 name: credential.name.clone(),
                 details: details.join(" · "),
@@ -45,12 +45,12 @@ impl CredentialSection {
     }
 }
 
-pub(super) fn describe_creator(say: &Localizer, creator: Option<&CredentialCreator>) -> String {
+pub(super) fn describe_creator(localizer: &Localizer, creator: Option<&CredentialCreator>) -> String {
     match creator {
         Some(creator) => {
-            say.with("credentials-created-by", "name", creator.name.as_ref().unwrap_or(&creator.id))
+            localizer.with("credentials-created-by", "name", creator.name.as_ref().unwrap_or(&creator.id))
         }
-        None => say.t("credentials-creator-unknown"),
+        None => localizer.t("credentials-creator-unknown"),
     }
 }
 

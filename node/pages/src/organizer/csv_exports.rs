@@ -138,12 +138,12 @@ struct ExportedOrder {
 
 /// Exports the performances of an event.
 pub(super) async fn export_performances(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.load_event(id)?;
-    let app = desk.visit.app;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer.load_event(id)?;
+    let app = organizer.page_context.app;
     let dates: Vec<_> = app.replica.catalog_cache().read().performances_of(id).cloned().collect();
     let write = move |dates: Vec<Arc<Performance>>| {
         Ok(csv_table::format_rows(&app.replica.catalog_cache().read(), &dates))
@@ -160,26 +160,33 @@ pub(super) async fn export_performances(
 
 /// Exports the tickets of an event, grouped by performance.
 pub(super) async fn export_event_tickets(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     uri: Uri,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.load_event(id)?;
-    stream_orders(&desk.visit.app, RevenueScope::Event(id), query.per, Format::from_uri(&uri)).await
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer.load_event(id)?;
+    stream_orders(&organizer.page_context.app, RevenueScope::Event(id), query.per, Format::from_uri(&uri))
+        .await
 }
 
 /// Exports the tickets of a performance.
 pub(super) async fn export_performance_tickets(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.load_performance(id)?;
-    stream_orders(&desk.visit.app, RevenueScope::Performance(id), query.per, Format::from_uri(&uri)).await
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer.load_performance(id)?;
+    stream_orders(
+        &organizer.page_context.app,
+        RevenueScope::Performance(id),
+        query.per,
+        Format::from_uri(&uri),
+    )
+    .await
 }
 
 async fn stream_orders(

@@ -107,56 +107,62 @@ impl CustomerQuery {
         matches!(self.consent.as_str(), "yes" | "no").then_some(self.consent == "yes")
     }
 
-    async fn run(&self, desk: &OrganizerContext) -> CustomerList {
+    async fn run(&self, organizer: &OrganizerContext) -> CustomerList {
         let search = truncate_search(&self.q);
-        Box::pin(desk.visit.app.selling.customers(&desk.grant, &search, self.consent_filter())).await
+        Box::pin(organizer.page_context.app.selling.customers(
+            &organizer.grant,
+            &search,
+            self.consent_filter(),
+        ))
+        .await
     }
 }
 
 /// Lists the organization's customers.
 pub(super) async fn list_customers(
-    visit: PageContext,
+    page_context: PageContext,
     Query(query): Query<CustomerQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let after = page.decode_cursor()?;
-    let list = query.run(&desk).await;
+    let list = query.run(&organizer).await;
     let (customers, next) = list.page(after, PAGE_SIZE);
     let mut encoded = form_urlencoded::Serializer::new(String::new());
     let page = CustomersPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&desk.say)],
-        heading: desk.say.t("customers-title"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
+        heading: organizer.localizer.t("customers-title"),
         consent: query.consent_filter(),
         query: encoded.append_pair("q", &query.q).append_pair("consent", &query.consent).finish(),
         words: query.q,
-        count: desk.say.count("customers-count", list.customers.len() as u64),
-        rows: customers.iter().map(|customer| CustomerRow::new(&desk, customer)).collect(),
+        count: organizer.localizer.count("customers-count", list.customers.len() as u64),
+        rows: customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect(),
         next: next.and_then(encode_cursor),
         is_partial: list.is_partial,
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Exports the list. The file's name shows whether it is incomplete.
 pub(super) async fn export_customers(
-    visit: PageContext,
+    page_context: PageContext,
     uri: Uri,
     Query(query): Query<CustomerQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let list = query.run(&desk).await;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let list = query.run(&organizer).await;
     let name = if list.is_partial { "customers-incomplete" } else { "customers" };
-    let rows = list.customers.into_iter().map(|customer| export_row(&desk.say, customer)).collect();
+    let rows =
+        list.customers.into_iter().map(|customer| export_row(&organizer.localizer, customer)).collect();
     Ok(Spreadsheet { name, columns: COLUMNS }.respond(Format::from_uri(&uri), rows))
 }
 
 /// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
-fn export_row(say: &Localizer, customer: Customer) -> Row {
+fn export_row(localizer: &Localizer, customer: Customer) -> Row {
     let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, TimeZone::UTC));
     let first = customer.net_spend.first().copied();
-    let others = format_spend(say, &customer, 1);
+    let others = format_spend(localizer, &customer, 1);
     let consent = if customer.has_consent() { "yes" } else { "no" };
     vec![
         Cell::Text(customer.email),
@@ -173,57 +179,66 @@ fn export_row(say: &Localizer, customer: Customer) -> Row {
 }
 
 /// Shows the history of an order's buyer.
-pub(super) async fn show_customer(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (proved, showing) = desk.load_order(id)?;
-    let (app, order) = (&desk.visit.app, &proved.order);
+pub(super) async fn show_customer(
+    page_context: PageContext,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (proved, showing) = organizer.load_order(id)?;
+    let (app, order) = (&organizer.page_context.app, &proved.order);
     if order.buyer.email.is_empty() {
         return Err(Problem::not_found("order"));
     }
     // The order's organization may not be the one that the caller has selected.
-    let grant = app.authorize(desk.visit.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
+    let grant =
+        app.authorize(organizer.page_context.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
     let history = Box::pin(app.selling.customer_history(&grant, &order.buyer.email)).await;
     let customer = &history.customer;
     let can_withdraw = customer.has_consent()
         && grant.has(Permission::EditOrders)
         && app.replica.group().level() >= levels::ORGANIZATIONS;
-    let list = Breadcrumb::new("/organizer/customers", desk.say.t("customers-title"));
+    let list = Breadcrumb::new("/organizer/customers", organizer.localizer.t("customers-title"));
     let page = CustomerPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&desk.say), list],
-        customer: CustomerRow::new(&desk, customer),
-        consent_at: customer.marketing.map(|choice| desk.say.format_time(choice.at_ms, &showing.zone)),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer), list],
+        customer: CustomerRow::new(&organizer, customer),
+        consent_at: customer
+            .marketing
+            .map(|choice| organizer.localizer.format_time(choice.at_ms, &showing.zone)),
         withdraw_href: can_withdraw.then(|| format!("/organizer/orders/{id}/consent-withdrawal")),
-        purchases: history.orders.iter().map(|order| PurchaseRow::new(&desk, &history, order)).collect(),
+        purchases: history.orders.iter().map(|order| PurchaseRow::new(&organizer, &history, order)).collect(),
         is_partial: history.is_partial,
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Withdraws the marketing consent of an order's buyer, at their request.
 pub(super) async fn withdraw_consent(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::withdraw_consent(&visit.context(), id, ActingAs::Seller).await?;
+    use_cases::withdraw_consent(&page_context.context(), id, ActingAs::Seller).await?;
     Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
 }
 
 /// Formats the net spend in each currency but the first `skip`.
-fn format_spend(say: &Localizer, customer: &Customer, skip: usize) -> String {
-    let amounts =
-        customer.net_spend.iter().skip(skip).map(|(currency, amount)| say.format_money(*amount, *currency));
+fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> String {
+    let amounts = customer
+        .net_spend
+        .iter()
+        .skip(skip)
+        .map(|(currency, amount)| localizer.format_money(*amount, *currency));
     amounts.collect::<Vec<_>>().join(" + ")
 }
 
 impl CustomerRow {
-    fn new(desk: &OrganizerContext, customer: &Customer) -> Self {
-        let say = &desk.say;
+    fn new(organizer: &OrganizerContext, customer: &Customer) -> Self {
+        let localizer = &organizer.localizer;
         let (key, name, kind) = match customer.marketing.map(|choice| choice.is_granted) {
-            Some(true) => ("granted", say.t("consent-granted"), "good"),
-            Some(false) => ("withdrawn", say.t("consent-withdrawn"), "warn"),
-            None => ("none", say.t("consent-none"), ""),
+            Some(true) => ("granted", localizer.t("consent-granted"), "good"),
+            Some(false) => ("withdrawn", localizer.t("consent-withdrawn"), "warn"),
+            None => ("none", localizer.t("consent-none"), ""),
         };
         let last = customer.last_purchase;
         Self {
@@ -232,14 +247,14 @@ impl CustomerRow {
                 .unwrap_or_default(),
             name: if customer.name.is_empty() { customer.email.clone() } else { customer.name.clone() },
             email: customer.email.clone(),
-            orders: say.format_number(customer.orders.into()),
-            tickets: say.format_number(customer.tickets.into()),
-            spend: format_spend(say, customer, 0),
+            orders: localizer.format_number(customer.orders.into()),
+            tickets: localizer.format_number(customer.tickets.into()),
+            spend: format_spend(localizer, customer, 0),
             last_purchase: last.map(|(at_ms, _order)| {
-                let selling = &desk.visit.app.selling;
+                let selling = &organizer.page_context.app.selling;
                 let showing =
                     customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
-                say.format_time(at_ms, &showing.map_or(TimeZone::UTC, |showing| showing.zone))
+                localizer.format_time(at_ms, &showing.map_or(TimeZone::UTC, |showing| showing.zone))
             }),
             consent: Badge { key, name, kind },
         }
@@ -247,9 +262,9 @@ impl CustomerRow {
 }
 
 impl PurchaseRow {
-    fn new(desk: &OrganizerContext, history: &CustomerHistory, order: &Order) -> Self {
-        let say = &desk.say;
-        let showing = desk.visit.app.selling.performance_details_or_draft(order.performance);
+    fn new(organizer: &OrganizerContext, history: &CustomerHistory, order: &Order) -> Self {
+        let localizer = &organizer.localizer;
+        let showing = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
         let showing = showing.as_ref();
         let zone = showing.map_or(TimeZone::UTC, |showing| showing.zone.clone());
         let refunded: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
@@ -257,13 +272,14 @@ impl PurchaseRow {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
             title: showing.map(|showing| showing.event.facts.title.clone()).unwrap_or_default(),
-            when: showing.map(|showing| say.format_time(showing.performance.schedule.starts_at_ms, &zone)),
-            placed: say.format_time(order.placed_at_ms, &zone),
+            when: showing
+                .map(|showing| localizer.format_time(showing.performance.schedule.starts_at_ms, &zone)),
+            placed: localizer.format_time(order.placed_at_ms, &zone),
             tickets: order.valid_tickets().count(),
             attended: history.used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
-            total: say.format_money(order.total, order.currency),
-            refunded: say.format_money(refunded, order.currency),
-            status: order_badge(say, order),
+            total: localizer.format_money(order.total, order.currency),
+            refunded: localizer.format_money(refunded, order.currency),
+            status: order_badge(localizer, order),
         }
     }
 }

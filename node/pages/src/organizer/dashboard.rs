@@ -72,15 +72,15 @@ struct EventOverview {
 }
 
 /// Shows the dashboard.
-pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+pub(super) async fn show_dashboard(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
-    let (own, more) = list_own_events(&desk, skip);
-    let frame = desk.visit.layout(NavItem::Organize);
-    let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&desk);
-    let performances = today::own_performances(&desk);
-    let say = desk.say;
-    let selling = &desk.visit.app.selling;
+    let (own, more) = list_own_events(&organizer, skip);
+    let frame = organizer.page_context.layout(NavItem::Organize);
+    let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&organizer);
+    let performances = today::own_performances(&organizer);
+    let localizer = organizer.localizer;
+    let selling = &organizer.page_context.app.selling;
     let ids: Vec<PerformanceId> = own.iter().flat_map(|own| &own.next).map(|next| next.id).collect();
     let mut counts = selling.seat_counts(&ids)?.into_iter();
     let takings = own.iter().map(|own| async move {
@@ -92,32 +92,34 @@ pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Resu
     });
     let (takings, attention, today, sales) = tokio::join!(
         futures_util::future::join_all(takings),
-        Box::pin(attention::list_items(&desk, &frame)),
-        Box::pin(today::list_performances(&desk, &performances)),
-        Box::pin(today::sum_recent_sales(&desk, &performances)),
+        Box::pin(attention::list_items(&organizer, &frame)),
+        Box::pin(today::list_performances(&organizer, &performances)),
+        Box::pin(today::sum_recent_sales(&organizer, &performances)),
     );
     let mut cards = Vec::with_capacity(own.len());
     for (own, takings) in own.iter().zip(takings) {
         let currency = own.next.first().map(|next| next.sale.currency);
         let dates = own.next.iter().zip(counts.by_ref().take(own.next.len()));
-        let dates = dates.map(|(performance, counts)| performance_row(&desk, performance, counts));
+        let dates = dates.map(|(performance, counts)| performance_row(&organizer, performance, counts));
         cards.push(DashboardEventCard {
             href: format!("/organizer/events/{}", own.event.id),
             title: own.event.facts.title.clone(),
-            kind: say.event_kind_label(own.event.facts.kind),
+            kind: localizer.event_kind_label(own.event.facts.kind),
             is_draft: own.event.is_draft(),
             is_promoted: own.event.showcase.is_promoted,
             dates: dates.collect(),
-            dates_count: say.count("org-dates", own.count as u64),
+            dates_count: localizer.count("org-dates", own.count as u64),
             shows_sales: own.shows_sales,
-            revenue: takings.as_ref().map(|takings| format_amounts(&say, takings, currency, |sums| sums.net)),
-            tickets: takings.as_ref().map(|takings| say.count("org-tickets", takings.tickets)),
+            revenue: takings
+                .as_ref()
+                .map(|takings| format_amounts(&localizer, takings, currency, |sums| sums.net)),
+            tickets: takings.as_ref().map(|takings| localizer.count("org-tickets", takings.tickets)),
         });
     }
     let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
-    desk.visit.render(&DashboardPage {
+    organizer.page_context.render(&DashboardPage {
         frame,
-        sees_all: desk.is_operator(),
+        sees_all: organizer.is_operator(),
         attention,
         today: today?,
         sales,
@@ -129,10 +131,10 @@ pub(super) async fn show_dashboard(visit: PageContext, page: Pagination) -> Resu
 
 /// Returns a page of the organizer's events, and whether more follow. Events are ordered by next performance;
 /// past ones come last, newest first.
-fn list_own_events(desk: &OrganizerContext, skip: usize) -> (Vec<EventOverview>, bool) {
-    let now_ms = desk.say.now_ms();
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let own = catalog.events_and_drafts().filter(|event| desk.can_access(event.stamp.owner));
+fn list_own_events(organizer: &OrganizerContext, skip: usize) -> (Vec<EventOverview>, bool) {
+    let now_ms = organizer.localizer.now_ms();
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let own = catalog.events_and_drafts().filter(|event| organizer.can_access(event.stamp.owner));
     let mut own: Vec<_> = own
         .map(|event| {
             let next = catalog.next_performance(event.id, now_ms);
@@ -145,35 +147,36 @@ fn list_own_events(desk: &OrganizerContext, skip: usize) -> (Vec<EventOverview>,
         let scheduled = marquee_ledger::terms::PerformanceStatus::Scheduled;
         let next = catalog.upcoming_for_event(id, now_ms).filter(|next| {
             next.status == scheduled
-                && desk.grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
+                && organizer.grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
         });
         Some(EventOverview {
             event: Arc::clone(catalog.event_or_draft(id)?),
             next: next.take(PERFORMANCES_PER_EVENT).cloned().collect(),
             count: catalog.upcoming_for_event(id, now_ms).count(),
-            shows_sales: desk.grant.has(Permission::ViewSales)
-                && desk.grant.is_within_venue_limit(&catalog, Resource::Event(id)),
+            shows_sales: organizer.grant.has(Permission::ViewSales)
+                && organizer.grant.is_within_venue_limit(&catalog, Resource::Event(id)),
         })
     });
     (shown.collect(), more)
 }
 
 pub(super) fn performance_row(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     performance: &Performance,
     counts: Option<SeatStatusCounts>,
 ) -> UpcomingPerformanceRow {
-    let bar = desk.grant.has(Permission::ViewSales).then(|| OccupancyBar::new(&desk.say, counts));
+    let bar =
+        organizer.grant.has(Permission::ViewSales).then(|| OccupancyBar::new(&organizer.localizer, counts));
     // A performance's own page consists of sales figures.
     let subpage = if bar.is_some() { "" } else { "/orders" };
-    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let zone = catalog.time_zone(performance.venue);
     let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
     let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
     let place = if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") };
     UpcomingPerformanceRow {
         href: format!("/organizer/performances/{}{subpage}", performance.id),
-        when: desk.say.format_time(performance.schedule.starts_at_ms, &zone),
+        when: organizer.localizer.format_time(performance.schedule.starts_at_ms, &zone),
         place,
         bar,
     }

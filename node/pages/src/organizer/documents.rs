@@ -85,48 +85,55 @@ impl DocumentsQuery {
 
 /// Lists the documents by number.
 pub(super) async fn list_documents(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (app, organization) = (&desk.visit.app, desk.grant.organization);
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (app, organization) = (&organizer.page_context.app, organizer.grant.organization);
     let year = query.parse_year()?;
     let after = query.after.parse::<DocumentNumber>().ok();
-    let (documents, last) =
-        use_cases::venue_documents(&desk.visit.context(), id, organization, year, after, PAGE_SIZE).await?;
+    let (documents, last) = use_cases::venue_documents(
+        &organizer.page_context.context(),
+        id,
+        organization,
+        year,
+        after,
+        PAGE_SIZE,
+    )
+    .await?;
     let here = format!("/organizer/venues/{id}/documents");
     let year = year.map_or_else(String::new, |year| year.to_string());
     let next = last.map(|last| format!("{here}?year={year}&after={last}"));
     let rows = documents.iter().map(|document| DocumentRow {
-        link: DocumentLink::new(desk.visit.texts(), document),
-        order_href: desk.order_path(document.order),
+        link: DocumentLink::new(organizer.page_context.texts(), document),
+        order_href: organizer.order_path(document.order),
         booking_number: BookingNumber::from(document.order).to_string(),
         recipient: document.recipient.lines().next().unwrap_or_default().to_owned(),
     });
     let venue = app.replica.catalog_cache().read().venue(id).map(|venue| venue.facts.name.clone());
     let page = DocumentsPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&desk.say)],
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         venue: venue.unwrap_or_default(),
         here,
         year,
         rows: rows.collect(),
         next,
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Exports the documents as CSV or as a workbook.
 pub(super) async fn export_documents(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     uri: Uri,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (app, organization) = (&desk.visit.app, desk.grant.organization);
-    use_cases::authorize_document_list(&desk.visit.context(), id, organization).await?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (app, organization) = (&organizer.page_context.app, organizer.grant.organization);
+    use_cases::authorize_document_list(&organizer.page_context.context(), id, organization).await?;
     let (year, selling) = (query.parse_year()?, app.selling.clone());
     let batches = stream::try_unfold(None, move |after: Option<DocumentNumber>| {
         let selling = selling.clone();

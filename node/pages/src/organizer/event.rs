@@ -85,10 +85,10 @@ pub(super) struct PerformanceListQuery {
 }
 
 /// Finds upcoming performances that overlap another one in the same hall without being marked as sharing it.
-fn find_hall_conflicts(desk: &OrganizerContext, event: EventId) -> Option<(String, Vec<String>)> {
-    let say = &desk.say;
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let ahead = catalog.upcoming_for_event(event, say.now_ms()).take(CONFLICT_SCAN_LIMIT);
+fn find_hall_conflicts(organizer: &OrganizerContext, event: EventId) -> Option<(String, Vec<String>)> {
+    let localizer = &organizer.localizer;
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let ahead = catalog.upcoming_for_event(event, localizer.now_ms()).take(CONFLICT_SCAN_LIMIT);
     let other = |shown: &std::sync::Arc<Performance>| {
         let (hall, schedule) = (catalog.hall(shown.hall)?, shown.schedule);
         let is_meant = schedule.shares_hall() || shown.status == PerformanceStatus::Cancelled;
@@ -98,38 +98,40 @@ fn find_hall_conflicts(desk: &OrganizerContext, event: EventId) -> Option<(Strin
         // An overlap is intended if either performance is marked as sharing the hall.
         let title =
             &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
-        Some(format!("{}: {title}", say.format_time(from_ms, &catalog.time_zone(shown.venue)).text))
+        Some(format!("{}: {title}", localizer.format_time(from_ms, &catalog.time_zone(shown.venue)).text))
     };
     let mut dates: Vec<String> = ahead.filter_map(other).collect();
     let count = dates.len();
     dates.truncate(CONFLICTS_SHOWN_MAX);
-    (count > 0).then(|| (say.count("org-hall-twice", count as u64), dates))
+    (count > 0).then(|| (localizer.count("org-hall-twice", count as u64), dates))
 }
 
 /// Shows an event with its performances.
 pub(super) async fn show_event(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(filter): Query<PerformanceListQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
-    let say = desk.say;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    let localizer = organizer.localizer;
     let shown = StatusFilter::from_query_value(&filter.show);
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
     let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
     let ((mut performances, more), fault, dates_count, has_hall) = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
-            Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(say.now_ms())), None),
-            Err(()) => (shown.default_start_ms(say.now_ms()), Some(say.t("org-filter-from-fault"))),
+            Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(localizer.now_ms())), None),
+            Err(()) => {
+                (shown.default_start_ms(localizer.now_ms()), Some(localizer.t("org-filter-from-fault")))
+            }
         };
-        let has_hall = catalog.halls().any(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
+        let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         (
             performance_table::select_performances(
                 &catalog,
-                &PerformanceSelector { event: id, shown, from_ms, after, now_ms: say.now_ms() },
+                &PerformanceSelector { event: id, shown, from_ms, after, now_ms: localizer.now_ms() },
                 most,
             ),
             fault,
@@ -139,22 +141,22 @@ pub(super) async fn show_event(
     };
     let last = performances.last().filter(|_last| more);
     let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
-    performances.retain(|shown| desk.grant.covers(event.stamp.owner, Some(shown.id.partition())));
-    let covers_event = desk.is_allowed(Permission::ViewOrders, Resource::Event(id));
-    let shows_sales = covers_event && desk.grant.has(Permission::ViewSales);
+    performances.retain(|shown| organizer.grant.covers(event.stamp.owner, Some(shown.id.partition())));
+    let covers_event = organizer.is_allowed(Permission::ViewOrders, Resource::Event(id));
+    let shows_sales = covers_event && organizer.grant.has(Permission::ViewSales);
     let rows = if filter.whole {
         Vec::new()
     } else {
-        performance_table::build_rows(&desk.visit.app, &say, &performances)?
+        performance_table::build_rows(&organizer.page_context.app, &localizer, &performances)?
     };
     let takings = if shows_sales {
-        desk.visit.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await
+        organizer.page_context.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await
     } else {
         None
     };
     let currency = performances.first().map(|performance| performance.sale.currency);
     let here = format!("/organizer/events/{id}");
-    let frame = desk.visit.layout(NavItem::Organize);
+    let frame = organizer.page_context.layout(NavItem::Organize);
     let address = |name: &str, value: &str| {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.append_pair("show", shown.query_value()).append_pair("from", &filter.from);
@@ -162,21 +164,23 @@ pub(super) async fn show_event(
     };
     let page = EventPage {
         frame: frame.clone(),
-        trail: vec![Breadcrumb::dashboard(&say)],
+        trail: vec![Breadcrumb::dashboard(&localizer)],
         public_href: preview_path(&event).unwrap_or_else(|| format!("/events/{id}")),
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
-        kind: say.event_kind_label(event.facts.kind),
+        kind: localizer.event_kind_label(event.facts.kind),
         takings: takings.map(|takings| RevenueView {
-            revenue: format_amounts(&say, &takings, currency, |sums| sums.net),
-            refunded: format_amounts(&say, &takings, currency, |sums| sums.refunded),
-            tickets: say.format_number(takings.tickets),
-            orders: say.format_number(takings.booked),
+            revenue: format_amounts(&localizer, &takings, currency, |sums| sums.net),
+            refunded: format_amounts(&localizer, &takings, currency, |sums| sums.refunded),
+            tickets: localizer.format_number(takings.tickets),
+            orders: localizer.format_number(takings.booked),
         }),
-        panel: PublicationPanel::new(&desk, &event),
-        dates_count: say.count("org-dates-all", dates_count as u64),
+        panel: PublicationPanel::new(&organizer, &event),
+        dates_count: localizer.count("org-dates-all", dates_count as u64),
         filter: FilterView {
-            shown: StatusFilter::ALL.map(|each| (each.query_value(), each.label(&say), each == shown)).into(),
+            shown: StatusFilter::ALL
+                .map(|each| (each.query_value(), each.label(&localizer), each == shown))
+                .into(),
             fault,
             from: filter.from.clone(),
         },
@@ -184,15 +188,15 @@ pub(super) async fn show_event(
         is_whole: filter.whole && !performances.is_empty(),
         next: next.map(|cursor| address("cursor", &cursor)),
         whole_href: address("whole", "true"),
-        made: filter.made.map(|made| say.count("org-performances-made", made)),
+        made: filter.made.map(|made| localizer.count("org-performances-made", made)),
         has_hall,
         covers_event,
         shows_sales,
-        twice: find_hall_conflicts(&desk, id),
+        twice: find_hall_conflicts(&organizer, id),
         here: here.clone(),
     };
     match page.is_whole {
-        true => performance_table::stream_all_rows(&desk.visit, &page, frame, performances),
-        false => desk.visit.render(&page),
+        true => performance_table::stream_all_rows(&organizer.page_context, &page, frame, performances),
+        false => organizer.page_context.render(&page),
     }
 }

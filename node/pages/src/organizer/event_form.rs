@@ -40,113 +40,123 @@ struct EventFormPage {
 }
 
 /// Shows the form for a new event.
-pub(super) async fn show_new_event(visit: PageContext) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+pub(super) async fn show_new_event(page_context: PageContext) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
     let filled = FormState::from_fields(FormValues::from_pairs([("kind", "concert")]));
-    desk.visit.render(&build_new_page(&desk, &filled))
+    organizer.page_context.render(&build_new_page(&organizer, &filled))
 }
 
 /// Creates an event, or a draft if the form was posted to the drafts route.
 pub(super) async fn create_event(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let key = filled.fields.get_non_empty("key");
-    let as_draft = desk.visit.is_under_path(routes::ORGANIZER_DRAFTS_POST.path);
-    let action = parse_event_form(&desk.say, &mut filled)
+    let as_draft = organizer.page_context.is_under_path(routes::ORGANIZER_DRAFTS_POST.path);
+    let action = parse_event_form(&organizer.localizer, &mut filled)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
-    match desk
+    match organizer
         .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::event)
         .await?
     {
         Some(id) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
-        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &filled)),
+        None => organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled)),
     }
 }
 
-fn build_new_page(desk: &OrganizerContext, filled: &FormState) -> EventFormPage {
-    let say = &desk.say;
-    let form = FormView::new(say, "/organizer/events/new".to_owned(), field_groups(say, true), filled);
+fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> EventFormPage {
+    let localizer = &organizer.localizer;
+    let form =
+        FormView::new(localizer, "/organizer/events/new".to_owned(), field_groups(localizer, true), filled);
     EventFormPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say)],
-        heading: say.t("org-event-new"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("org-event-new"),
         problem: filled.problem_view(),
-        form: form.with_submit_label(say.t("org-event-make")).with_cancel_link("/organizer"),
-        is_draft: desk.visit.is_under_path(routes::ORGANIZER_DRAFTS_POST.path),
+        form: form.with_submit_label(localizer.t("org-event-make")).with_cancel_link("/organizer"),
+        is_draft: organizer.page_context.is_under_path(routes::ORGANIZER_DRAFTS_POST.path),
         deletion: None,
     }
 }
 
 /// Shows the form for editing an event.
-pub(super) async fn show_edit_event(visit: PageContext, Id(id): Id<EventId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
-    desk.visit.render(&build_edit_page(
-        &desk,
+pub(super) async fn show_edit_event(
+    page_context: PageContext,
+    Id(id): Id<EventId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    organizer.page_context.render(&build_edit_page(
+        &organizer,
         &event,
-        &FormState::from_fields(event_to_fields(&desk.say, &event)),
+        &FormState::from_fields(event_to_fields(&organizer.localizer, &event)),
     ))
 }
 
 /// Updates an event.
 pub(super) async fn update_event(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
     let mut filled = FormState::from_submission(&posted);
     let version = filled.version();
-    let action = parse_event_form(&desk.say, &mut filled).map(|facts| Action::UpdateEvent {
+    let action = parse_event_form(&organizer.localizer, &mut filled).map(|facts| Action::UpdateEvent {
         event: id,
         version,
         facts,
     });
-    match desk.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
+    match organizer.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
         None => {
-            filled.refresh_after_conflict(event_to_fields(&desk.say, &event));
-            desk.show_rejected_form(&filled, &build_edit_page(&desk, &event, &filled))
+            filled.refresh_after_conflict(event_to_fields(&organizer.localizer, &event));
+            organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled))
         }
     }
 }
 
 /// Deletes an event and all its performances, provided they never had an order.
 pub(super) async fn delete_event(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
     let removed = async {
-        for performance in deletable_performances(&desk, id)?.chunks(500) {
+        for performance in deletable_performances(&organizer, id)?.chunks(500) {
             let actions = performance
                 .iter()
                 .map(|performance| Action::DeletePerformance { performance: *performance, version: None });
-            if let (_done, Some(problem)) = run_actions(&desk.writer, None, actions.collect()).await {
+            if let (_done, Some(problem)) = run_actions(&organizer.writer, None, actions.collect()).await {
                 return Err(problem);
             }
         }
-        desk.writer.write(posted.idempotency_key(), Action::DeleteEvent { event: id, version: None }).await?;
+        organizer
+            .writer
+            .write(posted.idempotency_key(), Action::DeleteEvent { event: id, version: None })
+            .await?;
         Ok::<(), Problem>(())
     };
-    let mut filled = FormState::from_fields(event_to_fields(&desk.say, &event));
+    let mut filled = FormState::from_fields(event_to_fields(&organizer.localizer, &event));
     match filled.record_result(removed.await, field_for_pointer)? {
         Some(()) => Ok(redirect_to("/organizer")),
-        None => desk.show_rejected_form(&filled, &build_edit_page(&desk, &event, &filled)),
+        None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled)),
     }
 }
 
 /// Returns the event's performances after checking that all can be deleted, so that a failure does not leave
 /// the event half deleted.
-fn deletable_performances(desk: &OrganizerContext, event: EventId) -> Result<Vec<PerformanceId>, Problem> {
+fn deletable_performances(
+    organizer: &OrganizerContext,
+    event: EventId,
+) -> Result<Vec<PerformanceId>, Problem> {
     let all: Vec<PerformanceId> = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         catalog.performances_of(event).map(|performance| performance.id).collect()
     };
     if all.len() > CASCADE_DELETE_MAX {
@@ -155,7 +165,7 @@ fn deletable_performances(desk: &OrganizerContext, event: EventId) -> Result<Vec
     for performance in &all {
         // If this node has no replica of the performance, the node that owns it checks for orders on
         // deletion.
-        let sold = desk.visit.app.selling.ledger_performance(*performance)?;
+        let sold = organizer.page_context.app.selling.ledger_performance(*performance)?;
         if sold.is_some_and(|sold| sold.has_orders) {
             return Err(Problem::new(kinds::HAS_ORDERS));
         }
@@ -163,80 +173,92 @@ fn deletable_performances(desk: &OrganizerContext, event: EventId) -> Result<Vec
     Ok(all)
 }
 
-fn build_edit_page(desk: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
-    let say = &desk.say;
+fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
+    let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
-    let dates = desk.visit.app.replica.catalog_cache().read().performances_of(event.id).count();
-    let form = FormView::new(say, format!("{here}/edit"), field_groups(say, false), filled);
+    let dates = organizer.page_context.app.replica.catalog_cache().read().performances_of(event.id).count();
+    let form = FormView::new(localizer, format!("{here}/edit"), field_groups(localizer, false), filled);
     EventFormPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here.clone(), event.facts.title.clone())],
-        heading: say.t("org-event-edit"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new(here.clone(), event.facts.title.clone()),
+        ],
+        heading: localizer.t("org-event-edit"),
         problem: filled.problem_view(),
         form: form.with_hidden_field("version", filled.fields.get("version")).with_cancel_link(here.clone()),
         is_draft: false,
-        deletion: Some((format!("{here}/deletion"), say.count("org-event-delete-words", dates as u64))),
+        deletion: Some((format!("{here}/deletion"), localizer.count("org-event-delete-words", dates as u64))),
     }
 }
 
-fn event_to_fields(say: &Localizer, event: &Event) -> FormValues {
-    let mut fields = form_json::document_to_fields(&field_groups(say, false), &EventForm::from_event(event));
+fn event_to_fields(localizer: &Localizer, event: &Event) -> FormValues {
+    let mut fields =
+        form_json::document_to_fields(&field_groups(localizer, false), &EventForm::from_event(event));
     fields.push("version", event.stamp.version.to_string());
     fields
 }
 
-fn field_groups(say: &Localizer, is_new: bool) -> Vec<FieldGroup> {
-    let kinds = EventKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), say.event_kind_label(*kind)));
+fn field_groups(localizer: &Localizer, is_new: bool) -> Vec<FieldGroup> {
+    let kinds =
+        EventKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), localizer.event_kind_label(*kind)));
     let about = vec![
-        Field::text("title", say.t("org-event-title")).required().full_width(),
-        Field::select("kind", say.t("org-kind"), kinds.collect()).required(),
-        Field::text("genres", say.t("org-genres"))
-            .with_hint(say.t("org-genres-hint"))
+        Field::text("title", localizer.t("org-event-title")).required().full_width(),
+        Field::select("kind", localizer.t("org-kind"), kinds.collect()).required(),
+        Field::text("genres", localizer.t("org-genres"))
+            .with_hint(localizer.t("org-genres-hint"))
             .with_json_kind(JsonValueKind::List),
-        Field::with_kind("textarea", "description", say.t("org-description"))
+        Field::with_kind("textarea", "description", localizer.t("org-description"))
             .with_max_chars(DESCRIPTION_CHARS_MAX)
             .full_width(),
-        Field { inputmode: "url", ..Field::text("trailer", say.t("org-trailer")) }
-            .with_hint(say.t("org-trailer-hint"))
+        Field { inputmode: "url", ..Field::text("trailer", localizer.t("org-trailer")) }
+            .with_hint(localizer.t("org-trailer-hint"))
             .with_max_chars(TRAILER_CHARS_MAX)
             .full_width(),
     ];
     let people = vec![
-        Field::with_kind("textarea", "performers", say.t("org-performers"))
-            .with_hint(say.t("org-performers-hint"))
+        Field::with_kind("textarea", "performers", localizer.t("org-performers"))
+            .with_hint(localizer.t("org-performers-hint"))
             .with_json_kind(JsonValueKind::Lines)
             .with_max_chars(20_000)
             .full_width(),
-        Field::text("host", say.t("org-host")).with_hint(say.t("org-host-hint")),
+        Field::text("host", localizer.t("org-host")).with_hint(localizer.t("org-host-hint")),
     ];
     let mut facts = vec![
-        Field::number("duration_min", say.t("org-duration")).with_hint(say.t("org-duration-hint")),
-        Field::text("language", say.t("org-language"))
-            .with_hint(say.t("org-language-hint"))
+        Field::number("duration_min", localizer.t("org-duration"))
+            .with_hint(localizer.t("org-duration-hint")),
+        Field::text("language", localizer.t("org-language"))
+            .with_hint(localizer.t("org-language-hint"))
             .with_max_chars(35),
-        Field::text("subtitle_languages", say.t("org-subtitles"))
-            .with_hint(say.t("org-subtitles-hint"))
+        Field::text("subtitle_languages", localizer.t("org-subtitles"))
+            .with_hint(localizer.t("org-subtitles-hint"))
             .with_json_kind(JsonValueKind::List),
-        Field::text("age_rating", say.t("org-age-rating")).with_hint(say.t("org-age-rating-hint")),
-        Field::number("reminder_hours", say.t("org-reminder")).with_hint(say.t("org-reminder-hint")),
+        Field::text("age_rating", localizer.t("org-age-rating"))
+            .with_hint(localizer.t("org-age-rating-hint")),
+        Field::number("reminder_hours", localizer.t("org-reminder"))
+            .with_hint(localizer.t("org-reminder-hint")),
         Field::select(
             "waitlist_offers",
-            say.t("org-waitlist"),
+            localizer.t("org-waitlist"),
             vec![
-                FieldOption::new("", say.t("org-waitlist-notify")),
-                FieldOption::new("true", say.t("org-waitlist-offers")),
+                FieldOption::new("", localizer.t("org-waitlist-notify")),
+                FieldOption::new("true", localizer.t("org-waitlist-offers")),
             ],
         )
-        .with_hint(say.t("org-waitlist-hint"))
+        .with_hint(localizer.t("org-waitlist-hint"))
         .with_json_kind(JsonValueKind::Flag),
     ];
     if is_new {
-        facts.push(Field::text("key", say.t("org-key")).with_hint(say.t("org-key-hint")).with_max_chars(200));
+        facts.push(
+            Field::text("key", localizer.t("org-key"))
+                .with_hint(localizer.t("org-key-hint"))
+                .with_max_chars(200),
+        );
     }
     vec![
-        FieldGroup::new(say.t("org-event-about"), about),
-        FieldGroup::new(say.t("org-event-people"), people),
-        FieldGroup::new(say.t("org-event-facts"), facts),
+        FieldGroup::new(localizer.t("org-event-about"), about),
+        FieldGroup::new(localizer.t("org-event-people"), people),
+        FieldGroup::new(localizer.t("org-event-facts"), facts),
     ]
 }
 
@@ -245,9 +267,9 @@ fn field_for_pointer(pointer: &str) -> String {
     first_pointer_segment(pointer.trim_start_matches("events/0/"))
 }
 
-fn parse_event_form(say: &Localizer, filled: &mut FormState) -> Option<EventDetails> {
+fn parse_event_form(localizer: &Localizer, filled: &mut FormState) -> Option<EventDetails> {
     let FormState { fields, faulty, .. } = filled;
-    let form: EventForm = form_json::fields_to_document(&field_groups(say, true), fields, faulty)?;
+    let form: EventForm = form_json::fields_to_document(&field_groups(localizer, true), fields, faulty)?;
     let mut faults = FieldFaults::default();
     let facts = form.validate(None, &mut faults);
     faulty.add_faults(faults, field_for_pointer);

@@ -38,93 +38,106 @@ pub(super) struct ReviewQuery {
 
 /// Shows the exchange form, the seat page, or the review of a hold.
 pub(super) async fn show_exchange(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     Query(query): Query<ReviewQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
-    use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
+    use_cases::authorize_order(
+        &organizer.page_context.context(),
+        id,
+        ActingAs::Seller,
+        EXCHANGE_PERMISSIONS,
+    )?;
     let Some(named) = query.hold else {
-        return flow(&desk, &stored.order).show(&ExchangeChoices::parse(&uri, &[]), None);
+        return flow(&organizer, &stored.order).show(&ExchangeChoices::parse(&uri, &[]), None);
     };
-    let Some((hold_id, hold)) = find_open_hold(&desk, id, &named)? else {
-        return Ok(redirect_to(&desk.order_path(id)));
+    let Some((hold_id, hold)) = find_open_hold(&organizer, id, &named)? else {
+        return Ok(redirect_to(&organizer.order_path(id)));
     };
     let path = format!("/checkout/{hold_id}?key={}", guest_tokens::encode(hold.secret));
     let page = ReviewPage {
-        frame: desk.order_page_layout(),
-        back: desk.order_path(id),
+        frame: organizer.order_page_layout(),
+        back: organizer.order_path(id),
         hold: hold_id,
-        review: ExchangeReview::new(&desk.visit, &hold, true)?.ok_or_else(Problem::hold_expired)?,
-        payment_link: (hold.amount_due() > 0).then(|| desk.visit.absolute_url(&path)),
-        until: desk.say.format_time(hold.expires_at_ms, &details.zone),
+        review: ExchangeReview::new(&organizer.page_context, &hold, true)?
+            .ok_or_else(Problem::hold_expired)?,
+        payment_link: (hold.amount_due() > 0).then(|| organizer.page_context.absolute_url(&path)),
+        until: organizer.localizer.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Holds new seats. If the form names a hold, completes the exchange or releases the hold instead.
 pub(super) async fn submit_exchange(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     storefront: StorefrontUrl,
     uri: Uri,
     headers: HeaderMap,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, _details) = desk.load_order(id)?;
-    use_cases::authorize_order(&desk.visit.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, _details) = organizer.load_order(id)?;
+    use_cases::authorize_order(
+        &organizer.page_context.context(),
+        id,
+        ActingAs::Seller,
+        EXCHANGE_PERMISSIONS,
+    )?;
     let Some(named) = find_field(&posted.form, "hold") else {
-        let steps = flow(&desk, &stored.order);
+        let steps = flow(&organizer, &stored.order);
         return Box::pin(steps.submit(&uri, &headers, &posted)).await;
     };
-    let (selling, back) = (&desk.visit.app.selling, desk.order_path(id));
+    let (selling, back) = (&organizer.page_context.app.selling, organizer.order_path(id));
     let key = posted.content_idempotency_key();
-    let Some((hold_id, hold)) = find_open_hold(&desk, id, named)? else {
+    let Some((hold_id, hold)) = find_open_hold(&organizer, id, named)? else {
         return Ok(redirect_to(&match selling.recorded_outcome(id.partition(), key).await? {
-            Some(Outcome::Ordered { order, .. }) => desk.order_path(order),
+            Some(Outcome::Ordered { order, .. }) => organizer.order_path(order),
             Some(_released) => format!("{back}/exchange"),
             None => back,
         }));
     };
     if find_field(&posted.form, "release").is_some() {
-        use_cases::release_hold(&desk.visit.context(), key, hold_id, Some(hold.secret)).await?;
+        use_cases::release_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
     let input = OrderInput::new(storefront.bookings_url());
-    let order = use_cases::book_hold(&desk.visit.context(), key, hold_id, Some(hold.secret), input).await?;
-    Ok(redirect_to(&desk.order_path(order)))
+    let order =
+        use_cases::book_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret), input)
+            .await?;
+    Ok(redirect_to(&organizer.order_path(order)))
 }
 
 /// Returns whether the caller's role allows exchanges.
-pub(super) fn may_exchange(desk: &OrganizerContext) -> bool {
-    EXCHANGE_PERMISSIONS.iter().all(|permission| desk.grant.has(*permission))
+pub(super) fn may_exchange(organizer: &OrganizerContext) -> bool {
+    EXCHANGE_PERMISSIONS.iter().all(|permission| organizer.grant.has(*permission))
 }
 
-fn flow<'v>(desk: &'v OrganizerContext, order: &'v Order) -> ExchangeFlow<'v> {
+fn flow<'v>(organizer: &'v OrganizerContext, order: &'v Order) -> ExchangeFlow<'v> {
     ExchangeFlow {
-        visit: &desk.visit,
+        page_context: &organizer.page_context,
         order,
-        frame: desk.order_page_layout(),
-        back: desk.order_path(order.id),
-        by: Some(desk.grant.account),
+        frame: organizer.order_page_layout(),
+        back: organizer.order_path(order.id),
+        by: Some(organizer.grant.account),
     }
 }
 
 /// Finds a hold that staff placed for this order. Returns `None` once it has ended or has been ordered.
 fn find_open_hold(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     order: OrderId,
     named: &str,
 ) -> Result<Option<(HoldId, Hold)>, Problem> {
     let id: HoldId = named.parse().map_err(|_no_id| Problem::hold_expired())?;
-    let hold = desk.visit.app.selling.find_hold(id)?.filter(|hold| {
+    let hold = organizer.page_context.app.selling.find_hold(id)?.filter(|hold| {
         let is_ours = hold.exchange.as_ref().is_some_and(|old| old.order == order && old.by != Actor::Buyer);
-        is_ours && hold.order.is_none() && hold.expires_at_ms > desk.visit.app.now_ms()
+        is_ours && hold.order.is_none() && hold.expires_at_ms > organizer.page_context.app.now_ms()
     });
     Ok(hold.map(|hold| (id, hold)))
 }

@@ -142,12 +142,12 @@ impl FieldErrors {
     }
 
     /// Returns a field's errors, translated and joined.
-    pub(super) fn message_for(&self, field: &str, say: &Localizer) -> Option<String> {
+    pub(super) fn message_for(&self, field: &str, localizer: &Localizer) -> Option<String> {
         let told: Vec<String> = self
             .0
             .iter()
             .filter(|(name, _)| name == field)
-            .map(|(_, detail)| say.translate_error(detail))
+            .map(|(_, detail)| localizer.translate_error(detail))
             .collect();
         (!told.is_empty()).then(|| told.join(" "))
     }
@@ -318,9 +318,9 @@ impl Field {
         hint.into_iter().chain(by_now).chain(fault).collect::<Vec<_>>().join(" ")
     }
 
-    fn fill_from_state(&mut self, filled: &FormState, say: &Localizer) {
+    fn fill_from_state(&mut self, filled: &FormState, localizer: &Localizer) {
         let FormState { fields, faulty, by_now, .. } = filled;
-        self.fault = faulty.message_for(&self.name, say);
+        self.fault = faulty.message_for(&self.name, localizer);
         match self.kind {
             "checks" => {
                 let chosen = fields.get_all(&self.name);
@@ -333,7 +333,7 @@ impl Field {
                 };
                 self.by_now = others.filter(is_other).map(|others| {
                     let ticked = self.options.iter().filter(|option| others.contains(&option.value));
-                    say.current_value_note(
+                    localizer.current_value_note(
                         &ticked.map(|option| &*option.label).collect::<Vec<_>>().join(", "),
                     )
                 });
@@ -343,11 +343,11 @@ impl Field {
                     self.grid.iter_mut().flat_map(|grid| &mut grid.rows).flat_map(|row| &mut row.cells);
                 for cell in cells {
                     cell.value = fields.get(&cell.name);
-                    cell.fault = faulty.message_for(&cell.name, say);
+                    cell.fault = faulty.message_for(&cell.name, localizer);
                     let other = by_now.as_ref().map(|fields| fields.get(&cell.name));
                     cell.by_now = other
                         .filter(|other| *other != cell.value)
-                        .map(|other| say.current_value_note(&other));
+                        .map(|other| localizer.current_value_note(&other));
                 }
             }
             _one_value => {
@@ -358,7 +358,7 @@ impl Field {
                     by_now.as_ref().map(|fields| fields.get(&self.name)).filter(|other| other != value);
                 self.by_now = other.map(|other| {
                     let option = self.options.iter().find(|option| option.value == other);
-                    say.current_value_note(option.map_or(&other, |option| &option.label))
+                    localizer.current_value_note(option.map_or(&other, |option| &option.label))
                 });
                 // Fall back to a text input for values that a date picker cannot hold, such as the UTC offset
                 // needed when daylight saving time repeats an hour.
@@ -396,19 +396,19 @@ impl FieldGroup {
 impl FormView {
     /// Builds a form with its values and errors.
     pub(super) fn new(
-        say: &Localizer,
+        localizer: &Localizer,
         action: String,
         mut groups: Vec<FieldGroup>,
         filled: &FormState,
     ) -> Self {
         let faulty = &filled.faulty;
         let all = groups.iter_mut().flat_map(|group| &mut group.fields);
-        all.for_each(|field| field.fill_from_state(filled, say));
+        all.for_each(|field| field.fill_from_state(filled, localizer));
         let labels = labels_by_field(&groups);
         let faults = faulty.0.iter().map(|(name, detail)| ErrorSummaryItem {
             id: element_id(name),
             label: labels.get(name).cloned().unwrap_or_default(),
-            detail: say.translate_error(detail),
+            detail: localizer.translate_error(detail),
         });
         Self {
             action,
@@ -416,7 +416,7 @@ impl FormView {
             faults: faults.collect(),
             groups,
             request: random_token(),
-            submit: say.t("org-save"),
+            submit: localizer.t("org-save"),
             back: String::new(),
         }
     }

@@ -6,9 +6,9 @@
 //! ```text
 //! let mut filled = Filled::sent(&posted);
 //! let action = read(&mut filled).map(|facts| Action::Update { .. });
-//! match desk.write(&posted, &mut filled, action, field_of).await? {
+//! match organizer.write(&posted, &mut filled, action, field_of).await? {
 //!     Some(_written) => Ok(go_to(..)),
-//!     None => desk.refuse(&filled, &page(&desk, &filled)),
+//!     None => organizer.refuse(&filled, &page(&organizer, &filled)),
 //! }
 //! ```
 
@@ -133,6 +133,6 @@ impl OrganizerContext {
         page: &impl Template,
     ) -> Result<Response, Problem> {
         let status = filled.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
-        self.visit.render_with_status(status, page)
+        self.page_context.render_with_status(status, page)
     }
 }

@@ -34,8 +34,8 @@ pub(super) struct SelectedHall {
 
 impl SelectedHall {
     /// Loads a hall with the given seat map version, or with its latest.
-    pub(super) fn load(desk: &OrganizerContext, id: HallId, version: Option<u32>) -> Option<Self> {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+    pub(super) fn load(organizer: &OrganizerContext, id: HallId, version: Option<u32>) -> Option<Self> {
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let hall = Arc::clone(catalog.hall(id)?);
         let version = version.filter(|version| hall.map_summary(*version).is_some());
         Some(Self {
@@ -50,33 +50,33 @@ impl SelectedHall {
     ///
     /// # Errors
     /// `unknown-hall`, or `forbidden` if it belongs to another organizer.
-    pub(super) fn from_form(desk: &OrganizerContext, fields: &FormValues) -> Result<Self, Problem> {
+    pub(super) fn from_form(organizer: &OrganizerContext, fields: &FormValues) -> Result<Self, Problem> {
         let id = fields.get("hall").parse::<HallId>().map_err(|_no_id| Problem::new(kinds::UNKNOWN_HALL))?;
-        let stage = Self::load(desk, id, None).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))?;
-        if !may_schedule_in(desk, id) {
+        let stage = Self::load(organizer, id, None).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))?;
+        if !may_schedule_in(organizer, id) {
             return Err(Problem::forbidden("the hall belongs to another organizer"));
         }
         Ok(stage)
     }
 
     /// Builds the hall drop-down.
-    pub(super) fn dropdown_field(desk: &OrganizerContext) -> Field {
-        Field::select("hall", desk.say.t("org-hall"), Self::dropdown_options(desk))
-            .with_hint(desk.say.t("org-hall-hint"))
+    pub(super) fn dropdown_field(organizer: &OrganizerContext) -> Field {
+        Field::select("hall", organizer.localizer.t("org-hall"), Self::dropdown_options(organizer))
+            .with_hint(organizer.localizer.t("org-hall-hint"))
             .full_width()
             .required()
     }
 
     /// Returns the caller's halls as options.
-    pub(super) fn dropdown_options(desk: &OrganizerContext) -> Vec<FieldOption> {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
-        let own = catalog.halls().filter(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
+    pub(super) fn dropdown_options(organizer: &OrganizerContext) -> Vec<FieldOption> {
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let own = catalog.halls().filter(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let mut choices: Vec<FieldOption> = own
             .map(|hall| {
                 let facts = catalog.venue(hall.venue).map(|venue| &venue.facts);
                 let place = facts.map_or_else(String::new, |facts| format!("{}, {}", facts.name, facts.city));
                 let capacity = hall.map_summary(hall.latest_map_version()).map_or(0, |map| map.capacity());
-                let places = desk.say.count("org-places", capacity);
+                let places = organizer.localizer.count("org-places", capacity);
                 FieldOption::new(hall.id.to_string(), format!("{place} · {} · {places}", hall.name))
             })
             .collect();
@@ -89,18 +89,18 @@ impl SelectedHall {
     }
 }
 
-fn may_schedule_in(desk: &OrganizerContext, hall: HallId) -> bool {
-    desk.grant.may_schedule_in(&desk.visit.app.replica.catalog_cache().read(), hall)
+fn may_schedule_in(organizer: &OrganizerContext, hall: HallId) -> bool {
+    organizer.grant.may_schedule_in(&organizer.page_context.app.replica.catalog_cache().read(), hall)
 }
 
 /// Returns a form's initial hall and terms: those of the event's last performance, or the defaults. The hall
 /// is `None` if the organizer has none.
 pub(super) fn initial_form_state(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     wanted: &HallQuery,
 ) -> (Option<SelectedHall>, FormState) {
-    match initial_hall_and_fields(desk, event, wanted.hall.parse().ok()) {
+    match initial_hall_and_fields(organizer, event, wanted.hall.parse().ok()) {
         Some((stage, fields)) => (Some(stage), FormState::from_fields(fields)),
         None => (None, FormState::default()),
     }
@@ -109,41 +109,44 @@ pub(super) fn initial_form_state(
 /// Gives a new performance the sales rules of the performance that its form was filled in from. The form itself
 /// sets only which ticket types need a code.
 pub(super) fn copy_rules(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     hall: HallId,
     offer: &mut PerformanceOffer,
 ) {
-    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let last = catalog.performances_of(event).last().filter(|last| last.hall == hall);
     let copied = last.map(|last| last.sale.rule_changes_in(offer.currency)).unwrap_or_default();
     offer.rules.extend(copied.into_iter().filter(|rule| !matches!(rule, RuleChange::Visibility { .. })));
 }
 
 fn initial_hall_and_fields(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     wanted: Option<HallId>,
 ) -> Option<(SelectedHall, FormValues)> {
     let last = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         catalog.performances_of(event).last().cloned()
     };
-    let stage_of = |id: HallId| SelectedHall::load(desk, id, None).filter(|_stage| may_schedule_in(desk, id));
+    let stage_of =
+        |id: HallId| SelectedHall::load(organizer, id, None).filter(|_stage| may_schedule_in(organizer, id));
     let like = last.as_ref().filter(|last| wanted.is_none_or(|wanted| wanted == last.hall));
     let (stage, mut fields) = match like.and_then(|last| Some((last, stage_of(last.hall)?))) {
         Some((last, stage)) => {
-            let as_sold = SelectedHall::load(desk, last.hall, Some(last.seat_map_version))?;
+            let as_sold = SelectedHall::load(organizer, last.hall, Some(last.seat_map_version))?;
             let mut fields = terms_form::terms_to_fields(last, &as_sold);
             // Accessibility features such as captions apply to one performance, so do not copy them.
             fields.remove_matching(|name| name == "accessibility");
             (stage, fields)
         }
         None => {
-            let first =
-                || SelectedHall::dropdown_options(desk).first().and_then(|choice| choice.value.parse().ok());
+            let first = || {
+                SelectedHall::dropdown_options(organizer).first().and_then(|choice| choice.value.parse().ok())
+            };
             let stage = wanted.and_then(stage_of).or_else(|| stage_of(first()?))?;
-            let usual = terms_form::default_fields(&desk.visit.app.settings.cluster.selling, &stage);
+            let usual =
+                terms_form::default_fields(&organizer.page_context.app.settings.cluster.selling, &stage);
             (stage, usual)
         }
     };

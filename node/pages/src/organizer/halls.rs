@@ -36,11 +36,14 @@ struct SeatKillsPage {
 }
 
 /// Shows the editor for a new hall in a venue.
-pub(super) async fn show_new_hall(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let venue = desk.load_venue(id)?;
-    desk.visit.render(&HallEditorPage {
-        frame: desk.visit.layout(NavItem::Organize),
+pub(super) async fn show_new_hall(
+    page_context: PageContext,
+    Id(id): Id<VenueId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
+    organizer.page_context.render(&HallEditorPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         hall_id: String::new(),
         venue_id: id.to_string(),
         venue: venue.facts.name.clone(),
@@ -49,14 +52,17 @@ pub(super) async fn show_new_hall(visit: PageContext, Id(id): Id<VenueId>) -> Re
 }
 
 /// Shows the editor for an existing hall.
-pub(super) async fn show_hall_editor(visit: PageContext, Id(id): Id<HallId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let hall = desk.visit.app.replica.catalog_cache().read().hall(id).cloned();
+pub(super) async fn show_hall_editor(
+    page_context: PageContext,
+    Id(id): Id<HallId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let hall = organizer.page_context.app.replica.catalog_cache().read().hall(id).cloned();
     let hall = hall.ok_or_else(|| Problem::not_found("hall"))?;
     // A hall belongs to the owner of its venue.
-    let venue = desk.load_venue(hall.venue)?;
-    desk.visit.render(&HallEditorPage {
-        frame: desk.visit.layout(NavItem::Organize),
+    let venue = organizer.load_venue(hall.venue)?;
+    organizer.page_context.render(&HallEditorPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         hall_id: id.to_string(),
         venue_id: hall.venue.to_string(),
         venue: venue.facts.name.clone(),
@@ -66,14 +72,14 @@ pub(super) async fn show_hall_editor(visit: PageContext, Id(id): Id<HallId>) -> 
 
 /// Shows the page for taking a performance's seats off sale and releasing them.
 pub(super) async fn show_seat_kills(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
-    let frame = desk.visit.layout(NavItem::Organize);
-    let now_ms = desk.visit.app.now_ms();
-    desk.visit.render(&SeatKillsPage {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    let frame = organizer.page_context.layout(NavItem::Organize);
+    let now_ms = organizer.page_context.app.now_ms();
+    organizer.page_context.render(&SeatKillsPage {
         performance_id: id.to_string(),
         title: showing.event.facts.title.clone(),
         when: frame.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),

@@ -29,29 +29,35 @@ struct ImagesPage {
     alt_chars_max: usize,
 }
 
-pub(super) async fn show_event_images(visit: PageContext, Id(id): Id<EventId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
-    render_page(&desk, format!("/events/{id}"), &event.facts.title, Some(event.facts.performers.clone()))
+pub(super) async fn show_event_images(
+    page_context: PageContext,
+    Id(id): Id<EventId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    render_page(&organizer, format!("/events/{id}"), &event.facts.title, Some(event.facts.performers.clone()))
 }
 
-pub(super) async fn show_venue_images(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    render_page(&desk, format!("/venues/{id}"), &desk.load_venue(id)?.facts.name, None)
+pub(super) async fn show_venue_images(
+    page_context: PageContext,
+    Id(id): Id<VenueId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    render_page(&organizer, format!("/venues/{id}"), &organizer.load_venue(id)?.facts.name, None)
 }
 
 fn render_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     path: String,
     name: &str,
     performers: Option<Vec<String>>,
 ) -> Result<Response, Problem> {
-    desk.visit.render(&ImagesPage {
-        frame: desk.visit.layout(NavItem::Organize),
+    organizer.page_context.render(&ImagesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         path,
         name: name.to_owned(),
         performers,
-        limits: desk.say.texts().with3(
+        limits: organizer.localizer.texts().with3(
             "album-limits",
             ("megabytes", UPLOAD_BYTES_MAX >> 20),
             ("megapixels", MEGAPIXELS_ANY_FORMAT),

@@ -38,26 +38,26 @@ struct ImportPage {
 }
 
 pub(super) async fn show_import(
-    visit: PageContext,
+    page_context: PageContext,
     Query(query): Query<EventQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut events: Vec<FieldOption> = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
-        let own = catalog.events_and_drafts().filter(|event| desk.can_access(event.stamp.owner));
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let own = catalog.events_and_drafts().filter(|event| organizer.can_access(event.stamp.owner));
         own.map(|event| FieldOption::new(event.id.to_string(), event.facts.title.clone())).collect()
     };
     events.sort_by(|a, b| a.label.cmp(&b.label));
     let row = |days: u64| {
-        let at = format_local_time(desk.say.now_ms() + days * DAY_MS, &TimeZone::UTC);
+        let at = format_local_time(organizer.localizer.now_ms() + days * DAY_MS, &TimeZone::UTC);
         format!("{},19:30,USD,45.00%0A", at.split('T').next().unwrap_or_default())
     };
-    desk.visit.render(&ImportPage {
-        frame: desk.visit.layout(NavItem::Organize),
+    organizer.page_context.render(&ImportPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         events,
         chosen: query.event,
-        halls: SelectedHall::dropdown_options(&desk),
-        limits: desk.say.with("import-limits", "limit", &(UPLOAD_BYTES_MAX >> 20).to_string()),
+        halls: SelectedHall::dropdown_options(&organizer),
+        limits: organizer.localizer.with("import-limits", "limit", &(UPLOAD_BYTES_MAX >> 20).to_string()),
         bytes_max: UPLOAD_BYTES_MAX,
         sample: format!("date,time,currency,prices%0A{}{}", row(60), row(61)),
     })

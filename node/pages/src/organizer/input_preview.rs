@@ -19,22 +19,22 @@ impl FormView {
     /// have been normalized by [`Localizer::normalize_time_fields`].
     pub(super) fn with_input_previews(
         mut self,
-        say: &Localizer,
+        localizer: &Localizer,
         zone: &TimeZone,
         fields: &FormValues,
     ) -> Self {
         let currency = normalize_currency_code(&fields.get("currency")).parse::<Currency>().ok();
         let line = |typed: &str, fault: Option<&String>, read: Result<String, String>| match fault {
-            None if !typed.is_empty() => read.unwrap_or_else(|words| say.translate_error(&words)),
+            None if !typed.is_empty() => read.unwrap_or_else(|words| localizer.translate_error(&words)),
             _nothing_to_add => String::new(),
         };
         for field in self.groups.iter_mut().flat_map(|group| &mut group.fields) {
-            field.understood = describe_time_field(say, zone, field)
+            field.understood = describe_time_field(localizer, zone, field)
                 .map(|read| line(&field.value, field.fault.as_ref(), read));
             let Some(currency) = currency else { continue };
             for cell in field.grid.iter_mut().flat_map(|grid| &mut grid.rows).flat_map(|row| &mut row.cells) {
-                let read =
-                    parse_amount(&cell.value, currency).map(|amount| say.format_money(amount, currency));
+                let read = parse_amount(&cell.value, currency)
+                    .map(|amount| localizer.format_money(amount, currency));
                 cell.understood =
                     line(&cell.value, cell.fault.as_ref(), read.map_err(|wrong| wrong.to_string()));
             }
@@ -44,13 +44,18 @@ impl FormView {
 }
 
 /// Returns `None` for a field that holds no dates or times.
-fn describe_time_field(say: &Localizer, zone: &TimeZone, field: &Field) -> Option<Result<String, String>> {
+fn describe_time_field(
+    localizer: &Localizer,
+    zone: &TimeZone,
+    field: &Field,
+) -> Option<Result<String, String>> {
     let text = &field.value;
-    let instant = |at_ms: u64| say.format_time(at_ms, zone).text;
-    let day =
-        |day: Date| format_civil_time(say, day.into()).map_or_else(|| day.to_string(), |when| when.date);
+    let instant = |at_ms: u64| localizer.format_time(at_ms, zone).text;
+    let day = |day: Date| {
+        format_civil_time(localizer, day.into()).map_or_else(|| day.to_string(), |when| when.date)
+    };
     let time = |time: Time| {
-        format_civil_time(say, time.on(2000, 1, 1)).map_or_else(|| time.to_string(), |when| when.time)
+        format_civil_time(localizer, time.on(2000, 1, 1)).map_or_else(|| time.to_string(), |when| when.time)
     };
     Some(match field.name.as_str() {
         "starts_at" | "doors_at" => datetime::parse_start_time_ms(text, zone).map(instant),
@@ -64,15 +69,15 @@ fn describe_time_field(say: &Localizer, zone: &TimeZone, field: &Field) -> Optio
 
 fn join_parsed_items<T>(
     items: Vec<Result<T, ParseDateTimeError>>,
-    say: impl Fn(T) -> String,
+    describe: impl Fn(T) -> String,
 ) -> Result<String, String> {
     let said: Result<Vec<String>, ParseDateTimeError> =
-        items.into_iter().map(|item| item.map(&say)).collect();
+        items.into_iter().map(|item| item.map(&describe)).collect();
     said.map(|said| said.join(" · ")).map_err(|unclear| unclear.to_string())
 }
 
 /// Formats a date and time without a time zone. Returns `None` before 1970.
-fn format_civil_time(say: &Localizer, at: DateTime) -> Option<FormattedTime> {
+fn format_civil_time(localizer: &Localizer, at: DateTime) -> Option<FormattedTime> {
     let at_ms = u64::try_from(TimeZone::UTC.to_timestamp(at).ok()?.as_millisecond()).ok()?;
-    Some(say.format_time(at_ms, &TimeZone::UTC))
+    Some(localizer.format_time(at_ms, &TimeZone::UTC))
 }

@@ -30,20 +30,20 @@ struct InvitationPage {
 
 /// Shows an invitation. Opening the link changes nothing, because mail scanners open it too.
 pub(super) async fn show_invitation(
-    visit: PageContext,
+    page_context: PageContext,
     Path(token): Path<String>,
 ) -> Result<Response, Problem> {
-    let (record, invitation) = visit.app.organizations().find_invitation(&token)?;
-    let inviter = load_account_names(&visit, invitation.by.into_iter()).await.into_values().next();
-    let account = visit.load_account().await?;
+    let (record, invitation) = page_context.app.organizations().find_invitation(&token)?;
+    let inviter = load_account_names(&page_context, invitation.by.into_iter()).await.into_values().next();
+    let account = page_context.load_account().await?;
     let venues: Vec<String> = {
-        let catalog = visit.app.replica.catalog_cache().read();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let venues = invitation.membership.venues.iter().filter_map(|id| catalog.venue(*id));
         venues.map(|venue| venue.facts.name.clone()).collect()
     };
-    let (texts, role) = (visit.texts(), invitation.membership.role.name());
+    let (texts, role) = (page_context.texts(), invitation.membership.role.name());
     let page = InvitationPage {
-        frame: visit.layout(NavItem::Elsewhere),
+        frame: page_context.layout(NavItem::Elsewhere),
         path: format!("/invitations/{token}"),
         request: random_token(),
         organization: record.profile.name.clone(),
@@ -54,15 +54,16 @@ pub(super) async fn show_invitation(
         venues: venues.join(", "),
         is_other_account: account.is_some_and(|account| account.email.folded() != invitation.email.folded()),
     };
-    visit.render_with_status(StatusCode::OK, &page)
+    page_context.render_with_status(StatusCode::OK, &page)
 }
 
 /// Joins the team, and selects its organization in this browser.
 pub(super) async fn accept_invitation(
-    visit: PageContext,
+    page_context: PageContext,
     Path(token): Path<String>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let record = use_cases::accept_invitation(&visit.context(), posted.idempotency_key(), &token).await?;
-    Ok(redirect_to_dashboard_of(&visit, record.id))
+    let record =
+        use_cases::accept_invitation(&page_context.context(), posted.idempotency_key(), &token).await?;
+    Ok(redirect_to_dashboard_of(&page_context, record.id))
 }

@@ -102,14 +102,14 @@ pub(super) struct LiveSalesQuery {
 
 /// Shows the live sales of a performance.
 pub(super) async fn show_live_sales(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(LiveSalesQuery { done }): Query<LiveSalesQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
-    let app = desk.visit.app.clone();
-    let now_ms = desk.say.now_ms();
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    let app = organizer.page_context.app.clone();
+    let now_ms = organizer.localizer.now_ms();
     // Reading a stadium's seats takes milliseconds, so use a blocking thread.
     let read = move || -> Result<_, Failure> {
         let seats = app.selling.current_seats(id)?;
@@ -119,17 +119,22 @@ pub(super) async fn show_live_sales(
     let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
     let (seats, minutes) = read?;
     let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
-    let takings = desk.visit.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
-    let reservations = reservation_rows(&desk, &showing)?;
-    let page = build_page(&desk, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
-    let waitlist = desk.visit.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
-    let waiting_parties =
-        showing.event.facts.waitlist_offers.then(|| desk.say.format_number(waitlist.waiting.into()));
-    desk.visit.render(&LiveSalesPage { waiting_parties, ..page })
+    let takings =
+        organizer.page_context.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
+    let reservations = reservation_rows(&organizer, &showing)?;
+    let page = build_page(&organizer, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
+    let waitlist =
+        organizer.page_context.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
+    let waiting_parties = showing
+        .event
+        .facts
+        .waitlist_offers
+        .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
+    organizer.page_context.render(&LiveSalesPage { waiting_parties, ..page })
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     seats: &SeatMapState,
     minutes: &[u32; WINDOW_MINUTES],
@@ -137,20 +142,20 @@ fn build_page(
     reservations: Vec<ReservationRow>,
     done: &str,
 ) -> LiveSalesPage {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let performance = &showing.performance;
     let event = &showing.event;
     let counts = SeatStatusCounts::from_performance(&seats.performance);
     let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
     let schedule = performance.schedule;
-    let when = say.format_time(schedule.starts_at_ms, &showing.zone);
-    let from = say.format_time(schedule.on_sale_from_ms, &showing.zone);
-    let until = say.format_time(schedule.on_sale_until_ms, &showing.zone);
+    let when = localizer.format_time(schedule.starts_at_ms, &showing.zone);
+    let from = localizer.format_time(schedule.on_sale_from_ms, &showing.zone);
+    let until = localizer.format_time(schedule.on_sale_until_ms, &showing.zone);
     let is_scheduled = performance.status == PerformanceStatus::Scheduled;
     LiveSalesPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail: vec![
-            Breadcrumb::dashboard(say),
+            Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
         ],
         here: format!("/organizer/performances/{}", performance.id),
@@ -160,55 +165,57 @@ fn build_page(
         balances_href: format!("{}?performance={}", balances_path(performance.venue), performance.id),
         title: event.facts.title.clone(),
         place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
-        status: performance_badge(say, performance, Some(counts), event.is_draft()),
-        on_sale: say.with2("org-on-sale-span", "from", &from.text, "until", &until.text),
+        status: performance_badge(localizer, performance, Some(counts), event.is_draft()),
+        on_sale: localizer.with2("org-on-sale-span", "from", &from.text, "until", &until.text),
         when,
         cancelled: (!is_scheduled)
-            .then(|| RefundProgressView::new(desk, performance.cancelled_because.clone(), takings)),
+            .then(|| RefundProgressView::new(organizer, performance.cancelled_because.clone(), takings)),
         moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
-            let before = say.format_time(from_ms, &showing.zone);
-            let coming = say.count("org-coming", seats.performance.coming.into());
-            format!("{} {coming}", say.with("org-moved-from", "before", &before.text))
+            let before = localizer.format_time(from_ms, &showing.zone);
+            let coming = localizer.count("org-coming", seats.performance.coming.into());
+            format!("{} {coming}", localizer.with("org-moved-from", "before", &before.text))
         }),
         told: match done {
-            "cancelled" => Some(say.t("org-told-cancelled")),
-            "rescheduled" => Some(say.t("org-told-rescheduled")),
+            "cancelled" => Some(localizer.t("org-told-cancelled")),
+            "rescheduled" => Some(localizer.t("org-told-rescheduled")),
             _nothing => None,
         },
-        bar: OccupancyBar::new(say, Some(counts)),
+        bar: OccupancyBar::new(localizer, Some(counts)),
         waiting_parties: None,
-        free: say.format_number(counts.free.into()),
-        held: say.format_number(counts.held.into()),
-        killed: say.format_number(counts.killed.into()),
+        free: localizer.format_number(counts.free.into()),
+        held: localizer.format_number(counts.held.into()),
+        killed: localizer.format_number(counts.killed.into()),
         money: takings.map(|takings| SalesTotalsView {
-            revenue: format_amounts(say, takings, Some(performance.sale.currency), |sums| sums.net),
-            refunded: format_amounts(say, takings, Some(performance.sale.currency), |sums| sums.refunded),
-            tickets: say.format_number(takings.tickets),
-            orders: say.format_number(takings.booked),
-            waiting: say.format_number(takings.waiting),
+            revenue: format_amounts(localizer, takings, Some(performance.sale.currency), |sums| sums.net),
+            refunded: format_amounts(localizer, takings, Some(performance.sale.currency), |sums| {
+                sums.refunded
+            }),
+            tickets: localizer.format_number(takings.tickets),
+            orders: localizer.format_number(takings.booked),
+            waiting: localizer.format_number(takings.waiting),
             refunds_failed: (takings.refunds_failed > 0)
-                .then(|| say.count("org-refunds-failed", takings.refunds_failed)),
+                .then(|| localizer.count("org-refunds-failed", takings.refunds_failed)),
         }),
-        minutes: OrdersPerMinuteChart::new(desk, minutes),
-        rows: category_rows(desk, showing, seats, takings),
+        minutes: OrdersPerMinuteChart::new(organizer, minutes),
+        rows: category_rows(organizer, showing, seats, takings),
         reservations,
         is_scheduled,
     }
 }
 
 impl RefundProgressView {
-    fn new(desk: &OrganizerContext, reason: String, takings: Option<&RevenueTotals>) -> Self {
-        let say = &desk.say;
+    fn new(organizer: &OrganizerContext, reason: String, takings: Option<&RevenueTotals>) -> Self {
+        let localizer = &organizer.localizer;
         // Refunds under way include those that wait for a dispute or at the box office.
         let (left, unpaid) = takings
             .map_or((0, 0), |takings| (takings.booked, takings.refunds_under_way + takings.refunds_failed));
         let is_done = takings.is_some() && left == 0 && unpaid == 0;
         let progress = match (takings, is_done) {
-            (None, _) => say.t("org-counting"),
-            (Some(_), true) => say.t("org-cancelled-all-refunded"),
+            (None, _) => localizer.t("org-counting"),
+            (Some(_), true) => localizer.t("org-cancelled-all-refunded"),
             (Some(_), false) => {
-                let (left, unpaid) = (say.format_number(left), say.format_number(unpaid));
-                say.with2("org-cancelled-progress", "orders", &left, "refunds", &unpaid)
+                let (left, unpaid) = (localizer.format_number(left), localizer.format_number(unpaid));
+                localizer.with2("org-cancelled-progress", "orders", &left, "refunds", &unpaid)
             }
         };
         Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0 }
@@ -216,7 +223,7 @@ impl RefundProgressView {
 }
 
 impl OrdersPerMinuteChart {
-    fn new(desk: &OrganizerContext, minutes: &[u32; WINDOW_MINUTES]) -> Self {
+    fn new(organizer: &OrganizerContext, minutes: &[u32; WINDOW_MINUTES]) -> Self {
         let most = u64::from(*minutes.iter().max().unwrap_or(&0)).max(1);
         let bars = minutes.iter().enumerate().map(|(nth, count)| {
             // The height is at most 60, so the cast is lossless.
@@ -225,19 +232,23 @@ impl OrdersPerMinuteChart {
         });
         let all: u64 = minutes.iter().map(|count| u64::from(*count)).sum();
         let last = minutes.last().copied().unwrap_or(0);
-        let (all, last) = (desk.say.format_number(all), desk.say.format_number(last.into()));
-        Self { bars: bars.collect(), words: desk.say.with2("org-minutes-words", "all", &all, "last", &last) }
+        let (all, last) =
+            (organizer.localizer.format_number(all), organizer.localizer.format_number(last.into()));
+        Self {
+            bars: bars.collect(),
+            words: organizer.localizer.with2("org-minutes-words", "all", &all, "last", &last),
+        }
     }
 }
 
 /// Returns seat counts and revenue by price category.
 fn category_rows(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     seats: &SeatMapState,
     takings: Option<&RevenueTotals>,
 ) -> Vec<CategoryRow> {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let map = &seats.map.map;
     let mut counts = vec![SeatStatusCounts::default(); map.categories.len()];
     for (status, category) in seats.availability.statuses.iter().zip(&map.seats.categories) {
@@ -257,7 +268,7 @@ fn category_rows(
     }
     let currency = showing.performance.sale.currency;
     let rows = (0u8..).zip(&map.categories).zip(counts).map(|((index, category), counts)| {
-        let number = |places: u32| say.format_number(places.into());
+        let number = |places: u32| localizer.format_number(places.into());
         let brought = takings.map(|takings| takings.categories.get(&index).copied().unwrap_or_default());
         CategoryRow {
             name: category.name.clone(),
@@ -267,7 +278,7 @@ fn category_rows(
             free: number(counts.free),
             killed: number(counts.killed),
             revenue: brought
-                .map_or_else(|| "…".to_owned(), |brought| say.format_money(brought.amount, currency)),
+                .map_or_else(|| "…".to_owned(), |brought| localizer.format_money(brought.amount, currency)),
         }
     });
     rows.collect()

@@ -27,8 +27,8 @@ pub(super) struct Localizer {
 }
 
 impl Localizer {
-    pub(super) fn new(visit: &PageContext) -> Self {
-        Self { texts: visit.texts(), now_ms: visit.app.now_ms() }
+    pub(super) fn new(page_context: &PageContext) -> Self {
+        Self { texts: page_context.texts(), now_ms: page_context.app.now_ms() }
     }
 
     pub(super) const fn texts(&self) -> Texts {

@@ -20,11 +20,11 @@ struct LogoPage {
     bytes_max: usize,
 }
 
-pub(super) async fn show_logo(visit: PageContext) -> Result<Response, Problem> {
-    let OrganizerContext { visit, grant, .. } = OrganizerContext::authorize(visit)?;
-    let record = record_or_implicit(&visit.app.replica.catalog_cache().read(), grant.organization);
-    visit.render(&LogoPage {
-        frame: visit.layout(NavItem::Organize),
+pub(super) async fn show_logo(page_context: PageContext) -> Result<Response, Problem> {
+    let OrganizerContext { page_context, grant, .. } = OrganizerContext::authorize(page_context)?;
+    let record = record_or_implicit(&page_context.app.replica.catalog_cache().read(), grant.organization);
+    page_context.render(&LogoPage {
+        frame: page_context.layout(NavItem::Organize),
         organization: record.id,
         logo: record.profile.logo.as_ref().map(Logo::new),
         bytes_max: UPLOAD_BYTES_MAX,

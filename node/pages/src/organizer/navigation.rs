@@ -66,13 +66,16 @@ struct NavigationTemplate<'a> {
 }
 
 impl OrganizerNavigation {
-    pub(crate) fn new(visit: &PageContext, grant: &Grant, path: &str) -> Self {
-        let app = &visit.app;
-        let ids = visit.caller.claims().map(|claims| app.organizations().ids_of(claims)).unwrap_or_default();
+    pub(crate) fn new(page_context: &PageContext, grant: &Grant, path: &str) -> Self {
+        let app = &page_context.app;
+        let ids =
+            page_context.caller.claims().map(|claims| app.organizations().ids_of(claims)).unwrap_or_default();
         let catalog = app.replica.catalog_cache().read();
         let name_of = |id: OrganizationId| match catalog.organizations().get(id) {
             Some(record) => record.profile.name.clone(),
-            None if id.owner() == grant.account => visit.texts().t("dashboard-own-organization").into_owned(),
+            None if id.owner() == grant.account => {
+                page_context.texts().t("dashboard-own-organization").into_owned()
+            }
             None => id.to_string(),
         };
         let others = ids.into_iter().filter(|id| *id != grant.organization);
@@ -124,7 +127,7 @@ pub(super) struct SwitchForm {
 
 /// Selects the organization that this browser acts for.
 pub(super) async fn switch_organization(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<SwitchForm>,
 ) -> Result<Response, Problem> {
     let id: OrganizationId =
@@ -132,13 +135,14 @@ pub(super) async fn switch_organization(
             Problem::invalid("/organization", "choose one of the organizations shown")
         })?;
     // Selecting an organization that denies access would also make the switcher unreachable.
-    visit.app.authorize(visit.caller.caller(), Permission::View, Resource::AnyVenueOf(id))?;
-    Ok(redirect_to_dashboard_of(&visit, id))
+    page_context.app.authorize(page_context.caller.caller(), Permission::View, Resource::AnyVenueOf(id))?;
+    Ok(redirect_to_dashboard_of(&page_context, id))
 }
 
 /// Redirects to the dashboard, and selects the organization in this browser.
-pub(super) fn redirect_to_dashboard_of(visit: &PageContext, id: OrganizationId) -> Response {
-    let cookie = cookies::set_cookie_header(&visit.app, ORGANIZATION_COOKIE, &id.to_string(), COOKIE_SECONDS);
+pub(super) fn redirect_to_dashboard_of(page_context: &PageContext, id: OrganizationId) -> Response {
+    let cookie =
+        cookies::set_cookie_header(&page_context.app, ORGANIZATION_COOKIE, &id.to_string(), COOKIE_SECONDS);
     let mut response = redirect_to(DASHBOARD);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     response

@@ -131,84 +131,100 @@ pub(super) struct EmailActionForm {
 
 /// Resends an e-mail, or stops a queued one.
 pub(super) async fn resend_or_stop_email(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<EmailActionForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let stops = posted.form.what == "stop";
-    use_cases::resend_or_stop_email(&desk.visit.context(), id, &posted.form.letter, stops).await?;
-    Ok(redirect_to(&desk.order_path(id)))
+    use_cases::resend_or_stop_email(&organizer.page_context.context(), id, &posted.form.letter, stops)
+        .await?;
+    Ok(redirect_to(&organizer.order_path(id)))
 }
 
 /// Undoes a mistaken scan. Repeating the request has no further effect, because it names the scan.
 pub(super) async fn undo_scan(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let performance = desk.load_order(id)?.0.order.performance;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let performance = organizer.load_order(id)?.0.order.performance;
     let ticket = posted.form.get("ticket").parse::<TicketId>().ok().filter(|ticket| ticket.order() == id);
     let scan = posted.form.get("scan").parse::<u128>().ok();
     let (ticket, scan) = ticket.zip(scan).ok_or_else(|| Problem::not_found("ticket"))?;
-    door::undo_any_scan(&desk.visit.context(), None, ticket, performance, Some(scan)).await?;
-    Ok(redirect_to(&desk.order_path(id)))
+    door::undo_any_scan(&organizer.page_context.context(), None, ticket, performance, Some(scan)).await?;
+    Ok(redirect_to(&organizer.order_path(id)))
 }
 
 /// Shows an order.
 pub(super) async fn show_order(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     storefront: StorefrontUrl,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
-    let (say, view, door) = (&desk.say, OrderView::new(order), desk.visit.app.selling.door_status(order)?);
-    let money = |amount| say.format_money(amount, order.currency);
-    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
+    let (localizer, view, door) =
+        (&organizer.localizer, OrderView::new(order), organizer.page_context.app.selling.door_status(order)?);
+    let money = |amount| localizer.format_money(amount, order.currency);
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
     let (hall_name, venue) = (distinct_hall_name(&details), format_venue(&details));
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let at = |at_ms: u64| say.format_time(at_ms, &details.zone);
-    let (note, attendance) = read_ledger(&desk.visit.app.replica, |ledger| {
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
+    let (note, attendance) = read_ledger(&organizer.page_context.app.replica, |ledger| {
         let mut attendance: Vec<TicketAttendance> = Vec::with_capacity(order.tickets.len());
         for (index, _ticket) in (0..).zip(&order.tickets) {
             attendance.push(ledger.attendance(order.performance, id.ticket(index))?);
         }
         Ok((ledger.door_note(order)?, attendance))
     })?;
-    let names = load_account_names(&desk.visit, acting_accounts(order, &attendance).into_iter()).await;
-    let letters = email_delivery::emails_for_order(&desk.visit.app.replica, order).await;
+    let names =
+        load_account_names(&organizer.page_context, acting_accounts(order, &attendance).into_iter()).await;
+    let letters = email_delivery::emails_for_order(&organizer.page_context.app.replica, order).await;
     let tickets = order.tickets.iter().enumerate().map(|(index, ticket)| {
-        let words = say.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
+        let words = localizer.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
         let status = view.ticket(index, &details.performance, &hall, Some(&door)).status;
         TicketRow {
             place: words.place,
             kind: words.kind,
-            price: say.format_money(ticket.place.price, order.currency),
-            status: ticket_badge(say, status, attendance[index].is_used()),
-            whose: describe_recipient(desk.visit.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
+            price: localizer.format_money(ticket.place.price, order.currency),
+            status: ticket_badge(localizer, status, attendance[index].is_used()),
+            whose: describe_recipient(
+                organizer.page_context.texts(),
+                ticket,
+                Some(TicketRole::Of(OrderRole::Seller)),
+            ),
         }
     });
     let tickets: Vec<TicketRow> = tickets.collect();
     let letters = letters.iter().map(|letter| {
-        let (status, because) = email_status_badge(say, &letter.state);
+        let (status, because) = email_status_badge(localizer, &letter.state);
         let (id, at) = (letter.draft.id.to_string(), at(letter.written_ms));
         let waits = matches!(letter.state, MessageStatus::Waiting { .. });
-        EmailRow { id, about: email_kind_label(say, &letter.draft.about), at, status, because, waits }
+        EmailRow { id, about: email_kind_label(localizer, &letter.draft.about), at, status, because, waits }
     });
     // Show payment gateway calls only to support agents, because they may contain details that organizers
     // must not see.
-    let calls =
-        if desk.is_support_agent() { load_gateway_calls(&desk.visit.app.replica, id)? } else { Vec::new() };
+    let calls = if organizer.is_support_agent() {
+        load_gateway_calls(&organizer.page_context.app.replica, id)?
+    } else {
+        Vec::new()
+    };
     let seats: Vec<String> = tickets.iter().map(|ticket| ticket.place.clone()).collect();
-    let history =
-        OrderHistory { say, order, seats: &seats, attendance: &attendance, calls: &calls, names: &names };
+    let history = OrderHistory {
+        localizer,
+        order,
+        seats: &seats,
+        attendance: &attendance,
+        calls: &calls,
+        names: &names,
+    };
     let refunds = order.refunds.iter().map(|refund| {
-        let (status, failure) = refund_badge(say, order, &refund.status);
+        let (status, failure) = refund_badge(localizer, order, &refund.status);
         RefundRow {
-            amount: say.format_money(refund.amount, order.currency),
+            amount: localizer.format_money(refund.amount, order.currency),
             reason: hashed_text::display(&refund.reason),
             at: at(refund.requested_at_ms),
             status,
@@ -220,63 +236,65 @@ pub(super) async fn show_order(
         .iter()
         .enumerate()
         .any(|(index, scans)| order.permits(Action::Cancel, Party::Buyer, index, scans.is_used()).is_ok());
-    let can_edit = desk.grant.has(Permission::EditOrders);
+    let can_edit = organizer.grant.has(Permission::EditOrders);
     let page = OrderPage {
-        frame: desk.order_page_layout(),
-        trail: desk.order_breadcrumbs(&details, &when),
-        here: desk.order_path(id),
+        frame: organizer.order_page_layout(),
+        trail: organizer.order_breadcrumbs(&details, &when),
+        here: organizer.order_path(id),
         number: BookingNumber::from(id).to_string(),
         title: details.event.facts.title.clone(),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        status: order_badge(say, order),
+        status: order_badge(localizer, order),
         placed: at(order.placed_at_ms),
         buyer: order.buyer.name.clone(),
         email: order.buyer.email.clone(),
         has_account: order.buyer.account.is_some(),
         tickets,
-        total: say.format_money(order.total, order.currency),
-        breakdown: OrderLinesView::new(say, order, &seats),
+        total: localizer.format_money(order.total, order.currency),
+        breakdown: OrderLinesView::new(localizer, order, &seats),
         platform_fee: view.platform_fee.map(|fee| (money(fee), money(order.refunded_platform_fee()))),
         remains: view.remaining.map(money),
-        payment: describe_payment(say, order),
+        payment: describe_payment(localizer, order),
         gateway: order.intent.clone().unwrap_or_default(),
         is_paid_at_counter: order.is_paid_at_counter(),
         refundable: money(view.max_refund),
         cancel_until: can_buyer_cancel.then(|| at(order.cancel_until_ms)),
         refunds: refunds.collect(),
-        balances: open_balances(&desk, order),
-        documents: DocumentsSection::load(&desk.visit, order, desk.order_path(id))?,
-        documents_href: (!desk.is_support_agent())
+        balances: open_balances(&organizer, order),
+        documents: DocumentsSection::load(&organizer.page_context, order, organizer.order_path(id))?,
+        documents_href: (!organizer.is_support_agent())
             .then(|| format!("/organizer/venues/{}/documents", details.venue.id)),
         door_note: note.text,
         history: history.entries().into_iter().map(|entry| (at(entry.at_ms), entry)).collect(),
-        can_undo_scans: !desk.is_support_agent()
+        can_undo_scans: !organizer.is_support_agent()
             && can_edit
-            && desk.is_allowed(Permission::EditOrders, Resource::Venue(details.venue.id)),
+            && organizer.is_allowed(Permission::EditOrders, Resource::Venue(details.venue.id)),
         receipt: stored.receipt.as_ref().map(|receipt| receipt.index.to_string()),
-        refund_href: (can_refund(order) && desk.grant.has(Permission::Refund))
-            .then(|| format!("{}/refund", desk.order_path(id))),
+        refund_href: (can_refund(order) && organizer.grant.has(Permission::Refund))
+            .then(|| format!("{}/refund", organizer.order_path(id))),
         buyer_href: (can_edit && order.status == OrderStatus::Booked)
-            .then(|| format!("{}/buyer", desk.order_path(id))),
-        can_exchange: may_exchange(&desk)
-            && !exchangeable_tickets(&desk.visit, order, Party::Seller)?.is_empty(),
-        exchanges: ExchangeLink::list(&desk.visit, order, |other, _is_newer| Some(desk.order_path(other))),
+            .then(|| format!("{}/buyer", organizer.order_path(id))),
+        can_exchange: may_exchange(&organizer)
+            && !exchangeable_tickets(&organizer.page_context, order, Party::Seller)?.is_empty(),
+        exchanges: ExchangeLink::list(&organizer.page_context, order, |other, _is_newer| {
+            Some(organizer.order_path(other))
+        }),
         letters: letters.collect(),
         // A guest's link shows the ticket codes and can cancel the order.
-        link: if can_edit { booking_url(&desk, order, &storefront) } else { String::new() },
+        link: if can_edit { booking_url(&organizer, order, &storefront) } else { String::new() },
         when,
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Returns the booking URL. A guest's includes the token; account holders sign in instead.
-fn booking_url(desk: &OrganizerContext, order: &Order, storefront: &StorefrontUrl) -> String {
+fn booking_url(organizer: &OrganizerContext, order: &Order, storefront: &StorefrontUrl) -> String {
     let here = format!("{}/bookings/{}", storefront.0, order.id);
-    let is_platform_staff = desk.is_support_agent() || desk.is_operator();
+    let is_platform_staff = organizer.is_support_agent() || organizer.is_operator();
     let token = if is_platform_staff {
         Some(order.secret)
     } else {
-        desk.visit.app.selling.member_link_token(order, desk.grant.account)
+        organizer.page_context.app.selling.member_link_token(order, organizer.grant.account)
     };
     match token.filter(|_token| order.buyer.account.is_none()) {
         Some(token) => format!("{here}?key={}", guest_tokens::encode(token)),
@@ -284,7 +302,7 @@ fn booking_url(desk: &OrganizerContext, order: &Order, storefront: &StorefrontUr
     }
 }
 
-fn ticket_badge(say: &Localizer, status: &'static str, is_used: bool) -> Badge {
+fn ticket_badge(localizer: &Localizer, status: &'static str, is_used: bool) -> Badge {
     let (key, words, kind) = match (status, is_used) {
         ("pending", _) => (status, "org-ticket-pending", "warn"),
         ("exchanged", _) => (status, "exchange-status", ""),
@@ -294,11 +312,11 @@ fn ticket_badge(say: &Localizer, status: &'static str, is_used: bool) -> Badge {
         (_canceled, true) => (status, "org-ticket-used-cancelled", "bad"),
         (_canceled, false) => (status, "org-ticket-cancelled", "bad"),
     };
-    Badge { key, name: say.t(words), kind }
+    Badge { key, name: localizer.t(words), kind }
 }
 
 /// Returns a refund's badge, and the gateway's error message or id.
-fn refund_badge(say: &Localizer, order: &Order, status: &RefundStatus) -> (Badge, String) {
+fn refund_badge(localizer: &Localizer, order: &Order, status: &RefundStatus) -> (Badge, String) {
     let mut detail = String::new();
     let (words, kind) = match status {
         RefundStatus::Requested if order.is_on_invoice() => ("org-refund-owed", "warn"),
@@ -325,11 +343,11 @@ fn refund_badge(say: &Localizer, order: &Order, status: &RefundStatus) -> (Badge
             }
         }
     };
-    (Badge { key: refund_status_name(status), name: say.t(words), kind }, detail)
+    (Badge { key: refund_status_name(status), name: localizer.t(words), kind }, detail)
 }
 
-fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
-    say.t(match about {
+fn email_kind_label(localizer: &Localizer, about: &MessageSubject) -> String {
+    localizer.t(match about {
         MessageSubject::Order { notice: OrderNotice::Booked, .. } => "org-letter-booked",
         MessageSubject::Order { notice: OrderNotice::Unfulfilled, .. } => "org-letter-unfulfilled",
         MessageSubject::Order { notice: OrderNotice::Cancelled { .. }, .. } => "org-letter-cancelled",
@@ -368,50 +386,52 @@ fn email_kind_label(say: &Localizer, about: &MessageSubject) -> String {
     })
 }
 
-fn email_status_badge(say: &Localizer, state: &MessageStatus) -> (Badge, String) {
+fn email_status_badge(localizer: &Localizer, state: &MessageStatus) -> (Badge, String) {
     match state {
         MessageStatus::Waiting { because, .. } => {
-            (Badge { key: "waiting", name: say.t("org-letter-waiting"), kind: "warn" }, because.clone())
+            (Badge { key: "waiting", name: localizer.t("org-letter-waiting"), kind: "warn" }, because.clone())
         }
         MessageStatus::Sent { .. } => {
-            (Badge { key: "sent", name: say.t("org-letter-sent"), kind: "good" }, String::new())
+            (Badge { key: "sent", name: localizer.t("org-letter-sent"), kind: "good" }, String::new())
         }
         MessageStatus::GivenUp { because, .. } if because == email_delivery::STOPPED_REASON => {
-            (Badge { key: "stopped", name: say.t("org-letter-stopped"), kind: "" }, String::new())
+            (Badge { key: "stopped", name: localizer.t("org-letter-stopped"), kind: "" }, String::new())
         }
         MessageStatus::GivenUp { because, .. } => (
-            Badge { key: "given-up", name: say.t("org-letter-given-up"), kind: "bad" },
+            Badge { key: "given-up", name: localizer.t("org-letter-given-up"), kind: "bad" },
             hashed_text::display(because),
         ),
         MessageStatus::Bounced { because, .. } => {
-            (Badge { key: "bounced", name: say.t("org-letter-bounced"), kind: "bad" }, because.clone())
+            (Badge { key: "bounced", name: localizer.t("org-letter-bounced"), kind: "bad" }, because.clone())
         }
         MessageStatus::Unwanted { .. } => {
-            (Badge { key: "unwanted", name: say.t("org-letter-unwanted"), kind: "" }, String::new())
+            (Badge { key: "unwanted", name: localizer.t("org-letter-unwanted"), kind: "" }, String::new())
         }
     }
 }
 
-fn describe_payment(say: &Localizer, order: &Order) -> String {
+fn describe_payment(localizer: &Localizer, order: &Order) -> String {
     match &order.payment {
-        _ if order.awaits_transfer() => say.t("bank-transfer-awaited"),
-        _ if order.has_missed_transfer() => say.t("bank-transfer-ended"),
-        _ if order.is_comp() => say.t("comps-title"),
-        PaymentStatus::Captured { .. } if order.is_on_invoice() => say.t("org-payment-invoice-paid"),
-        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => say.t(till_payment_key(order)),
-        PaymentStatus::Invoiced => {
-            say.with("org-payment-invoiced", "amount", &say.format_money(order.receivable(), order.currency))
-        }
-        PaymentStatus::Free if order.replacement().is_some() => say.t("exchange-paid-by-credit"),
-        PaymentStatus::Free => say.t("org-payment-free"),
-        PaymentStatus::Pending => say.t("org-payment-pending"),
-        PaymentStatus::ActionRequired { .. } => say.t("org-payment-action"),
+        _ if order.awaits_transfer() => localizer.t("bank-transfer-awaited"),
+        _ if order.has_missed_transfer() => localizer.t("bank-transfer-ended"),
+        _ if order.is_comp() => localizer.t("comps-title"),
+        PaymentStatus::Captured { .. } if order.is_on_invoice() => localizer.t("org-payment-invoice-paid"),
+        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => localizer.t(till_payment_key(order)),
+        PaymentStatus::Invoiced => localizer.with(
+            "org-payment-invoiced",
+            "amount",
+            &localizer.format_money(order.receivable(), order.currency),
+        ),
+        PaymentStatus::Free if order.replacement().is_some() => localizer.t("exchange-paid-by-credit"),
+        PaymentStatus::Free => localizer.t("org-payment-free"),
+        PaymentStatus::Pending => localizer.t("org-payment-pending"),
+        PaymentStatus::ActionRequired { .. } => localizer.t("org-payment-action"),
         PaymentStatus::Captured { .. } => match order.dispute_state() {
-            DisputeState::Undisputed => say.t("org-payment-captured"),
-            DisputeState::Open => say.t("org-payment-disputed"),
-            DisputeState::Lost => say.t("dispute-lost"),
+            DisputeState::Undisputed => localizer.t("org-payment-captured"),
+            DisputeState::Open => localizer.t("org-payment-disputed"),
+            DisputeState::Lost => localizer.t("dispute-lost"),
         },
-        PaymentStatus::Declined { message, .. } => say.with("org-payment-declined", "message", message),
+        PaymentStatus::Declined { message, .. } => localizer.with("org-payment-declined", "message", message),
     }
 }
 

@@ -25,7 +25,7 @@ pub(super) struct HistoryEntry {
 
 /// The data that an order's history is built from.
 pub(super) struct OrderHistory<'o> {
-    pub(super) say: &'o Localizer,
+    pub(super) localizer: &'o Localizer,
     pub(super) order: &'o Order,
     /// The seat label of each ticket.
     pub(super) seats: &'o [String],
@@ -69,7 +69,7 @@ impl OrderHistory<'_> {
         } else {
             order.sold_by()
         };
-        let placed = self.say.t("org-history-placed");
+        let placed = self.localizer.t("org-history-placed");
         let mut entries = vec![HistoryEntry::new(order.placed_at_ms, placed, &[self.actor(placed_by, None)])];
         // A posting names no actor, so it takes reason and actor from the refund that it created.
         let mut refunds: Vec<&Refund> = order.refunds.iter().collect();
@@ -92,14 +92,14 @@ impl OrderHistory<'_> {
     /// Describes who acted. Records from below feature level 9 have at most an account, `by`. Returns an empty
     /// string if the actor is unknown.
     pub(super) fn actor(&self, actor: Option<&Actor>, by: Option<AccountId>) -> String {
-        let say = self.say;
+        let localizer = self.localizer;
         match actor {
             None => by.map_or_else(String::new, |account| self.account_name(account)),
             Some(Actor::Account(account)) => self.account_name(*account),
-            Some(Actor::Buyer) => say.t("org-buyer"),
-            Some(Actor::Holder) => say.t("org-actor-holder"),
+            Some(Actor::Buyer) => localizer.t("org-buyer"),
+            Some(Actor::Holder) => localizer.t("org-actor-holder"),
             Some(Actor::Clerk { name, receipt: None }) => {
-                say.with("org-actor-clerk", "name", &self.staff_name(name))
+                localizer.with("org-actor-clerk", "name", &self.staff_name(name))
             }
             Some(Actor::Clerk { name, receipt: Some((till, receipt)) }) => {
                 let values = [
@@ -107,11 +107,11 @@ impl OrderHistory<'_> {
                     ("till", till.number().to_string()),
                     ("receipt", receipt.to_string()),
                 ];
-                say.texts().with_all("org-actor-clerk-receipt", &values)
+                localizer.texts().with_all("org-actor-clerk-receipt", &values)
             }
-            Some(Actor::Reseller(name)) => say.with("org-actor-reseller", "name", name),
-            Some(Actor::Gateway) => say.t("org-actor-gateway"),
-            Some(Actor::System) => say.t("org-actor-system"),
+            Some(Actor::Reseller(name)) => localizer.with("org-actor-reseller", "name", name),
+            Some(Actor::Gateway) => localizer.t("org-actor-gateway"),
+            Some(Actor::System) => localizer.t("org-actor-system"),
         }
     }
 
@@ -131,7 +131,7 @@ impl OrderHistory<'_> {
     }
 
     fn reason(&self, reason: &str) -> String {
-        if reason.is_empty() { String::new() } else { translate_reason(self.say.texts(), reason) }
+        if reason.is_empty() { String::new() } else { translate_reason(self.localizer.texts(), reason) }
     }
 
     fn refund_details(&self, refund: &Refund) -> Vec<String> {
@@ -139,7 +139,7 @@ impl OrderHistory<'_> {
     }
 
     fn with_amount(&self, key: &str, amount: i64) -> String {
-        self.say.with(key, "amount", &self.say.format_money(amount, self.order.currency))
+        self.localizer.with(key, "amount", &self.localizer.format_money(amount, self.order.currency))
     }
 
     fn with_refund(&self, key: &str, refund: RefundId) -> String {
@@ -147,34 +147,34 @@ impl OrderHistory<'_> {
     }
 
     fn with_seat(&self, key: &str, ticket: u8) -> String {
-        self.say.with(key, "seat", self.seats.get(usize::from(ticket)).map_or("", String::as_str))
+        self.localizer.with(key, "seat", self.seats.get(usize::from(ticket)).map_or("", String::as_str))
     }
 
     fn remark_entry(&self, at_ms: u64, remark: &AuditRemark) -> Option<HistoryEntry> {
-        let say = self.say;
+        let localizer = self.localizer;
         let number = |order: OrderId| BookingNumber::from(order).to_string();
         let text = match remark.deed {
             // The first entry already names the seller.
             OrderAction::Sold => return None,
-            OrderAction::Cancelled { tickets } => say.count("org-history-given-back", tickets.into()),
-            OrderAction::BuyerChanged { .. } => say.t("org-history-buyer"),
-            OrderAction::Printed => say.t("org-history-printed"),
-            OrderAction::PaymentRequested { .. } => say.t("bank-transfer-requested"),
-            OrderAction::Comped => say.t("comps-issued"),
+            OrderAction::Cancelled { tickets } => localizer.count("org-history-given-back", tickets.into()),
+            OrderAction::BuyerChanged { .. } => localizer.t("org-history-buyer"),
+            OrderAction::Printed => localizer.t("org-history-printed"),
+            OrderAction::PaymentRequested { .. } => localizer.t("bank-transfer-requested"),
+            OrderAction::Comped => localizer.t("comps-issued"),
             OrderAction::PaidOut(amount) => self.with_amount("org-history-paid-out", amount),
             OrderAction::UsedTicketsReturned { tickets, are_seats_freed } => {
-                describe_used_return(say, tickets, are_seats_freed)
+                describe_used_return(localizer, tickets, are_seats_freed)
             }
             OrderAction::TransferOffered(ticket) => self.with_seat("org-history-transfer-offered", ticket),
             OrderAction::TransferAccepted(ticket) => self.with_seat("org-history-transfer-accepted", ticket),
             OrderAction::TransferWithdrawn(ticket) => {
                 self.with_seat("org-history-transfer-withdrawn", ticket)
             }
-            OrderAction::DoorNoteChanged { is_blocked: true } => say.t("org-history-note-blocked"),
-            OrderAction::DoorNoteChanged { is_blocked: false } => say.t("org-history-note"),
-            OrderAction::AttendanceConfirmed => say.t("org-history-attendance-confirmed"),
-            OrderAction::LinkedToAccount => say.t("org-history-linked"),
-            OrderAction::MarketingConsentWithdrawn => say.t("consent-history-withdrawn"),
+            OrderAction::DoorNoteChanged { is_blocked: true } => localizer.t("org-history-note-blocked"),
+            OrderAction::DoorNoteChanged { is_blocked: false } => localizer.t("org-history-note"),
+            OrderAction::AttendanceConfirmed => localizer.t("org-history-attendance-confirmed"),
+            OrderAction::LinkedToAccount => localizer.t("org-history-linked"),
+            OrderAction::MarketingConsentWithdrawn => localizer.t("consent-history-withdrawn"),
             OrderAction::RefundFailed(refund) => self.with_refund("org-history-failed", refund),
             OrderAction::RefundPaidOtherwise(refund) => {
                 self.with_refund("org-history-paid-otherwise", refund)
@@ -184,12 +184,16 @@ impl OrderHistory<'_> {
             OrderAction::InvoiceWrittenOff(amount) => {
                 self.with_amount("org-history-invoice-written-off", amount)
             }
-            OrderAction::TicketsReissued(tickets) => say.count("org-history-reissued", tickets.into()),
-            OrderAction::ExchangedFor(order) => say.with("exchange-history-for", "number", &number(order)),
-            OrderAction::ExchangedFrom(order) => say.with("exchange-history-from", "number", &number(order)),
+            OrderAction::TicketsReissued(tickets) => localizer.count("org-history-reissued", tickets.into()),
+            OrderAction::ExchangedFor(order) => {
+                localizer.with("exchange-history-for", "number", &number(order))
+            }
+            OrderAction::ExchangedFrom(order) => {
+                localizer.with("exchange-history-from", "number", &number(order))
+            }
             OrderAction::RefundedThrough { order, amount } => {
-                let amount = say.format_money(amount, self.order.currency);
-                say.with2("exchange-history-refund", "amount", &amount, "number", &number(order))
+                let amount = localizer.format_money(amount, self.order.currency);
+                localizer.with2("exchange-history-refund", "amount", &amount, "number", &number(order))
             }
         };
         Some(HistoryEntry::new(at_ms, text, &[self.remark_details(remark)]))
@@ -215,8 +219,8 @@ impl OrderHistory<'_> {
             (0, _, _) if sum(posting, PostingAccount::Exchange) != 0 => return None,
             (0, ..=-1, 0) => (self.with_amount("org-history-invoiced", -sales), Vec::new()),
             (1.., ..=-1, 0) if order.is_paid_at_counter() => {
-                let amount = self.say.format_money(gateway, order.currency);
-                (format!("{}: {amount}", self.say.t(till_payment_key(order))), Vec::new())
+                let amount = self.localizer.format_money(gateway, order.currency);
+                (format!("{}: {amount}", self.localizer.t(till_payment_key(order))), Vec::new())
             }
             (1.., ..=-1, 0) => (self.with_amount("org-history-paid", gateway), by_gateway),
             (1.., _, 0) if is_capture => (self.with_amount("org-history-paid-late", gateway), by_gateway),
@@ -238,15 +242,15 @@ impl OrderHistory<'_> {
     }
 
     fn describe_cancellation(&self, posting: &Posting) -> String {
-        let say = self.say;
-        let money = |amount: i64| say.format_money(amount, self.order.currency);
+        let localizer = self.localizer;
+        let money = |amount: i64| localizer.format_money(amount, self.order.currency);
         let refund = money(-sum(posting, PostingAccount::Owed));
         let refund = match -sum(posting, PostingAccount::Fees) {
             0 => refund,
-            fee => say.with2("org-history-kept", "back", &refund, "fee", &money(fee)),
+            fee => localizer.with2("org-history-kept", "back", &refund, "fee", &money(fee)),
         };
         let price = money(sum(posting, PostingAccount::Sales));
-        let text = say.with2("org-history-cancelled", "price", &price, "back", &refund);
+        let text = localizer.with2("org-history-cancelled", "price", &price, "back", &refund);
         match -sum(posting, PostingAccount::Receivable) {
             0 => text,
             credited => format!("{text} {}", self.with_amount("org-refund-credited", credited)),
@@ -276,7 +280,7 @@ impl OrderHistory<'_> {
             (false, None) => "org-history-told-payment",
             (false, Some(_refund)) => "org-history-told-refund",
         };
-        let text = self.say.with2(key, "count", &call.tries.to_string(), "said", &call.said);
+        let text = self.localizer.with2(key, "count", &call.tries.to_string(), "said", &call.said);
         HistoryEntry::new(call.at_ms, text, &[])
     }
 
@@ -285,9 +289,10 @@ impl OrderHistory<'_> {
         let latest = attendance.passages.last().map(|scan| scan.key);
         for (scan, undone) in attendance.scans() {
             let key = if scan.is_exit { "org-history-exit" } else { "org-history-entry" };
-            let gate = (!scan.gate.is_empty()).then(|| self.say.with("org-history-gate", "gate", &scan.gate));
-            let objection = scan.objection.map(|_denial| self.say.t("org-history-objection"));
-            let state = undone.map(|_undone| self.say.t("org-history-scan-undone"));
+            let gate =
+                (!scan.gate.is_empty()).then(|| self.localizer.with("org-history-gate", "gate", &scan.gate));
+            let objection = scan.objection.map(|_denial| self.localizer.t("org-history-objection"));
+            let state = undone.map(|_undone| self.localizer.t("org-history-scan-undone"));
             let details =
                 [gate, Some(self.staff_name(&scan.by)), objection, state].map(Option::unwrap_or_default);
             let is_undoable = undone.is_none() && latest == Some(scan.key);
@@ -304,9 +309,9 @@ impl OrderHistory<'_> {
 }
 
 /// Describes a return of tickets that had been used for entry.
-pub(super) fn describe_used_return(say: &Localizer, tickets: u16, are_seats_freed: bool) -> String {
+pub(super) fn describe_used_return(localizer: &Localizer, tickets: u16, are_seats_freed: bool) -> String {
     let key = if are_seats_freed { "org-history-used-freed" } else { "org-history-used-kept" };
-    say.count(key, tickets.into())
+    localizer.count(key, tickets.into())
 }
 
 /// Returns whether this is a remark that the ledger appends directly after the posting that it describes.

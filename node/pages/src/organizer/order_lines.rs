@@ -29,8 +29,8 @@ pub(super) struct LineRow {
 
 impl OrderLinesView {
     /// `seats` has the label of each ticket's seat.
-    pub(super) fn new(say: &Localizer, order: &Order, seats: &[String]) -> Self {
-        let money = |amount| say.format_money(amount, order.currency);
+    pub(super) fn new(localizer: &Localizer, order: &Order, seats: &[String]) -> Self {
+        let money = |amount| localizer.format_money(amount, order.currency);
         let pricing = order.pricing.as_deref();
         let lines = if pricing.is_some_and(|pricing| !pricing.is_plain()) { order.lines() } else { &[] };
         let is_canceled = |index: usize| {
@@ -46,7 +46,7 @@ impl OrderLinesView {
             };
             let mut notes = vec![subject];
             if line.discount > 0 {
-                notes.push(say.with("order-lines-discount", "amount", &money(line.discount)));
+                notes.push(localizer.with("order-lines-discount", "amount", &money(line.discount)));
             }
             notes.retain(|note| !note.is_empty());
             let is_reversed = line.ticket().map_or(is_ended, is_canceled);
@@ -54,11 +54,11 @@ impl OrderLinesView {
         };
         let taxes = tax_totals(lines).into_iter().filter_map(|sum| {
             let rate = sum.rate?.to_string();
-            Some((say.with2("order-lines-tax", "rate", &rate, "net", &money(sum.net)), money(sum.tax)))
+            Some((localizer.with2("order-lines-tax", "rate", &rate, "net", &money(sum.net)), money(sum.tax)))
         });
         let view = OrderView::new(order);
         let answers = view.answers.iter().map(|answer| (answer.label.clone(), answer.answer.clone()));
-        let billing = view.billing_address.map(|text| (say.t("order-lines-billing"), text.to_owned()));
+        let billing = view.billing_address.map(|text| (localizer.t("order-lines-billing"), text.to_owned()));
         Self {
             is_recorded: pricing.is_some(),
             rows: lines.iter().map(row).collect(),

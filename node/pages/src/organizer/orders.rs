@@ -59,39 +59,43 @@ pub(super) struct OrderSearchBoxQuery {
 
 /// Finds any order by its number, or searches the organizer's events by name, e-mail address or seat.
 pub(super) async fn search_orders(
-    visit: PageContext,
+    page_context: PageContext,
     Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    match resolve_order_number(&desk, &q).await? {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    match resolve_order_number(&organizer, &q).await? {
         Some(order) => Ok(redirect_to(&format!("/organizer/orders/{order}"))),
         None => {
-            let owner = desk.grant.organization.owner();
-            let mut found =
-                desk.visit.app.selling.search_orders(&q, (!desk.is_operator()).then_some(owner)).await;
-            found.orders.retain(|order| desk.grant.covers(owner, Some(order.performance.partition())));
+            let owner = organizer.grant.organization.owner();
+            let mut found = organizer
+                .page_context
+                .app
+                .selling
+                .search_orders(&q, (!organizer.is_operator()).then_some(owner))
+                .await;
+            found.orders.retain(|order| organizer.grant.covers(owner, Some(order.performance.partition())));
             let page = OrdersPage {
-                frame: desk.visit.layout(NavItem::Organize),
-                trail: vec![Breadcrumb::dashboard(&desk.say)],
-                heading: desk.say.t("org-order-search"),
-                lead: desk.say.t("org-order-search-words"),
+                frame: organizer.page_context.layout(NavItem::Organize),
+                trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
+                heading: organizer.localizer.t("org-order-search"),
+                lead: organizer.localizer.t("org-order-search-words"),
                 here: "/organizer/orders".to_owned(),
                 words: q,
-                rows: found.orders.iter().map(|order| OrderListRow::new(&desk, order, true)).collect(),
+                rows: found.orders.iter().map(|order| OrderListRow::new(&organizer, order, true)).collect(),
                 next: None,
                 with_dates: true,
                 has_table: false,
                 is_partial: found.is_partial,
             };
-            desk.visit.render(&page)
+            organizer.page_context.render(&page)
         }
     }
 }
 
 /// Resolves a booking number, order id or ticket id to an order id.
-async fn resolve_order_number(desk: &OrganizerContext, text: &str) -> Result<Option<OrderId>, Problem> {
+async fn resolve_order_number(organizer: &OrganizerContext, text: &str) -> Result<Option<OrderId>, Problem> {
     if let Ok(number) = text.parse() {
-        return Ok(desk.visit.app.selling.find_by_booking_number(number).await?);
+        return Ok(organizer.page_context.app.selling.find_by_booking_number(number).await?);
     }
     let text = text.trim().to_ascii_lowercase();
     let ticket = || text.parse::<TicketId>().ok().map(TicketId::order);
@@ -100,52 +104,54 @@ async fn resolve_order_number(desk: &OrganizerContext, text: &str) -> Result<Opt
 
 /// Lists the orders of a performance.
 pub(super) async fn list_performance_orders(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
-    if let Some(order) = resolve_order_number(&desk, &q).await? {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
     let cursor = page.decode_cursor::<OrderCursor>()?;
-    let selling = &desk.visit.app.selling;
+    let selling = &organizer.page_context.app.selling;
     let found = selling.orders_of_performance(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let event = &details.event;
     let here = format!("/organizer/performances/{id}");
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let trail = Breadcrumb::performance_trail(say, &details, &when);
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let trail = Breadcrumb::performance_trail(localizer, &details, &when);
     let lead = format!("{}, {}", event.facts.title, when.text);
-    let page = build_page(&desk, &found, trail, lead, format!("{here}/orders"), q, false);
-    desk.visit.render(&page)
+    let page = build_page(&organizer, &found, trail, lead, format!("{here}/orders"), q, false);
+    organizer.page_context.render(&page)
 }
 
 /// Lists the orders of an event, grouped by performance.
 pub(super) async fn list_event_orders(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
-    if let Some(order) = resolve_order_number(&desk, &q).await? {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
     let cursor = page.decode_cursor::<OrderCursor>()?;
-    let found = desk.visit.app.selling.orders_of_event(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
+    let found =
+        organizer.page_context.app.selling.orders_of_event(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let here = format!("/organizer/events/{id}");
     let title = event.facts.title.clone();
-    let trail = vec![Breadcrumb::dashboard(&desk.say), Breadcrumb::new(here.clone(), title.clone())];
-    let page = build_page(&desk, &found, trail, title, format!("{here}/orders"), q, true);
-    desk.visit.render(&page)
+    let trail =
+        vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(here.clone(), title.clone())];
+    let page = build_page(&organizer, &found, trail, title, format!("{here}/orders"), q, true);
+    organizer.page_context.render(&page)
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     found: &OrderSearchPage,
     trail: Vec<Breadcrumb>,
     lead: String,
@@ -155,9 +161,9 @@ fn build_page(
 ) -> OrdersPage {
     let next = found.next.and_then(encode_cursor);
     OrdersPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail,
-        heading: desk.say.t("org-orders"),
+        heading: organizer.localizer.t("org-orders"),
         lead,
         next: next.map(|cursor| {
             let mut query = form_urlencoded::Serializer::new(String::new());
@@ -165,7 +171,7 @@ fn build_page(
         }),
         here,
         words,
-        rows: found.orders.iter().map(|order| OrderListRow::new(desk, order, with_dates)).collect(),
+        rows: found.orders.iter().map(|order| OrderListRow::new(organizer, order, with_dates)).collect(),
         with_dates,
         has_table: true,
         is_partial: false,
@@ -173,10 +179,10 @@ fn build_page(
 }
 
 impl OrderListRow {
-    fn new(desk: &OrganizerContext, order: &Order, with_date: bool) -> Self {
-        let say = &desk.say;
+    fn new(organizer: &OrganizerContext, order: &Order, with_date: bool) -> Self {
+        let localizer = &organizer.localizer;
         let (zone, starts_at_ms) = {
-            let catalog = desk.visit.app.replica.catalog_cache().read();
+            let catalog = organizer.page_context.app.replica.catalog_cache().read();
             let performance = catalog.performance(order.performance);
             let zone = performance.map_or(jiff::tz::TimeZone::UTC, |known| catalog.time_zone(known.venue));
             (zone, performance.map(|known| known.schedule.starts_at_ms))
@@ -184,40 +190,40 @@ impl OrderListRow {
         Self {
             href: format!("/organizer/orders/{}", order.id),
             number: order.id.to_string(),
-            placed: say.format_time(order.placed_at_ms, &zone),
+            placed: localizer.format_time(order.placed_at_ms, &zone),
             buyer: if order.is_paid_at_counter() && order.buyer.name.is_empty() {
-                say.t("counter-customer")
+                localizer.t("counter-customer")
             } else {
                 order.buyer.name.clone()
             },
             email: order.buyer.email.clone(),
-            tickets: say.format_number(OrderView::new(order).ticket_count as u64),
-            total: say.format_money(OrderView::new(order).current_total, order.currency),
-            status: order_badge(say, order),
-            date: starts_at_ms.filter(|_at| with_date).map(|at_ms| say.format_time(at_ms, &zone)),
+            tickets: localizer.format_number(OrderView::new(order).ticket_count as u64),
+            total: localizer.format_money(OrderView::new(order).current_total, order.currency),
+            status: order_badge(localizer, order),
+            date: starts_at_ms.filter(|_at| with_date).map(|at_ms| localizer.format_time(at_ms, &zone)),
         }
     }
 }
 
 /// Returns the status badge of an order for its seller.
-pub(super) fn order_badge(say: &Localizer, order: &Order) -> Badge {
+pub(super) fn order_badge(localizer: &Localizer, order: &Order) -> Badge {
     let (key, name, kind) = match order.status {
-        OrderStatus::AwaitingPayment => ("awaiting_payment", say.t("org-order-awaiting"), "warn"),
-        OrderStatus::Lapsed => ("lapsed", say.t("org-order-lapsed"), "warn"),
+        OrderStatus::AwaitingPayment => ("awaiting_payment", localizer.t("org-order-awaiting"), "warn"),
+        OrderStatus::Lapsed => ("lapsed", localizer.t("org-order-lapsed"), "warn"),
         OrderStatus::Booked if order.receivable() > 0 => {
-            ("unpaid_invoice", say.t("balances-invoice"), "warn")
+            ("unpaid_invoice", localizer.t("balances-invoice"), "warn")
         }
-        OrderStatus::Booked if order.is_comp() => ("comp", say.t("comps-badge"), "good"),
+        OrderStatus::Booked if order.is_comp() => ("comp", localizer.t("comps-badge"), "good"),
         OrderStatus::Declined if order.has_missed_transfer() => {
-            ("declined", say.t("bank-transfer-ended"), "bad")
+            ("declined", localizer.t("bank-transfer-ended"), "bad")
         }
-        OrderStatus::Booked => ("booked", say.t("org-order-booked"), "good"),
-        OrderStatus::Declined => ("declined", say.t("org-order-declined"), "bad"),
-        OrderStatus::Unfulfilled => ("unfulfilled", say.t("org-order-unfulfilled"), "bad"),
+        OrderStatus::Booked => ("booked", localizer.t("org-order-booked"), "good"),
+        OrderStatus::Declined => ("declined", localizer.t("org-order-declined"), "bad"),
+        OrderStatus::Unfulfilled => ("unfulfilled", localizer.t("org-order-unfulfilled"), "bad"),
         OrderStatus::Cancelled if OrderView::new(order).is_exchanged => {
-            ("exchanged", say.t("exchange-status"), "")
+            ("exchanged", localizer.t("exchange-status"), "")
         }
-        OrderStatus::Cancelled => ("cancelled", say.t("org-order-cancelled"), "bad"),
+        OrderStatus::Cancelled => ("cancelled", localizer.t("org-order-cancelled"), "bad"),
     };
     Badge { key, name, kind }
 }

@@ -16,24 +16,24 @@ use super::form_state::FormState;
 
 /// An authorized request about the acting organization.
 pub(super) struct OrganizationContext {
-    pub(super) desk: OrganizerContext,
+    pub(super) organizer: OrganizerContext,
     pub(super) caller: RequestContext,
     /// The organization as it was when the request arrived.
     pub(super) record: Arc<Organization>,
 }
 
 impl OrganizationContext {
-    pub(super) async fn load(visit: PageContext) -> Result<Self, Problem> {
-        let desk = OrganizerContext::authorize(visit)?;
-        let caller = desk.visit.context();
+    pub(super) async fn load(page_context: PageContext) -> Result<Self, Problem> {
+        let organizer = OrganizerContext::authorize(page_context)?;
+        let caller = organizer.page_context.context();
         caller.refuse_api_key()?;
-        let record = use_cases::load(&caller, desk.grant.organization, Permission::View).await?;
-        Ok(Self { desk, caller, record })
+        let record = use_cases::load(&caller, organizer.grant.organization, Permission::View).await?;
+        Ok(Self { organizer, caller, record })
     }
 
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
-    pub(super) async fn load_for(visit: PageContext, form: &FormValues) -> Result<Self, Problem> {
-        let context = Self::load(visit).await?;
+    pub(super) async fn load_for(page_context: PageContext, form: &FormValues) -> Result<Self, Problem> {
+        let context = Self::load(page_context).await?;
         if form.get("organization") != context.record.id.to_string() {
             return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
                 .detail("you have switched to another organization; open the page again"));
@@ -51,17 +51,18 @@ impl OrganizationContext {
     }
 
     pub(super) fn form(&self, action: &str, groups: Vec<FieldGroup>, filled: &FormState) -> FormView {
-        FormView::new(&self.desk.say, action.to_owned(), groups, filled)
+        FormView::new(&self.organizer.localizer, action.to_owned(), groups, filled)
             .with_hidden_field("organization", self.record.id.to_string())
     }
 
     /// Builds a form that also asks for a one-time code if the account has a second factor.
     pub(super) fn sensitive_form(&self, action: &str, mut group: FieldGroup, filled: &FormState) -> FormView {
-        let say = &self.desk.say;
+        let localizer = &self.organizer.localizer;
         // The session may be older than the second factor.
         let was_asked = filled.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
         if was_asked || self.caller.claims.is_some_and(|claims| claims.roles.has_second_factor()) {
-            let code = Field::text("code", say.t("two-factor-code")).with_hint(say.t("two-factor-code-hint"));
+            let code = Field::text("code", localizer.t("two-factor-code"))
+                .with_hint(localizer.t("two-factor-code-hint"));
             group.fields.push(code.autocomplete("one-time-code").required());
         }
         let groups = if group.fields.is_empty() { Vec::new() } else { vec![group] };
@@ -74,7 +75,8 @@ impl OrganizationContext {
 
     /// Returns the organization's venues, ordered by name.
     pub(super) fn venue_options(&self) -> Vec<FieldOption> {
-        let (catalog, owner) = (self.desk.visit.app.replica.catalog_cache().read(), self.record.id.owner());
+        let (catalog, owner) =
+            (self.organizer.page_context.app.replica.catalog_cache().read(), self.record.id.owner());
         let own = catalog.venues_all().filter(|venue| venue.stamp.owner == owner);
         let mut options: Vec<_> =
             own.map(|venue| FieldOption::new(venue.id.to_string(), venue.facts.name.clone())).collect();
@@ -84,31 +86,33 @@ impl OrganizationContext {
 
     /// Returns a venue's name, or its id if it was deleted.
     pub(super) fn venue_name(&self, id: VenueId) -> String {
-        let catalog = self.desk.visit.app.replica.catalog_cache().read();
+        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
         catalog.venue(id).map_or_else(|| id.to_string(), |venue| venue.facts.name.clone())
     }
 
     pub(super) fn role_name(&self, role: MemberRole) -> String {
-        self.desk.say.texts().word("member-role", role.name())
+        self.organizer.localizer.texts().word("member-role", role.name())
     }
 
     /// Returns the role's name and the venues to which it applies.
     pub(super) fn describe_access(&self, membership: &Membership) -> String {
         let venues: Vec<_> = membership.venues.iter().map(|id| self.venue_name(*id)).collect();
-        let venues = if venues.is_empty() { self.desk.say.t("team-all-venues") } else { venues.join(", ") };
+        let venues =
+            if venues.is_empty() { self.organizer.localizer.t("team-all-venues") } else { venues.join(", ") };
         format!("{} · {venues}", self.role_name(membership.role))
     }
 
     /// Returns the fields that [`read_membership`] parses. The role with the least access is the default.
     pub(super) fn membership_fields(&self) -> Vec<Field> {
-        let say = &self.desk.say;
+        let localizer = &self.organizer.localizer;
         let roles = MemberRole::ALL.into_iter().rev();
         let roles = roles.map(|role| FieldOption::new(role.name(), self.role_name(role))).collect();
-        let mut fields = vec![Field::select("role", say.t("team-role"), roles).required()];
+        let mut fields = vec![Field::select("role", localizer.t("team-role"), roles).required()];
         let options = self.venue_options();
         if !options.is_empty() {
-            let venues = Field { options, ..Field::with_kind("checks", "venues", say.t("team-venues")) };
-            fields.push(venues.with_hint(say.t("team-venues-hint")));
+            let venues =
+                Field { options, ..Field::with_kind("checks", "venues", localizer.t("team-venues")) };
+            fields.push(venues.with_hint(localizer.t("team-venues-hint")));
         }
         fields
     }

@@ -39,20 +39,20 @@ struct PayoutsPage {
 }
 
 /// Shows the account's current state. The gateway returns here after onboarding.
-pub(super) async fn show_payouts(visit: PageContext) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(visit).await?;
+pub(super) async fn show_payouts(page_context: PageContext) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(page_context).await?;
     let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-    context.desk.visit.render(&build_page(&context, status, &FormState::default()).await)
+    context.organizer.page_context.render(&build_page(&context, status, &FormState::default()).await)
 }
 
 /// Starts or resumes onboarding, or confirms or replaces the account.
 pub(super) async fn start_onboarding(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let mut filled = FormState::from_submission(&posted);
-    let return_url = context.desk.visit.absolute_url(routes::ORGANIZER_PAYOUTS.path);
+    let return_url = context.organizer.page_context.absolute_url(routes::ORGANIZER_PAYOUTS.path);
     let (caller, key, id) = (&context.caller, posted.idempotency_key(), context.record.id);
     let started = match posted.form.get("do").as_str() {
         "confirm" => payouts::confirm_account(caller, key, id).await.map(|()| None),
@@ -61,43 +61,46 @@ pub(super) async fn start_onboarding(
     };
     let Some(url) = filled.record_result(started, first_pointer_segment)? else {
         let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-        return context.desk.show_rejected_form(&filled, &build_page(&context, status, &filled).await);
+        return context.organizer.show_rejected_form(&filled, &build_page(&context, status, &filled).await);
     };
     let Some(url) = url else { return Ok(redirect_to(routes::ORGANIZER_PAYOUTS.path)) };
     let page = build_page(&context, PayoutStatus::Onboarding, &filled).await;
-    context.desk.visit.render(&PayoutsPage { onboarding_url: Some(url), ..page })
+    context.organizer.page_context.render(&PayoutsPage { onboarding_url: Some(url), ..page })
 }
 
 async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
-    let (say, visit) = (&context.desk.say, &context.desk.visit);
-    let (record, origin) = (context.current_record(), payouts::payout_origin(&visit.app, context.record.id));
-    let creator = Creators::load_one(&visit.app.replica, origin.creator).await;
-    let account = payouts::payout_account(&visit.app, &record).map(|payout| payout.account.clone());
+    let (localizer, page_context) = (&context.organizer.localizer, &context.organizer.page_context);
+    let (record, origin) =
+        (context.current_record(), payouts::payout_origin(&page_context.app, context.record.id));
+    let creator = Creators::load_one(&page_context.app.replica, origin.creator).await;
+    let account = payouts::payout_account(&page_context.app, &record).map(|payout| payout.account.clone());
     let can_replace =
-        account.is_some() && record.permits(context.desk.grant.account, Permission::ManageTeam, None);
-    let fee = fee_for(&context.record, &visit.app.settings.cluster.organizations);
-    let percent = say.texts().percentage(u16::try_from(fee.basis_points).unwrap_or(u16::MAX));
+        account.is_some() && record.permits(context.organizer.grant.account, Permission::ManageTeam, None);
+    let fee = fee_for(&context.record, &page_context.app.settings.cluster.organizations);
+    let percent = localizer.texts().percentage(u16::try_from(fee.basis_points).unwrap_or(u16::MAX));
     let button = match status {
-        PayoutStatus::NotConnected => Some(say.t("payouts-connect")),
-        PayoutStatus::Onboarding => Some(say.t("payouts-resume")),
+        PayoutStatus::NotConnected => Some(localizer.t("payouts-connect")),
+        PayoutStatus::Onboarding => Some(localizer.t("payouts-resume")),
         PayoutStatus::Ready | PayoutStatus::Restricted => None,
     };
     PayoutsPage {
-        is_required: visit.app.selling.needs_connected_account(context.record.id),
-        frame: visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say)],
-        heading: say.t("payouts-title"),
+        is_required: page_context.app.selling.needs_connected_account(context.record.id),
+        frame: page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("payouts-title"),
         problem: filled.problem_view(),
         status: status.name(),
         account,
-        creator: describe_creator(say, creator.as_ref()),
+        creator: describe_creator(localizer, creator.as_ref()),
         needs_confirmation: origin.needs_confirmation(&record),
         is_being_replaced: origin.replacement.is_some(),
         can_replace,
         fee: match (fee.basis_points, fee.fixed) {
-            (0, 0) => say.t("payouts-fee-none"),
-            (_, 0) => say.with("payouts-fee-percent", "percent", &percent),
-            (_, fixed) => say.with2("payouts-fee-both", "percent", &percent, "fixed", &fixed.to_string()),
+            (0, 0) => localizer.t("payouts-fee-none"),
+            (_, 0) => localizer.with("payouts-fee-percent", "percent", &percent),
+            (_, fixed) => {
+                localizer.with2("payouts-fee-both", "percent", &percent, "fixed", &fixed.to_string())
+            }
         },
         actions: (button.is_some() || can_replace).then(|| {
             context.sensitive_form(

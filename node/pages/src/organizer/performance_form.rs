@@ -47,51 +47,53 @@ struct PerformanceFormPage {
 
 /// Shows the form for a new performance.
 pub(super) async fn show_new_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(wanted): Query<HallQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event_to_schedule(id)?;
-    let (stage, filled) = initial_form_state(&desk, id, &wanted);
-    desk.visit.render(&build_new_page(&desk, &event, stage.as_ref(), &filled))
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event_to_schedule(id)?;
+    let (stage, filled) = initial_form_state(&organizer, id, &wanted);
+    organizer.page_context.render(&build_new_page(&organizer, &event, stage.as_ref(), &filled))
 }
 
 /// Creates a performance and puts it on sale.
 pub(super) async fn create_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event_to_schedule(id)?;
-    let stage = SelectedHall::from_form(&desk, &posted.form)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event_to_schedule(id)?;
+    let stage = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
-    desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
+    organizer.localizer.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
     let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
-        return desk.visit.render(&build_new_page(&desk, &event, Some(&stage), &filled));
+        return organizer.page_context.render(&build_new_page(&organizer, &event, Some(&stage), &filled));
     };
-    let now_ms = desk.say.now_ms();
+    let now_ms = organizer.localizer.now_ms();
     let (key, hall) = (filled.fields.get_non_empty("key"), stage.hall.id);
-    let offer = parse_offer(&desk, &mut filled, &stage, &typed, now_ms, |at_ms| at_ms <= now_ms);
+    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, now_ms, |at_ms| at_ms <= now_ms);
     let action = offer.map(|mut offer| {
-        copy_rules(&desk, id, hall, &mut offer);
+        copy_rules(&organizer, id, hall, &mut offer);
         Action::CreatePerformance { key, event: id, event_owner: None, hall, offer }
     });
     let field_of = |pointer: &str| typed.field_for_pointer(pointer);
-    match desk
+    match organizer
         .submit_create_action(&posted, &mut filled, action, field_of, CreatedEntity::performance)
         .await?
     {
         Some(made) => Ok(redirect_to(&format!("/organizer/performances/{made}"))),
-        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &event, Some(&stage), &filled)),
+        None => {
+            organizer.show_rejected_form(&filled, &build_new_page(&organizer, &event, Some(&stage), &filled))
+        }
     }
 }
 
 /// Parses the performance's times and sales terms, and records every error at its field. `is_past` decides
 /// which start times are rejected.
 fn parse_offer(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     filled: &mut FormState,
     stage: &SelectedHall,
     typed: &SubmittedTerms,
@@ -99,7 +101,7 @@ fn parse_offer(
     is_past: impl Fn(u64) -> bool,
 ) -> Option<PerformanceOffer> {
     let FormState { fields, faulty, .. } = filled;
-    let house = &desk.visit.app.settings.cluster.selling;
+    let house = &organizer.page_context.app.settings.cluster.selling;
     let times = TimesForm {
         starts_at: fields.get("starts_at"),
         doors_at: fields.get_non_empty("doors_at"),
@@ -128,27 +130,28 @@ fn parse_offer(
 const SALE_AFTER_START_MAX_MS: u64 = 24 * 3_600_000;
 
 fn build_new_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: &Event,
     stage: Option<&SelectedHall>,
     filled: &FormState,
 ) -> PerformanceFormPage {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
     let form = stage.map(|stage| {
-        let mut groups = vec![FieldGroup::new(say.t("org-where"), vec![SelectedHall::dropdown_field(desk)])];
-        groups.push(time_fields(say, stage, false));
-        groups.extend(terms_form::field_groups(say, stage, &filled.fields));
-        let form = FormView::new(say, format!("{here}/performances/new"), groups, filled)
-            .with_input_previews(say, &stage.zone, &filled.fields);
+        let mut groups =
+            vec![FieldGroup::new(localizer.t("org-where"), vec![SelectedHall::dropdown_field(organizer)])];
+        groups.push(time_fields(localizer, stage, false));
+        groups.extend(terms_form::field_groups(localizer, stage, &filled.fields));
+        let form = FormView::new(localizer, format!("{here}/performances/new"), groups, filled)
+            .with_input_previews(localizer, &stage.zone, &filled.fields);
         form.with_hidden_field("grid", filled.fields.get("grid"))
-            .with_submit_label(say.t("org-performance-make"))
+            .with_submit_label(localizer.t("org-performance-make"))
             .with_cancel_link(here.clone())
     });
     PerformanceFormPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here, event.facts.title.clone())],
-        heading: say.t("org-performance-new"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
+        heading: localizer.t("org-performance-new"),
         lead: event.facts.title.clone(),
         problem: filled.problem_view(),
         form,
@@ -161,40 +164,42 @@ fn build_new_page(
 
 /// Builds the time fields. Once there are orders, the start and doors can only be changed by rescheduling,
 /// which shows the effect on ticket holders.
-fn time_fields(say: &Localizer, stage: &SelectedHall, is_ordered: bool) -> FieldGroup {
+fn time_fields(localizer: &Localizer, stage: &SelectedHall, is_ordered: bool) -> FieldGroup {
     let at = |name: &str, label: String| Field::with_kind("datetime-local", name, label).with_max_chars(40);
     let mut fields = vec![
-        at("starts_at", say.t("org-starts-at")).required(),
-        at("doors_at", say.t("org-doors-at")),
-        at("on_sale_from", say.t("org-on-sale-from")).with_hint(say.t("org-on-sale-from-hint")),
-        at("on_sale_until", say.t("org-on-sale-until")).with_hint(say.t("org-on-sale-until-hint")),
+        at("starts_at", localizer.t("org-starts-at")).required(),
+        at("doors_at", localizer.t("org-doors-at")),
+        at("on_sale_from", localizer.t("org-on-sale-from")).with_hint(localizer.t("org-on-sale-from-hint")),
+        at("on_sale_until", localizer.t("org-on-sale-until"))
+            .with_hint(localizer.t("org-on-sale-until-hint")),
     ];
     if is_ordered {
         fields.drain(..2);
     }
     let zone = &stage.venue.facts.time_zone;
-    FieldGroup::new(say.t("org-when"), fields).with_hint(say.with("org-when-hint", "zone", zone))
+    FieldGroup::new(localizer.t("org-when"), fields).with_hint(localizer.with("org-when-hint", "zone", zone))
 }
 
 /// Shows the form for editing a performance's times and terms.
 pub(super) async fn show_edit_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
-    let stage = load_performance_hall(&desk, &showing.performance, None)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    let stage = load_performance_hall(&organizer, &showing.performance, None)?;
     let filled = FormState::from_fields(performance_to_fields(&showing, &stage));
-    desk.visit.render(&build_edit_page(&desk, &showing, &stage, &filled)?)
+    organizer.page_context.render(&build_edit_page(&organizer, &showing, &stage, &filled)?)
 }
 
 fn load_performance_hall(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     performance: &Performance,
     version: Option<u32>,
 ) -> Result<SelectedHall, Problem> {
     let version = version.unwrap_or(performance.seat_map_version);
-    SelectedHall::load(desk, performance.hall, Some(version)).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))
+    SelectedHall::load(organizer, performance.hall, Some(version))
+        .ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))
 }
 
 fn performance_to_fields(showing: &PerformanceDetails, stage: &SelectedHall) -> FormValues {
@@ -215,17 +220,17 @@ fn performance_to_fields(showing: &PerformanceDetails, stage: &SelectedHall) -> 
 
 /// Updates a performance's times and terms.
 pub(super) async fn update_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
     let mut filled = FormState::from_submission(&posted);
     let map = filled.fields.parse_number("seat_map_version", &mut filled.faulty);
-    let stage = load_performance_hall(&desk, &showing.performance, map)?;
-    desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
-    if has_orders(&desk, &showing)? {
+    let stage = load_performance_hall(&organizer, &showing.performance, map)?;
+    organizer.localizer.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
+    if has_orders(&organizer, &showing)? {
         let before = performance_to_fields(&showing, &stage);
         filled.fields.remove_matching(|name| name == "starts_at" || name == "doors_at");
         for name in ["starts_at", "doors_at"] {
@@ -233,29 +238,31 @@ pub(super) async fn update_performance(
         }
     }
     let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
-        return desk.visit.render(&build_edit_page(&desk, &showing, &stage, &filled)?);
+        return organizer.page_context.render(&build_edit_page(&organizer, &showing, &stage, &filled)?);
     };
-    let now_ms = desk.say.now_ms();
+    let now_ms = organizer.localizer.now_ms();
     // A start in the past is allowed if it is unchanged.
     let is_past = |at_ms: u64| {
         at_ms <= now_ms && format_local_minute(at_ms, &showing.zone) != start_field_value(&showing)
     };
     let from_ms = showing.performance.schedule.on_sale_from_ms;
     let version = filled.version();
-    let offer = parse_offer(&desk, &mut filled, &stage, &typed, from_ms, is_past);
+    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, from_ms, is_past);
     let action = offer.map(|offer| Action::UpdatePerformance { performance: id, version, offer });
-    match desk.submit_action(&posted, &mut filled, action, |pointer| typed.field_for_pointer(pointer)).await?
+    match organizer
+        .submit_action(&posted, &mut filled, action, |pointer| typed.field_for_pointer(pointer))
+        .await?
     {
         Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
         None => {
             filled.refresh_after_conflict(performance_to_fields(&showing, &stage));
-            desk.show_rejected_form(&filled, &build_edit_page(&desk, &showing, &stage, &filled)?)
+            organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &showing, &stage, &filled)?)
         }
     }
 }
 
-fn has_orders(desk: &OrganizerContext, showing: &PerformanceDetails) -> Result<bool, Problem> {
-    let sold = desk.visit.app.selling.ledger_performance(showing.performance.id)?;
+fn has_orders(organizer: &OrganizerContext, showing: &PerformanceDetails) -> Result<bool, Problem> {
+    let sold = organizer.page_context.app.selling.ledger_performance(showing.performance.id)?;
     Ok(sold.is_some_and(|sold| sold.has_orders))
 }
 
@@ -264,31 +271,31 @@ fn start_field_value(showing: &PerformanceDetails) -> String {
 }
 
 fn build_edit_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     stage: &SelectedHall,
     filled: &FormState,
 ) -> Result<PerformanceFormPage, Problem> {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let performance = &showing.performance;
     let here = format!("/organizer/performances/{}", performance.id);
-    let is_ordered = has_orders(desk, showing)?;
-    let mut groups = vec![time_fields(say, stage, is_ordered)];
+    let is_ordered = has_orders(organizer, showing)?;
+    let mut groups = vec![time_fields(localizer, stage, is_ordered)];
     let (current, latest) = (performance.seat_map_version, stage.hall.latest_map_version());
     if latest > current {
         let version = |version: u32, key: &str| {
-            FieldOption::new(version.to_string(), say.with(key, "version", &version.to_string()))
+            FieldOption::new(version.to_string(), localizer.with(key, "version", &version.to_string()))
         };
         let choices = vec![version(current, "org-seat-map-current"), version(latest, "org-seat-map-latest")];
-        let field = Field::select("seat_map_version", say.t("org-seat-map"), choices);
+        let field = Field::select("seat_map_version", localizer.t("org-seat-map"), choices);
         groups.push(FieldGroup::new(
-            say.t("org-seat-map"),
-            vec![field.with_hint(say.t("org-seat-map-hint")).full_width()],
+            localizer.t("org-seat-map"),
+            vec![field.with_hint(localizer.t("org-seat-map-hint")).full_width()],
         ));
     }
-    groups.extend(terms_form::field_groups(say, stage, &filled.fields));
-    let mut form = FormView::new(say, format!("{here}/edit"), groups, filled).with_input_previews(
-        say,
+    groups.extend(terms_form::field_groups(localizer, stage, &filled.fields));
+    let mut form = FormView::new(localizer, format!("{here}/edit"), groups, filled).with_input_previews(
+        localizer,
         &stage.zone,
         &filled.fields,
     );
@@ -300,17 +307,17 @@ fn build_edit_page(
         form = form.with_hidden_field("seat_map_version", current.to_string());
     }
     let event = &showing.event;
-    let when = say.format_time(performance.schedule.starts_at_ms, &showing.zone);
-    let is_removable = desk.visit.app.selling.is_performance_deletable(performance.id)?;
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let is_removable = organizer.page_context.app.selling.is_performance_deletable(performance.id)?;
     let reschedule = is_ordered.then(|| format!("{here}/reschedule"));
     Ok(PerformanceFormPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, showing, &when),
-        heading: say.t("org-performance-edit"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, showing, &when),
+        heading: localizer.t("org-performance-edit"),
         lead: format!("{}, {}", event.facts.title, when.text),
         problem: filled.problem_view(),
         form: Some(form),
-        notes: vec![say.t("org-note-prices"), say.t("org-note-refunds")],
+        notes: vec![localizer.t("org-note-prices"), localizer.t("org-note-refunds")],
         reschedule,
         rules_href: Some(format!("{here}/rules")),
         deletion: is_removable.then(|| format!("{here}/deletion")),
@@ -319,14 +326,14 @@ fn build_edit_page(
 
 /// Deletes a performance that never had an order.
 pub(super) async fn delete_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
     let event = Arc::clone(&showing.event);
     let action = Action::DeletePerformance { performance: id, version: None };
-    desk.writer.write(posted.idempotency_key(), action).await?;
+    organizer.writer.write(posted.idempotency_key(), action).await?;
     Ok(redirect_to(&format!("/organizer/events/{}", event.id)))
 }

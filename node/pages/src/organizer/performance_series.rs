@@ -56,17 +56,17 @@ struct MonthPreview {
 
 /// Shows the series form.
 pub(super) async fn show_series_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(wanted): Query<HallQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event_to_schedule(id)?;
-    let (stage, mut filled) = initial_form_state(&desk, id, &wanted);
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event_to_schedule(id)?;
+    let (stage, mut filled) = initial_form_state(&organizer, id, &wanted);
     for (name, value) in [("doors_before", "60"), ("sale_ends_before", "0")] {
         filled.fields.push(name, value);
     }
-    desk.visit.render(&build_page(&desk, &event, stage.as_ref(), &filled))
+    organizer.page_context.render(&build_page(&organizer, &event, stage.as_ref(), &filled))
 }
 
 /// A validated series.
@@ -77,37 +77,37 @@ struct ValidatedSeries {
 
 /// Shows the preview, or creates the performances once it is confirmed.
 pub(super) async fn preview_or_create_series(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event_to_schedule(id)?;
-    let stage = SelectedHall::from_form(&desk, &posted.form)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event_to_schedule(id)?;
+    let stage = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
-    desk.say.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
+    organizer.localizer.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);
     let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
-        return desk.visit.render(&build_page(&desk, &event, Some(&stage), &filled));
+        return organizer.page_context.render(&build_page(&organizer, &event, Some(&stage), &filled));
     };
-    let series = parse_series_form(&desk, &mut filled, &stage, &typed);
+    let series = parse_series_form(&organizer, &mut filled, &stage, &typed);
     let Some(series) = series.filter(|_series| filled.faulty.is_empty()) else {
-        return desk.show_rejected_form(&filled, &build_page(&desk, &event, Some(&stage), &filled));
+        return organizer.show_rejected_form(&filled, &build_page(&organizer, &event, Some(&stage), &filled));
     };
     // Create only what was previewed: the button carries a hash of the previewed fields.
     if filled.fields.get("create") != hash_series_fields(&filled.fields) {
-        let mut page = build_page(&desk, &event, Some(&stage), &filled);
-        page.preview = Some(build_preview(&desk, &event, &stage, &filled.fields, &series.starts));
-        return desk.visit.render(&page);
+        let mut page = build_page(&organizer, &event, Some(&stage), &filled);
+        page.preview = Some(build_preview(&organizer, &event, &stage, &filled.fields, &series.starts));
+        return organizer.page_context.render(&page);
     }
     let actions = series.offers.into_iter().map(|mut offer| {
-        copy_rules(&desk, id, stage.hall.id, &mut offer);
+        copy_rules(&organizer, id, stage.hall.id, &mut offer);
         Action::CreatePerformance { key: None, event: id, event_owner: None, hall: stage.hall.id, offer }
     });
-    let (made, problem) = run_actions(&desk.writer, posted.idempotency_key(), actions.collect()).await;
+    let (made, problem) = run_actions(&organizer.writer, posted.idempotency_key(), actions.collect()).await;
     // Resubmitting the unchanged form resumes where it stopped.
     match filled.record_result(problem.map_or(Ok(made), Err), |pointer| typed.field_for_pointer(pointer))? {
         Some(made) => Ok(redirect_to(&format!("/organizer/events/{id}?made={made}"))),
-        None => desk.show_rejected_form(&filled, &build_page(&desk, &event, Some(&stage), &filled)),
+        None => organizer.show_rejected_form(&filled, &build_page(&organizer, &event, Some(&stage), &filled)),
     }
 }
 
@@ -124,13 +124,13 @@ fn hash_series_fields(fields: &FormValues) -> String {
 }
 
 fn parse_series_form(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     filled: &mut FormState,
     stage: &SelectedHall,
     typed: &SubmittedTerms,
 ) -> Option<ValidatedSeries> {
     let FormState { fields, faulty, .. } = filled;
-    let now_ms = desk.say.now_ms();
+    let now_ms = organizer.localizer.now_ms();
     let form = SeriesForm {
         from: fields.get("from"),
         until: fields.get("until"),
@@ -151,7 +151,7 @@ fn parse_series_form(
     let from = fields.get_non_empty("on_sale_from");
     let from = from.map(|text| datetime::parse_instant_ms(&text, &stage.zone)).transpose();
     let from_ms = faults.ok_or_record("/on_sale_from", from).flatten().unwrap_or(now_ms);
-    let house = &desk.visit.app.settings.cluster.selling;
+    let house = &organizer.page_context.app.settings.cluster.selling;
     // All performances share the terms, so validate them once, even if the dates are invalid.
     let nominal = Schedule::PLACEHOLDER;
     let offer = typed.form.to_offer(nominal, Some(stage.version), house, &mut faults);
@@ -175,18 +175,18 @@ fn parse_series_form(
 }
 
 fn build_preview(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: &Event,
     stage: &SelectedHall,
     fields: &FormValues,
     starts: &[SeriesStart],
 ) -> SeriesPreview {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let mut months: Vec<MonthPreview> = Vec::new();
     let mut counts: Vec<u64> = Vec::new();
     for start in starts {
-        let when = say.format_time(start.at_ms, &stage.zone);
-        let name = say.format_month(start.at_ms, &stage.zone);
+        let when = localizer.format_time(start.at_ms, &stage.zone);
+        let name = localizer.format_month(start.at_ms, &stage.zone);
         if months.last().is_none_or(|month| month.name != name) {
             months.push(MonthPreview { name, count: String::new(), dates: Vec::new() });
             counts.push(0);
@@ -197,19 +197,19 @@ fn build_preview(
         }
     }
     for (month, count) in months.iter_mut().zip(counts) {
-        month.count = say.count("org-dates-all", count);
+        month.count = localizer.count("org-dates-all", count);
     }
     let lasts_ms = event.facts.length_ms();
     let taken = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let is_taken = |start: &&SeriesStart| {
             catalog.find_hall_conflict(&stage.hall, None, start.at_ms, start.at_ms + lasts_ms).is_some()
         };
         let taken = starts.iter().filter(is_taken);
-        taken.map(|start| say.format_time(start.at_ms, &stage.zone).text).collect()
+        taken.map(|start| localizer.format_time(start.at_ms, &stage.zone).text).collect()
     };
     SeriesPreview {
-        count: say.count("org-series-count", starts.len() as u64),
+        count: localizer.count("org-series-count", starts.len() as u64),
         create: hash_series_fields(fields),
         months,
         taken,
@@ -217,33 +217,31 @@ fn build_preview(
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: &Event,
     stage: Option<&SelectedHall>,
     filled: &FormState,
 ) -> SeriesPage {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
-    let form = stage.map(|stage| {
-        let mut groups = vec![
-            FieldGroup::new(say.t("org-where"), vec![SelectedHall::dropdown_field(desk)]),
-            date_fields(say, stage),
-        ];
-        groups.push(sale_time_fields(say));
-        groups.extend(terms_form::field_groups(say, stage, &filled.fields));
-        let form = FormView::new(say, format!("{here}/series"), groups, filled).with_input_previews(
-            say,
-            &stage.zone,
-            &filled.fields,
-        );
-        form.with_hidden_field("grid", filled.fields.get("grid"))
-            .with_submit_label(say.t("org-series-preview"))
-            .with_cancel_link(here.clone())
-    });
+    let form =
+        stage.map(|stage| {
+            let mut groups = vec![
+                FieldGroup::new(localizer.t("org-where"), vec![SelectedHall::dropdown_field(organizer)]),
+                date_fields(localizer, stage),
+            ];
+            groups.push(sale_time_fields(localizer));
+            groups.extend(terms_form::field_groups(localizer, stage, &filled.fields));
+            let form = FormView::new(localizer, format!("{here}/series"), groups, filled)
+                .with_input_previews(localizer, &stage.zone, &filled.fields);
+            form.with_hidden_field("grid", filled.fields.get("grid"))
+                .with_submit_label(localizer.t("org-series-preview"))
+                .with_cancel_link(here.clone())
+        });
     SeriesPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here, event.facts.title.clone())],
-        heading: say.t("org-series-new"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
+        heading: localizer.t("org-series-new"),
         lead: event.facts.title.clone(),
         problem: filled.problem_view(),
         form,
@@ -251,31 +249,38 @@ fn build_page(
     }
 }
 
-fn date_fields(say: &Localizer, stage: &SelectedHall) -> FieldGroup {
-    let weekdays = WEEKDAYS.iter().map(|(word, day)| FieldOption::new(*word, say.format_weekday(*day)));
-    let mut days = Field::with_kind("checks", "weekdays", say.t("org-weekdays"));
+fn date_fields(localizer: &Localizer, stage: &SelectedHall) -> FieldGroup {
+    let weekdays = WEEKDAYS.iter().map(|(word, day)| FieldOption::new(*word, localizer.format_weekday(*day)));
+    let mut days = Field::with_kind("checks", "weekdays", localizer.t("org-weekdays"));
     days.options = weekdays.collect();
     let fields = vec![
-        Field::with_kind("date", "from", say.t("org-series-from")).required(),
-        Field::with_kind("date", "until", say.t("org-series-until")).required(),
+        Field::with_kind("date", "from", localizer.t("org-series-from")).required(),
+        Field::with_kind("date", "until", localizer.t("org-series-until")).required(),
         days,
-        Field::text("times", say.t("org-series-times")).with_hint(say.t("org-series-times-hint")).required(),
-        Field::text("except", say.t("org-series-except"))
-            .with_hint(say.t("org-series-except-hint"))
+        Field::text("times", localizer.t("org-series-times"))
+            .with_hint(localizer.t("org-series-times-hint"))
+            .required(),
+        Field::text("except", localizer.t("org-series-except"))
+            .with_hint(localizer.t("org-series-except-hint"))
             .with_max_chars(4_000),
     ];
     let zone = &stage.venue.facts.time_zone;
-    FieldGroup::new(say.t("org-dates-title"), fields).with_hint(say.with("org-when-hint", "zone", zone))
+    FieldGroup::new(localizer.t("org-dates-title"), fields).with_hint(localizer.with(
+        "org-when-hint",
+        "zone",
+        zone,
+    ))
 }
 
-fn sale_time_fields(say: &Localizer) -> FieldGroup {
+fn sale_time_fields(localizer: &Localizer) -> FieldGroup {
     let fields = vec![
-        Field::number("doors_before", say.t("org-doors-before")).with_hint(say.t("org-minutes-before-hint")),
-        Field::number("sale_ends_before", say.t("org-sale-ends-before"))
-            .with_hint(say.t("org-minutes-before-hint")),
-        Field::with_kind("datetime-local", "on_sale_from", say.t("org-on-sale-from"))
-            .with_hint(say.t("org-on-sale-from-hint"))
+        Field::number("doors_before", localizer.t("org-doors-before"))
+            .with_hint(localizer.t("org-minutes-before-hint")),
+        Field::number("sale_ends_before", localizer.t("org-sale-ends-before"))
+            .with_hint(localizer.t("org-minutes-before-hint")),
+        Field::with_kind("datetime-local", "on_sale_from", localizer.t("org-on-sale-from"))
+            .with_hint(localizer.t("org-on-sale-from-hint"))
             .with_max_chars(40),
     ];
-    FieldGroup::new(say.t("org-sale"), fields)
+    FieldGroup::new(localizer.t("org-sale"), fields)
 }

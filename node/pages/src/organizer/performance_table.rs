@@ -70,13 +70,13 @@ impl StatusFilter {
     }
 
     /// Returns the translated label.
-    pub(super) fn label(self, say: &Localizer) -> String {
+    pub(super) fn label(self, localizer: &Localizer) -> String {
         match self {
-            Self::Coming => say.t("org-show-coming"),
-            Self::OnSale => say.t("org-show-on-sale"),
-            Self::Cancelled => say.t("org-show-cancelled"),
-            Self::Over => say.t("org-show-over"),
-            Self::All => say.t("org-show-all"),
+            Self::Coming => localizer.t("org-show-coming"),
+            Self::OnSale => localizer.t("org-show-on-sale"),
+            Self::Cancelled => localizer.t("org-show-cancelled"),
+            Self::Over => localizer.t("org-show-over"),
+            Self::All => localizer.t("org-show-all"),
         }
     }
 
@@ -152,34 +152,36 @@ pub(super) fn select_performances(
 /// Builds the rows, including seat counts.
 pub(super) fn build_rows(
     app: &App,
-    say: &Localizer,
+    localizer: &Localizer,
     performances: &[Arc<Performance>],
 ) -> Result<Vec<PerformanceRow>, Problem> {
     let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
     let counts = app.selling.seat_counts(&ids)?;
     let catalog = app.replica.catalog_cache().read();
     let rows = performances.iter().zip(counts);
-    Ok(rows.map(|(performance, counts)| PerformanceRow::new(&catalog, say, performance, counts)).collect())
+    Ok(rows
+        .map(|(performance, counts)| PerformanceRow::new(&catalog, localizer, performance, counts))
+        .collect())
 }
 
 /// Streams a page with all the given performances.
 pub(super) fn stream_all_rows(
-    visit: &PageContext,
+    page_context: &PageContext,
     page: &impl Template,
     frame: PageLayout,
     performances: Vec<Arc<Performance>>,
 ) -> Result<Response, Problem> {
-    let (app, say) = (visit.app.clone(), Localizer::new(visit));
+    let (app, localizer) = (page_context.app.clone(), Localizer::new(page_context));
     let write = move |batch: Vec<Arc<Performance>>| {
-        render_template(&RowsFragment { frame: &frame, rows: build_rows(&app, &say, &batch)? })
+        render_template(&RowsFragment { frame: &frame, rows: build_rows(&app, &localizer, &batch)? })
     };
-    visit.render_streamed(page, streaming::stream_batches(performances, ROWS_PER_PAGE), write)
+    page_context.render_streamed(page, streaming::stream_batches(performances, ROWS_PER_PAGE), write)
 }
 
 impl PerformanceRow {
     fn new(
         catalog: &CatalogIndex,
-        say: &Localizer,
+        localizer: &Localizer,
         performance: &Performance,
         counts: Option<SeatStatusCounts>,
     ) -> Self {
@@ -189,11 +191,17 @@ impl PerformanceRow {
         let amounts = performance.sale.prices.iter().map(|price| price.amount);
         Self {
             id: performance.id.to_string(),
-            when: say.format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
+            when: localizer
+                .format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
             place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
-            status: performance_badge(say, performance, counts, catalog.draft(performance.event).is_some()),
-            bar: OccupancyBar::new(say, counts),
-            prices: say.format_price_range(amounts, performance.sale.currency),
+            status: performance_badge(
+                localizer,
+                performance,
+                counts,
+                catalog.draft(performance.event).is_some(),
+            ),
+            bar: OccupancyBar::new(localizer, counts),
+            prices: localizer.format_price_range(amounts, performance.sale.currency),
             orders_href: format!("{here}/orders"),
             edit_href: format!("{here}/edit"),
             href: here,

@@ -107,23 +107,23 @@ struct EventChoices {
 
 /// Shows the codes and the form.
 pub(super) async fn show_codes(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(query): Query<CodeListQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let page = Box::pin(build_page(&desk, id, &query, &FormState::default())).await?;
-    desk.visit.render(&page)
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let page = Box::pin(build_page(&organizer, id, &query, &FormState::default())).await?;
+    organizer.page_context.render(&page)
 }
 
 /// Creates codes, or applies the `action` of a listed code's button.
 pub(super) async fn submit_codes(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (context, here) = (desk.visit.context(), page_path(id));
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (context, here) = (organizer.page_context.context(), page_path(id));
     let change = match posted.form.get("action").as_str() {
         "" => None,
         "activate" => Some(CodeChange::SetActive(true)),
@@ -147,22 +147,23 @@ pub(super) async fn submit_codes(
             return Ok(redirect_to(&format!("{here}?made={}&q={search}", texts.len())));
         }
     }
-    let page = Box::pin(build_page(&desk, id, &CodeListQuery::default(), &filled)).await?;
-    desk.show_rejected_form(&filled, &page)
+    let page = Box::pin(build_page(&organizer, id, &CodeListQuery::default(), &filled)).await?;
+    organizer.show_rejected_form(&filled, &page)
 }
 
 /// Downloads all codes. Fails if a venue does not respond, because a file cannot show that it is incomplete.
 pub(super) async fn export_codes(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let list = promo_management::list_codes(&desk.visit.context(), id).await?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let list = promo_management::list_codes(&organizer.page_context.context(), id).await?;
     if !list.unreachable.is_empty() {
         return Err(Problem::new(kinds::NOT_HOME));
     }
-    let (choices, link) = (EventChoices::new(&desk, id), desk.visit.absolute_url(&format!("/events/{id}")));
+    let (choices, link) =
+        (EventChoices::new(&organizer, id), organizer.page_context.absolute_url(&format!("/events/{id}")));
     let rows = list.codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect();
     Ok(EXPORT.respond(Format::from_uri(&uri), rows))
 }
@@ -172,20 +173,20 @@ fn page_path(id: EventId) -> String {
 }
 
 async fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     id: EventId,
     query: &CodeListQuery,
     filled: &FormState,
 ) -> Result<CodesPage, Problem> {
-    let event = desk.load_event(id)?;
-    let mut list = promo_management::list_codes(&desk.visit.context(), id).await?;
-    let (say, here, choices) = (&desk.say, page_path(id), EventChoices::new(desk, id));
+    let event = organizer.load_event(id)?;
+    let mut list = promo_management::list_codes(&organizer.page_context.context(), id).await?;
+    let (localizer, here, choices) = (&organizer.localizer, page_path(id), EventChoices::new(organizer, id));
     let (has_codes, search) = (!list.codes.is_empty(), query.q.trim().to_ascii_uppercase());
     list.codes.retain(|(code, _usage)| code.code.contains(&search));
-    let mut link_targets = vec![FieldOption::new("", say.t("promo-link-event"))];
+    let mut link_targets = vec![FieldOption::new("", localizer.t("promo-link-event"))];
     for (performance, starts_at_ms, venue) in &choices.upcoming {
         let (name, zone) = choices.venue(Some(*venue));
-        let label = format!("{}, {name}", say.format_time(*starts_at_ms, &zone).text);
+        let label = format!("{}, {name}", localizer.format_time(*starts_at_ms, &zone).text);
         let value = performance.to_string();
         link_targets.push(FieldOption { is_chosen: value == query.performance, value, label });
     }
@@ -193,7 +194,7 @@ async fn build_page(
         Some(target) => format!("/performances/{}", target.value),
         None => format!("/events/{id}"),
     };
-    let (link, end) = (desk.visit.absolute_url(&path), query.skip.saturating_add(CODES_PER_PAGE));
+    let (link, end) = (organizer.page_context.absolute_url(&path), query.skip.saturating_add(CODES_PER_PAGE));
     let shown = list.codes.iter().skip(query.skip).take(CODES_PER_PAGE);
     let next = (end < list.codes.len()).then(|| {
         let mut next = form_urlencoded::Serializer::new(String::new());
@@ -201,19 +202,19 @@ async fn build_page(
         format!("{here}?{}&skip={end}", next.finish())
     });
     Ok(CodesPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail: vec![
-            Breadcrumb::dashboard(say),
+            Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{id}"), event.facts.title.clone()),
         ],
         problem: filled.problem_view(),
-        made: query.made.map(|count| say.count("promo-created", count)),
+        made: query.made.map(|count| localizer.count("promo-created", count)),
         is_partial: !list.unreachable.is_empty(),
         has_codes,
-        rows: shown.map(|(code, usage)| CodeRow::new(desk, &choices, &link, code, *usage)).collect(),
+        rows: shown.map(|(code, usage)| CodeRow::new(organizer, &choices, &link, code, *usage)).collect(),
         next,
-        form: FormView::new(say, here.clone(), form_groups(desk, &choices), filled)
-            .with_submit_label(say.t("promo-create")),
+        form: FormView::new(localizer, here.clone(), form_groups(organizer, &choices), filled)
+            .with_submit_label(localizer.t("promo-create")),
         search,
         link_targets,
         here,
@@ -221,8 +222,9 @@ async fn build_page(
 }
 
 impl EventChoices {
-    fn new(desk: &OrganizerContext, event: EventId) -> Self {
-        let (catalog, mut choices) = (desk.visit.app.replica.catalog_cache().read(), Self::default());
+    fn new(organizer: &OrganizerContext, event: EventId) -> Self {
+        let (catalog, mut choices) =
+            (organizer.page_context.app.replica.catalog_cache().read(), Self::default());
         for shown in catalog.performances_of(event) {
             choices.venues.entry(shown.venue).or_insert_with(|| {
                 let name = catalog.venue(shown.venue).map(|venue| venue.facts.name.clone());
@@ -231,7 +233,7 @@ impl EventChoices {
             choices.currencies.insert(shown.sale.currency);
             choices.concessions.extend(shown.sale.concessions.iter().cloned());
         }
-        let upcoming = catalog.upcoming_for_event(event, desk.say.now_ms()).take(MAX_LINK_TARGETS);
+        let upcoming = catalog.upcoming_for_event(event, organizer.localizer.now_ms()).take(MAX_LINK_TARGETS);
         choices.upcoming =
             upcoming.map(|shown| (shown.id, shown.schedule.starts_at_ms, shown.venue)).collect();
         choices
@@ -250,45 +252,46 @@ impl EventChoices {
 
 impl CodeRow {
     fn new(
-        desk: &OrganizerContext,
+        organizer: &OrganizerContext,
         choices: &EventChoices,
         link: &str,
         code: &PromoCode,
         usage: CodeUsage,
     ) -> Self {
-        let (say, (venue, zone)) = (&desk.say, choices.venue(code.venue));
+        let (localizer, (venue, zone)) = (&organizer.localizer, choices.venue(code.venue));
         let money = |amount: i64| {
-            code.currency.map(|currency| say.format_money(amount, currency)).unwrap_or_default()
+            code.currency.map(|currency| localizer.format_money(amount, currency)).unwrap_or_default()
         };
-        let time =
-            |key: &str, at_ms: Option<u64>| Some(say.with(key, "time", &say.format_time(at_ms?, &zone).text));
-        let number = |count: u32| say.format_number(count.into());
-        let types: Vec<String> = code.concessions.iter().map(|key| say.concession_label(key)).collect();
+        let time = |key: &str, at_ms: Option<u64>| {
+            Some(localizer.with(key, "time", &localizer.format_time(at_ms?, &zone).text))
+        };
+        let number = |count: u32| localizer.format_number(count.into());
+        let types: Vec<String> = code.concessions.iter().map(|key| localizer.concession_label(key)).collect();
         let facts = [
             code.reduction.map(|reduction| match reduction {
                 Reduction::Percent(percent) => {
-                    say.with("promo-fact-percent", "percent", &percent.to_string())
+                    localizer.with("promo-fact-percent", "percent", &percent.to_string())
                 }
-                Reduction::Amount(amount) => say.with("promo-fact-amount", "amount", &money(amount)),
-                Reduction::SetPrice(price) => say.with("promo-fact-price", "amount", &money(price)),
+                Reduction::Amount(amount) => localizer.with("promo-fact-amount", "amount", &money(amount)),
+                Reduction::SetPrice(price) => localizer.with("promo-fact-price", "amount", &money(price)),
             }),
             Some(match code.max_uses {
                 Some(max) => {
-                    say.with2("promo-fact-uses-of", "used", &number(usage.used), "max", &number(max))
+                    localizer.with2("promo-fact-uses-of", "used", &number(usage.used), "max", &number(max))
                 }
-                None => say.with("promo-fact-uses", "used", &number(usage.used)),
+                None => localizer.with("promo-fact-uses", "used", &number(usage.used)),
             }),
-            (usage.held > 0).then(|| say.with("promo-fact-held", "held", &number(usage.held))),
+            (usage.held > 0).then(|| localizer.with("promo-fact-held", "held", &number(usage.held))),
             code.budget.map(|max| {
-                say.with2("promo-fact-budget", "used", &money(usage.discount()), "max", &money(max))
+                localizer.with2("promo-fact-budget", "used", &money(usage.discount()), "max", &money(max))
             }),
             (!venue.is_empty()).then_some(venue),
             (!types.is_empty()).then(|| types.join(", ")),
             time("promo-fact-from", code.valid_from_ms),
             time("promo-fact-until", code.valid_until_ms),
             time("promo-fact-presale", code.presale_from_ms),
-            code.kill_reason.as_ref().map(|reason| say.with("promo-fact-held-back", "reason", reason)),
-            code.waives_fees.then(|| say.t("promo-fees-waived")),
+            code.kill_reason.as_ref().map(|reason| localizer.with("promo-fact-held-back", "reason", reason)),
+            code.waives_fees.then(|| localizer.t("promo-fees-waived")),
         ];
         Self {
             code: code.code.clone(),
@@ -334,68 +337,72 @@ fn export_row(choices: &EventChoices, link: &str, code: &PromoCode, usage: CodeU
     ]
 }
 
-fn form_groups(desk: &OrganizerContext, choices: &EventChoices) -> Vec<FieldGroup> {
-    let say = &desk.say;
+fn form_groups(organizer: &OrganizerContext, choices: &EventChoices) -> Vec<FieldGroup> {
+    let localizer = &organizer.localizer;
     let decimal = |name: &str, label: String| Field {
         inputmode: "decimal",
         ..Field::text(name, label).with_max_chars(20)
     };
     let time = |name: &str, label: String| Field::with_kind("datetime-local", name, label);
     let currency = match choices.currencies.is_empty() {
-        true => Field::text("currency", say.t("org-currency")).with_max_chars(3),
+        true => Field::text("currency", localizer.t("org-currency")).with_max_chars(3),
         false => {
             let options =
                 choices.currencies.iter().map(|currency| FieldOption::new(currency.code(), currency.code()));
-            Field::select("currency", say.t("org-currency"), options.collect()).required()
+            Field::select("currency", localizer.t("org-currency"), options.collect()).required()
         }
     };
-    let mut venues = vec![FieldOption::new("", say.t("promo-all-venues"))];
+    let mut venues = vec![FieldOption::new("", localizer.t("promo-all-venues"))];
     venues.extend(
         choices.venues.iter().map(|(id, (name, _zone))| FieldOption::new(id.to_string(), name.as_str())),
     );
     let fees = vec![
-        FieldOption::new("", say.t("promo-fees-default")),
-        FieldOption::new("charged", say.t("promo-fees-charged")),
-        FieldOption::new("waived", say.t("promo-fees-waived")),
+        FieldOption::new("", localizer.t("promo-fees-default")),
+        FieldOption::new("charged", localizer.t("promo-fees-charged")),
+        FieldOption::new("waived", localizer.t("promo-fees-waived")),
     ];
     let code = vec![
-        Field::text("code", say.t("promo-code"))
+        Field::text("code", localizer.t("promo-code"))
             .with_max_chars(MAX_CODE_CHARS)
-            .with_hint(say.t("promo-code-hint")),
-        Field::number("count", say.t("promo-count")).with_hint(say.t("promo-count-hint")),
+            .with_hint(localizer.t("promo-code-hint")),
+        Field::number("count", localizer.t("promo-count")).with_hint(localizer.t("promo-count-hint")),
     ];
     let discount = vec![
-        decimal("percent_off", say.t("promo-percent-off")),
-        decimal("amount_off", say.t("promo-amount-off")),
-        decimal("set_price", say.t("promo-set-price")),
+        decimal("percent_off", localizer.t("promo-percent-off")),
+        decimal("amount_off", localizer.t("promo-amount-off")),
+        decimal("set_price", localizer.t("promo-set-price")),
         currency,
-        Field::select("fees", say.t("promo-fees"), fees),
+        Field::select("fees", localizer.t("promo-fees"), fees),
     ];
     let limits = vec![
-        Field::number("max_uses", say.t("promo-max-uses")).with_hint(say.t("promo-max-uses-hint")),
-        decimal("budget", say.t("promo-budget")).with_hint(say.t("promo-budget-hint")),
-        time("valid_from", say.t("promo-valid-from")),
-        time("valid_until", say.t("promo-valid-until")),
-        Field::select("venue_id", say.t("promo-venue"), venues),
+        Field::number("max_uses", localizer.t("promo-max-uses"))
+            .with_hint(localizer.t("promo-max-uses-hint")),
+        decimal("budget", localizer.t("promo-budget")).with_hint(localizer.t("promo-budget-hint")),
+        time("valid_from", localizer.t("promo-valid-from")),
+        time("valid_until", localizer.t("promo-valid-until")),
+        Field::select("venue_id", localizer.t("promo-venue"), venues),
     ];
     let mut access = vec![
-        time("presale_from", say.t("promo-presale-from")).with_hint(say.t("promo-presale-hint")),
-        Field::text("kill_reason", say.t("promo-kill-reason"))
+        time("presale_from", localizer.t("promo-presale-from")).with_hint(localizer.t("promo-presale-hint")),
+        Field::text("kill_reason", localizer.t("promo-kill-reason"))
             .with_max_chars(MAX_CODE_TEXT_CHARS)
-            .with_hint(say.t("promo-kill-reason-hint")),
+            .with_hint(localizer.t("promo-kill-reason-hint")),
     ];
     if !choices.concessions.is_empty() {
-        let options =
-            choices.concessions.iter().map(|key| FieldOption::new(key.as_str(), say.concession_label(key)));
-        let types = Field::with_kind("checks", "concessions", say.t("promo-types"))
-            .with_hint(say.t("promo-types-hint"));
+        let options = choices
+            .concessions
+            .iter()
+            .map(|key| FieldOption::new(key.as_str(), localizer.concession_label(key)));
+        let types = Field::with_kind("checks", "concessions", localizer.t("promo-types"))
+            .with_hint(localizer.t("promo-types-hint"));
         access.push(Field { options: options.collect(), ..types });
     }
     vec![
-        FieldGroup::new(say.t("promo-new"), code),
-        FieldGroup::new(say.t("promo-discount"), discount).with_hint(say.t("promo-discount-hint")),
-        FieldGroup::new(say.t("promo-limits"), limits).with_hint(say.t("promo-limits-hint")),
-        FieldGroup::new(say.t("promo-access"), access),
+        FieldGroup::new(localizer.t("promo-new"), code),
+        FieldGroup::new(localizer.t("promo-discount"), discount)
+            .with_hint(localizer.t("promo-discount-hint")),
+        FieldGroup::new(localizer.t("promo-limits"), limits).with_hint(localizer.t("promo-limits-hint")),
+        FieldGroup::new(localizer.t("promo-access"), access),
     ]
 }
 

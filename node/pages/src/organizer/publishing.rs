@@ -64,46 +64,50 @@ pub(super) struct PublicationPanel {
 }
 
 impl PublicationPanel {
-    pub(super) fn new(desk: &OrganizerContext, event: &Event) -> Self {
-        let (visit, catalog) = (&desk.visit, desk.visit.app.replica.catalog_cache().read());
+    pub(super) fn new(organizer: &OrganizerContext, event: &Event) -> Self {
+        let (page_context, catalog) =
+            (&organizer.page_context, organizer.page_context.app.replica.catalog_cache().read());
         Self {
             id: event.id,
-            draft: preview_path(event)
-                .map(|path| (visit.absolute_url(&path), describe_publication(visit, &catalog, event))),
+            draft: preview_path(event).map(|path| {
+                (page_context.absolute_url(&path), describe_publication(page_context, &catalog, event))
+            }),
             is_promoted: event.showcase.is_promoted,
             is_taken_down: catalog
                 .organizations()
                 .extension(OrganizationId::from_owner(event.stamp.owner))
                 .taken_down
                 .contains(&event.id),
-            may_take_down: desk.is_operator(),
-            promotion_words: desk.say.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
+            may_take_down: organizer.is_operator(),
+            promotion_words: organizer.localizer.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
         }
     }
 }
 
 /// Shows the publishing page, with the drafts named in the query selected.
-pub(super) async fn show_drafts(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.visit.render(&build_page(&desk, &FormState::from_fields(FormValues::from_query(&uri))))
+pub(super) async fn show_drafts(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer
+        .page_context
+        .render(&build_page(&organizer, &FormState::from_fields(FormValues::from_query(&uri))))
 }
 
 /// Performs the action named by the `act` button, on this page or an event's page.
 pub(super) async fn submit_publishing_action(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
-    let (context, key) = (desk.visit.context(), posted.idempotency_key());
+    let (context, key) = (organizer.page_context.context(), posted.idempotency_key());
     let result = match parse_action(&filled.fields) {
-        Ok(action) => change_publication(&context, key, desk.grant.organization, action).await,
+        Ok(action) => change_publication(&context, key, organizer.grant.organization, action).await,
         Err((field, detail)) => Err(Problem::invalid(&format!("/{field}"), &detail)),
     };
     let field_of =
         |pointer: &str| first_pointer_segment(if pointer == "at" { "publish_at" } else { pointer });
     if filled.record_result(result, field_of)?.is_none() {
-        return desk.show_rejected_form(&filled, &build_page(&desk, &filled));
+        return organizer.show_rejected_form(&filled, &build_page(&organizer, &filled));
     }
     let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, filled.fields.get("act"));
     Ok(redirect_to(safe_redirect_path(&filled.fields.get_non_empty("back").unwrap_or_else(here))))
@@ -133,43 +137,46 @@ fn parse_action(fields: &FormValues) -> Result<PublicationAction, (&'static str,
     })
 }
 
-fn build_page(desk: &OrganizerContext, filled: &FormState) -> PublishingPage {
-    let (say, frame) = (&desk.say, desk.visit.layout(NavItem::Organize));
-    let catalog = desk.visit.app.replica.catalog_cache().read();
+fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPage {
+    let (localizer, frame) = (&organizer.localizer, organizer.page_context.layout(NavItem::Organize));
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let (chosen, is_all_chosen) = (selected_events(&filled.fields), filled.fields.contains("all"));
-    let mut drafts: Vec<_> = catalog.drafts().filter(|draft| desk.can_access(draft.stamp.owner)).collect();
+    let mut drafts: Vec<_> =
+        catalog.drafts().filter(|draft| organizer.can_access(draft.stamp.owner)).collect();
     drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));
     let lines = drafts.iter().take(EVENT_BATCH_MAX).map(|draft| DraftRow {
         id: draft.id,
         title: draft.facts.title.clone(),
-        dates: say.count("org-dates", catalog.upcoming_for_event(draft.id, say.now_ms()).count() as u64),
-        publication: describe_publication(&desk.visit, &catalog, draft),
+        dates: localizer
+            .count("org-dates", catalog.upcoming_for_event(draft.id, localizer.now_ms()).count() as u64),
+        publication: describe_publication(&organizer.page_context, &catalog, draft),
         preview: preview_path(draft).unwrap_or_default(),
         is_chosen: is_all_chosen || chosen.contains(&draft.id),
     });
-    let zones = time_zone_options(desk, &catalog, drafts.iter().map(|draft| draft.id));
+    let zones = time_zone_options(organizer, &catalog, drafts.iter().map(|draft| draft.id));
     let fields = vec![
-        Field::with_kind("datetime-local", "publish_at", say.t("drafts-at")).required(),
-        Field::select("time_zone", say.t("org-time-zone"), zones).required(),
+        Field::with_kind("datetime-local", "publish_at", localizer.t("drafts-at")).required(),
+        Field::select("time_zone", localizer.t("org-time-zone"), zones).required(),
     ];
-    let groups = vec![FieldGroup::new(say.t("drafts-when"), fields).with_hint(say.t("drafts-when-hint"))];
+    let groups =
+        vec![FieldGroup::new(localizer.t("drafts-when"), fields).with_hint(localizer.t("drafts-when-hint"))];
     let promoted = catalog
         .events_and_drafts()
-        .filter(|event| event.showcase.is_promoted && desk.can_access(event.stamp.owner));
+        .filter(|event| event.showcase.is_promoted && organizer.can_access(event.stamp.owner));
     PublishingPage {
         frame,
-        trail: vec![Breadcrumb::dashboard(say)],
-        heading: say.t("programme-title"),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("programme-title"),
         problem: filled.problem_view(),
         done: match filled.fields.get("done").as_str() {
-            "publish" => Some(say.t("drafts-published")),
-            "schedule" => Some(say.t("drafts-scheduled")),
+            "publish" => Some(localizer.t("drafts-published")),
+            "schedule" => Some(localizer.t("drafts-scheduled")),
             _other => None,
         },
-        form: FormView::new(say, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
+        form: FormView::new(localizer, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
         drafts: lines.collect(),
         has_scheduled: drafts.iter().any(|draft| draft.publish_at_ms().is_some()),
-        promotion_words: say.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
+        promotion_words: localizer.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
         promoted: promoted.take(EVENT_BATCH_MAX).map(|event| (event.id, event.facts.title.clone())).collect(),
     }
 }
@@ -177,12 +184,12 @@ fn build_page(desk: &OrganizerContext, filled: &FormState) -> PublishingPage {
 /// Returns the time zones of the organizer's venues, and UTC. The zone of the first draft with a performance
 /// comes first and is preselected.
 fn time_zone_options(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     catalog: &CatalogIndex,
     mut drafts: impl Iterator<Item = EventId>,
 ) -> Vec<FieldOption> {
     let first = drafts.find_map(|draft| catalog.venue(catalog.performances_of(draft).next()?.venue));
-    let own = catalog.venues_all().filter(|venue| desk.can_access_venue(venue));
+    let own = catalog.venues_all().filter(|venue| organizer.can_access_venue(venue));
     let zones = first.into_iter().chain(own).map(|venue| venue.facts.time_zone.as_str()).chain(["UTC"]);
     let mut seen = BTreeSet::new();
     zones

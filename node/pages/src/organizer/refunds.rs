@@ -83,12 +83,12 @@ pub(crate) fn can_refund(order: &Order) -> bool {
 
 /// Shows the refund form, or the review step if the query has `review`.
 pub(super) async fn show_refund_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
     let mut filled = FormState::from_fields(FormValues::from_query(&uri));
     let fields = &mut filled.fields;
     if !fields.contains("what") {
@@ -99,37 +99,49 @@ pub(super) async fn show_refund_form(
         fields.push("what", if all.is_empty() { "amount" } else { "all" });
     }
     let is_review = fields.contains("review");
-    let selection = if is_review { parse_refund_form(&desk, &stored.order, &mut filled) } else { None };
-    let page = build_page(&desk, &stored.order, &details, &filled, selection.as_ref())?;
-    if filled.faulty.is_empty() { desk.visit.render(&page) } else { desk.show_rejected_form(&filled, &page) }
+    let selection = if is_review { parse_refund_form(&organizer, &stored.order, &mut filled) } else { None };
+    let page = build_page(&organizer, &stored.order, &details, &filled, selection.as_ref())?;
+    if filled.faulty.is_empty() {
+        organizer.page_context.render(&page)
+    } else {
+        organizer.show_rejected_form(&filled, &page)
+    }
 }
 
 /// Issues the refund.
 pub(super) async fn issue_refund(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
-    if desk.visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
-        return Ok(redirect_to(&desk.order_path(id)));
+    if organizer
+        .page_context
+        .app
+        .selling
+        .recorded_outcome(id.partition(), posted.idempotency_key())
+        .await?
+        .is_some()
+    {
+        return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
     for ticket in posted.form.get("tickets").split_whitespace() {
         filled.fields.push("ticket", ticket);
     }
-    let Some(selection) = parse_refund_form(&desk, order, &mut filled) else {
-        return desk.show_rejected_form(&filled, &build_page(&desk, order, &details, &filled, None)?);
+    let Some(selection) = parse_refund_form(&organizer, order, &mut filled) else {
+        return organizer
+            .show_rejected_form(&filled, &build_page(&organizer, order, &details, &filled, None)?);
     };
     // If the amount changed after the review, show the review again.
-    if filled.fields.get("expected").parse() != Ok(refund_amount(&desk, order, &selection)) {
-        let page = build_page(&desk, order, &details, &filled, Some(&selection))?;
-        return desk.visit.render_with_status(StatusCode::CONFLICT, &page);
+    if filled.fields.get("expected").parse() != Ok(refund_amount(&organizer, order, &selection)) {
+        let page = build_page(&organizer, order, &details, &filled, Some(&selection))?;
+        return organizer.page_context.render_with_status(StatusCode::CONFLICT, &page);
     }
     let (context, key, reason) =
-        (desk.visit.context(), posted.idempotency_key(), filled.fields.get("reason"));
+        (organizer.page_context.context(), posted.idempotency_key(), filled.fields.get("reason"));
     let done = match selection {
         RefundSelection::Tickets(chosen) => {
             let tickets = Some(chosen.into_iter().map(|index| ticket_id(order, index)).collect());
@@ -148,13 +160,15 @@ pub(super) async fn issue_refund(
         RefundSelection::Amount(amount) => use_cases::refund(&context, key, id, Some(amount), &reason).await,
     };
     match filled.record_result(done, first_pointer_segment)? {
-        Some(()) => Ok(redirect_to(&desk.order_path(id))),
-        None => desk.show_rejected_form(&filled, &build_page(&desk, order, &details, &filled, None)?),
+        Some(()) => Ok(redirect_to(&organizer.order_path(id))),
+        None => {
+            organizer.show_rejected_form(&filled, &build_page(&organizer, order, &details, &filled, None)?)
+        }
     }
 }
 
 fn parse_refund_form(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     order: &Order,
     filled: &mut FormState,
 ) -> Option<RefundSelection> {
@@ -172,8 +186,8 @@ fn parse_refund_form(
                 None
             }
             Ok(amount) if amount > OrderView::new(order).max_refund => {
-                let most = desk.say.format_money(OrderView::new(order).max_refund, order.currency);
-                faulty.add("amount", desk.say.with("org-refund-most", "amount", &most));
+                let most = organizer.localizer.format_money(OrderView::new(order).max_refund, order.currency);
+                faulty.add("amount", organizer.localizer.with("org-refund-most", "amount", &most));
                 None
             }
             Ok(amount) => Some(RefundSelection::Amount(amount)),
@@ -214,59 +228,59 @@ fn ticket_id(order: &Order, index: usize) -> TicketId {
 }
 
 /// Below this feature level, a cancellation always frees the seats, and a refund does not wait for a dispute.
-fn has_after_sales_rules(desk: &OrganizerContext, order: &Order) -> bool {
-    office_level(&desk.visit.app.replica, order.performance.office()) >= levels::AFTER_SALES
+fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
+    office_level(&organizer.page_context.app.replica, order.performance.office()) >= levels::AFTER_SALES
 }
 
 /// Returns the refund amount in minor units.
-fn refund_amount(desk: &OrganizerContext, order: &Order, selection: &RefundSelection) -> i64 {
+fn refund_amount(organizer: &OrganizerContext, order: &Order, selection: &RefundSelection) -> i64 {
     match selection {
         RefundSelection::Amount(amount) => *amount,
         RefundSelection::Tickets(chosen) => {
-            refund_quote(order, chosen, CancellingParty::Seller, desk.say.now_ms()).amount
+            refund_quote(order, chosen, CancellingParty::Seller, organizer.localizer.now_ms()).amount
         }
     }
 }
 
 fn build_review(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     order: &Order,
     tickets: &[TicketCheckbox],
     selection: &RefundSelection,
 ) -> RefundReview {
-    let say = &desk.say;
-    let money = |amount: i64| say.format_money(amount, order.currency);
+    let localizer = &organizer.localizer;
+    let money = |amount: i64| localizer.format_money(amount, order.currency);
     let (chosen, words): (&[usize], String) = match selection {
-        RefundSelection::Amount(_) => (&[][..], say.t("org-refund-review-amount")),
+        RefundSelection::Amount(_) => (&[][..], localizer.t("org-refund-review-amount")),
         RefundSelection::Tickets(chosen) => {
-            (chosen.as_slice(), say.count("org-refund-review-tickets", chosen.len() as u64))
+            (chosen.as_slice(), localizer.count("org-refund-review-tickets", chosen.len() as u64))
         }
     };
     let ids: Vec<String> = chosen.iter().map(|index| ticket_id(order, *index).to_string()).collect();
     let shown: Vec<&TicketCheckbox> = tickets.iter().filter(|ticket| ids.contains(&ticket.id)).collect();
     let used = shown.iter().filter(|ticket| ticket.is_used).count();
-    let quote = refund_quote(order, chosen, CancellingParty::Seller, say.now_ms());
+    let quote = refund_quote(order, chosen, CancellingParty::Seller, localizer.now_ms());
     let deductions =
         [("org-refund-credited", quote.credited), ("org-refund-already-returned", quote.already_returned)];
     let payout_warning = match quote.payout {
         Payout::Gateway => None,
-        Payout::AfterDispute if has_after_sales_rules(desk, order) => Some("org-refund-after-dispute"),
+        Payout::AfterDispute if has_after_sales_rules(organizer, order) => Some("org-refund-after-dispute"),
         Payout::AfterDispute => Some("org-payment-disputed"),
         Payout::BoxOffice => Some("counter-refund-warning"),
         Payout::BankTransfer => Some("org-refund-bank-transfer"),
     };
-    let expected = refund_amount(desk, order, selection);
+    let expected = refund_amount(organizer, order, selection);
     RefundReview {
         words,
         lines: shown.iter().map(|ticket| (ticket.place.clone(), ticket.price.clone())).collect(),
         deductions: deductions
             .into_iter()
             .filter(|(_key, amount)| *amount > 0)
-            .map(|(key, amount)| say.with(key, "amount", &money(amount)))
+            .map(|(key, amount)| localizer.with(key, "amount", &money(amount)))
             .collect(),
-        payout_warning: payout_warning.filter(|_key| expected > 0).map(|key| say.t(key)),
-        used_warning: (used > 0).then(|| say.count("org-refund-used", used as u64)),
-        can_free_seats: used > 0 && has_after_sales_rules(desk, order),
+        payout_warning: payout_warning.filter(|_key| expected > 0).map(|key| localizer.t(key)),
+        used_warning: (used > 0).then(|| localizer.count("org-refund-used", used as u64)),
+        can_free_seats: used > 0 && has_after_sales_rules(organizer, order),
         amount: money(expected),
         expected,
         tickets: ids.join(" "),
@@ -274,40 +288,40 @@ fn build_review(
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     order: &Order,
     details: &PerformanceDetails,
     filled: &FormState,
     selection: Option<&RefundSelection>,
 ) -> Result<RefundPage, Problem> {
     let FormState { fields, faulty, .. } = filled;
-    let say = &desk.say;
-    let hall = desk.visit.app.selling.seat_map(&details.performance)?;
+    let localizer = &organizer.localizer;
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
     let named = fields.get_all("ticket");
-    let used = read_ledger(&desk.visit.app.replica, |ledger| ledger.used_tickets(order))?;
+    let used = read_ledger(&organizer.page_context.app.replica, |ledger| ledger.used_tickets(order))?;
     let tickets: Vec<TicketCheckbox> = cancellable_tickets(order)
         .into_iter()
         .map(|index| {
             let (id, ticket) = (ticket_id(order, index).to_string(), &order.tickets[index]);
-            let words = say.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
+            let words = localizer.format_ticket_line(&hall, &details.performance.sale, &ticket.place);
             TicketCheckbox {
                 is_chosen: named.contains(&id),
                 is_used: used.contains(&index),
                 place: format!("{} ({})", words.place, words.kind),
-                price: say.format_money(ticket.place.price, order.currency),
+                price: localizer.format_money(ticket.place.price, order.currency),
                 id,
             }
         })
         .collect();
-    let review = selection.map(|selection| build_review(desk, order, &tickets, selection));
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let here = desk.order_path(order.id);
-    let mut trail = desk.order_breadcrumbs(details, &when);
-    trail.push(Breadcrumb::new(here.clone(), say.t("org-order")));
+    let review = selection.map(|selection| build_review(organizer, order, &tickets, selection));
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let here = organizer.order_path(order.id);
+    let mut trail = organizer.order_breadcrumbs(details, &when);
+    trail.push(Breadcrumb::new(here.clone(), localizer.t("org-order")));
     let names = ["what", "ticket", "amount", "reason"];
-    let faults = names.into_iter().filter_map(|name| Some((name, faulty.message_for(name, say)?)));
+    let faults = names.into_iter().filter_map(|name| Some((name, faulty.message_for(name, localizer)?)));
     Ok(RefundPage {
-        frame: desk.order_page_layout(),
+        frame: organizer.order_page_layout(),
         trail,
         action: format!("{here}/refund"),
         back: here,
@@ -317,7 +331,7 @@ fn build_page(
         what: fields.get("what"),
         tickets,
         amount: fields.get("amount"),
-        refundable: say.format_money(OrderView::new(order).max_refund, order.currency),
+        refundable: localizer.format_money(OrderView::new(order).max_refund, order.currency),
         reason: fields.get("reason"),
         faults: faults.collect(),
         review,

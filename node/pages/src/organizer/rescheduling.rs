@@ -69,52 +69,56 @@ struct AffectedOrders {
 
 /// Shows the rescheduling form, or the review step if the query has `review`.
 pub(super) async fn show_reschedule_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
     if !is_still_scheduled(&showing) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
     let mut filled = FormState::from_fields(FormValues::from_query(&uri));
-    desk.say.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
+    organizer.localizer.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
     let mut shown = None;
     if filled.fields.contains("review") {
-        if let Some(schedule) = parse_new_schedule(&desk, &showing, &mut filled) {
-            shown = Some(build_preview(&desk, &showing, &filled.fields, schedule).await?);
+        if let Some(schedule) = parse_new_schedule(&organizer, &showing, &mut filled) {
+            shown = Some(build_preview(&organizer, &showing, &filled.fields, schedule).await?);
         }
     } else {
         let start = format_local_minute(showing.performance.schedule.starts_at_ms, &showing.zone);
         filled.fields.push("starts_at", start);
     }
-    let mut page = build_page(&desk, &showing, &filled);
+    let mut page = build_page(&organizer, &showing, &filled);
     page.preview = shown;
-    if filled.faulty.is_empty() { desk.visit.render(&page) } else { desk.show_rejected_form(&filled, &page) }
+    if filled.faulty.is_empty() {
+        organizer.page_context.render(&page)
+    } else {
+        organizer.show_rejected_form(&filled, &page)
+    }
 }
 
 /// Applies the reviewed start time.
 pub(super) async fn reschedule_performance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let showing = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
     let mut filled = FormState::from_submission(&posted);
-    desk.say.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
+    organizer.localizer.normalize_time_fields(&showing.venue.facts.country, &mut filled.fields);
     let version = filled.version();
-    let schedule = parse_new_schedule(&desk, &showing, &mut filled);
+    let schedule = parse_new_schedule(&organizer, &showing, &mut filled);
     let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
-    match desk.submit_action(&posted, &mut filled, action, first_pointer_segment).await? {
+    match organizer.submit_action(&posted, &mut filled, action, first_pointer_segment).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=rescheduled"))),
-        None => desk.show_rejected_form(&filled, &build_page(&desk, &showing, &filled)),
+        None => organizer.show_rejected_form(&filled, &build_page(&organizer, &showing, &filled)),
     }
 }
 
 fn parse_new_schedule(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     filled: &mut FormState,
 ) -> Option<Schedule> {
@@ -129,21 +133,21 @@ fn parse_new_schedule(
     let mut faults = FieldFaults::default();
     let schedule = form.reschedule(before, &showing.zone, &mut faults);
     if let Some(schedule) = schedule {
-        check_not_past("/starts_at", schedule.starts_at_ms, desk.say.now_ms(), &mut faults);
+        check_not_past("/starts_at", schedule.starts_at_ms, organizer.localizer.now_ms(), &mut faults);
     }
     faulty.add_faults(faults, first_pointer_segment);
     schedule.filter(|_schedule| faulty.is_empty())
 }
 
 async fn build_preview(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
     fields: &FormValues,
     schedule: Schedule,
 ) -> Result<ReschedulePreview, Problem> {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let performance = &showing.performance;
-    let (app, id) = (desk.visit.app.clone(), performance.id);
+    let (app, id) = (organizer.page_context.app.clone(), performance.id);
     let read = move || -> Result<AffectedOrders, Failure> {
         let mut affected = AffectedOrders::default();
         let snapshot = app.replica.snapshot()?;
@@ -154,10 +158,10 @@ async fn build_preview(
         Ok(affected)
     };
     let affected = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
-    let at = |at_ms: u64| say.format_time(at_ms, &showing.zone);
+    let at = |at_ms: u64| localizer.format_time(at_ms, &showing.zone);
     let (from_ms, lasts_ms) = (schedule.starts_at_ms, showing.event.facts.length_ms());
     let hall_is_taken = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         catalog.find_hall_conflict(&showing.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()
     };
     Ok(ReschedulePreview {
@@ -165,10 +169,10 @@ async fn build_preview(
         after: at(schedule.starts_at_ms),
         doors: schedule.doors_at_ms.map(at),
         sale_until: at(schedule.on_sale_until_ms),
-        orders: say.format_number(affected.orders),
-        tickets: say.format_number(affected.tickets),
-        may_cancel: say.format_number(affected.may_cancel),
-        at_most: say.format_money(affected.at_most, performance.sale.currency),
+        orders: localizer.format_number(affected.orders),
+        tickets: localizer.format_number(affected.tickets),
+        may_cancel: localizer.format_number(affected.may_cancel),
+        at_most: localizer.format_money(affected.at_most, performance.sale.currency),
         hall_is_taken,
         schedule: vec![
             ("starts_at", fields.get("starts_at")),
@@ -203,27 +207,35 @@ impl AffectedOrders {
     }
 }
 
-fn build_page(desk: &OrganizerContext, showing: &PerformanceDetails, filled: &FormState) -> ReschedulingPage {
-    let say = &desk.say;
+fn build_page(
+    organizer: &OrganizerContext,
+    showing: &PerformanceDetails,
+    filled: &FormState,
+) -> ReschedulingPage {
+    let localizer = &organizer.localizer;
     let performance = &showing.performance;
     let event = &showing.event;
     let here = format!("/organizer/performances/{}", performance.id);
-    let when = say.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
     let at = |name: &str, label: String| Field::with_kind("datetime-local", name, label).with_max_chars(40);
     let times = vec![
-        at("starts_at", say.t("org-starts-at")).required(),
-        at("doors_at", say.t("org-doors-at")).with_hint(say.t("org-moves-along")),
-        at("on_sale_until", say.t("org-on-sale-until")).with_hint(say.t("org-moves-along")),
+        at("starts_at", localizer.t("org-starts-at")).required(),
+        at("doors_at", localizer.t("org-doors-at")).with_hint(localizer.t("org-moves-along")),
+        at("on_sale_until", localizer.t("org-on-sale-until")).with_hint(localizer.t("org-moves-along")),
     ];
     let zone = &showing.venue.facts.time_zone;
-    let group = FieldGroup::new(say.t("org-when"), times).with_hint(say.with("org-when-hint", "zone", zone));
-    let form = FormView::new(say, format!("{here}/reschedule"), vec![group], filled);
+    let group = FieldGroup::new(localizer.t("org-when"), times).with_hint(localizer.with(
+        "org-when-hint",
+        "zone",
+        zone,
+    ));
+    let form = FormView::new(localizer, format!("{here}/reschedule"), vec![group], filled);
     ReschedulingPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, showing, &when),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, showing, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
         problem: filled.problem_view(),
-        form: form.with_submit_label(say.t("org-reschedule-see")).with_cancel_link(here),
+        form: form.with_submit_label(localizer.t("org-reschedule-see")).with_cancel_link(here),
         preview: None,
     }
 }

@@ -17,16 +17,18 @@ pub(super) struct ReservationRow {
 
 /// Returns the performance's open reservations, oldest first.
 pub(super) fn reservation_rows(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
 ) -> Result<Vec<ReservationRow>, Problem> {
-    let open = read_ledger(&desk.visit.app.replica, |ledger| ledger.reservations(showing.performance.id))?;
+    let open = read_ledger(&organizer.page_context.app.replica, |ledger| {
+        ledger.reservations(showing.performance.id)
+    })?;
     let rows = open.into_iter().map(|(id, reservation, hold)| ReservationRow {
         name: reservation.name,
         phone: reservation.phone,
-        tickets: desk.say.format_number(hold.places.len() as u64),
+        tickets: organizer.localizer.format_number(hold.places.len() as u64),
         call: CallReason::for_reservation(showing, id).map_or_else(String::new, |reason| {
-            desk.say.t(match reason {
+            organizer.localizer.t(match reason {
                 CallReason::Cancelled => "till-call-cancelled",
                 CallReason::Rescheduled => "till-call-rescheduled",
                 CallReason::Relocated => "till-call-relocated",

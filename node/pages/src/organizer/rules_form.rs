@@ -229,40 +229,41 @@ pub(super) fn rules_to_fields(performance: &Performance, zone: &TimeZone) -> For
 
 /// Builds the field groups of all rules. `fields` supplies the number of rows.
 pub(super) fn field_groups(
-    say: &Localizer,
+    localizer: &Localizer,
     fields: &FormValues,
     currency: Currency,
     venue_tax: Option<Tax>,
 ) -> Vec<FieldGroup> {
     let inherited = match venue_tax {
         Some(tax) if tax.is_included => {
-            say.with("rules-tax-inherits-included", "rate", &tax.rate.to_string())
+            localizer.with("rules-tax-inherits-included", "rate", &tax.rate.to_string())
         }
-        Some(tax) => say.with("rules-tax-inherits-added", "rate", &tax.rate.to_string()),
-        None => say.t("rules-tax-inherits-none"),
+        Some(tax) => localizer.with("rules-tax-inherits-added", "rate", &tax.rate.to_string()),
+        None => localizer.t("rules-tax-inherits-none"),
     };
-    let mut groups = vec![tax_group(say).with_hint(inherited)];
+    let mut groups = vec![tax_group(localizer).with_hint(inherited)];
     for section in SECTIONS.iter().filter(|section| section.name != TAX.name) {
         let named = (0..section.row_count(fields)).take_while(|row| section.is_named(*row, fields)).count();
         for row in 0..named {
-            let mut group = section.field_group(say, row, Some(currency));
+            let mut group = section.field_group(localizer, row, Some(currency));
             group.legend = format!("{} ({})", group.legend, row + 1);
-            group.hint = format!("{} {}", group.hint, say.t("rules-remove-hint"));
+            group.hint = format!("{} {}", group.hint, localizer.t("rules-remove-hint"));
             groups.push(group);
         }
         if named <= MAX_RULES {
-            let legend = say.t(section.add.unwrap_or(section.title));
+            let legend = localizer.t(section.add.unwrap_or(section.title));
             groups.push(FieldGroup {
                 legend,
                 is_folded: true,
-                ..section.field_group(say, named, Some(currency))
+                ..section.field_group(localizer, named, Some(currency))
             });
         }
     }
-    let options = vec![FieldOption::new("yes", say.t("rules-exchanges-allowed"))];
+    let options = vec![FieldOption::new("yes", localizer.t("rules-exchanges-allowed"))];
     let exchanges =
-        Field { options, ..Field::with_kind("checks", "allows_exchange", say.t("rules-exchanges")) };
-    groups.push(FieldGroup::new(String::new(), vec![exchanges.with_hint(say.t("rules-exchanges-hint"))]));
+        Field { options, ..Field::with_kind("checks", "allows_exchange", localizer.t("rules-exchanges")) };
+    groups
+        .push(FieldGroup::new(String::new(), vec![exchanges.with_hint(localizer.t("rules-exchanges-hint"))]));
     groups
 }
 
@@ -300,8 +301,8 @@ pub(super) fn parse_rules(
 }
 
 /// Builds the tax fields of a venue.
-pub(super) fn tax_group(say: &Localizer) -> FieldGroup {
-    TAX.field_group(say, 0, None)
+pub(super) fn tax_group(localizer: &Localizer) -> FieldGroup {
+    TAX.field_group(localizer, 0, None)
 }
 
 /// Adds the field values of a venue's tax.
@@ -363,10 +364,12 @@ impl Section {
         })
     }
 
-    fn field_group(&self, say: &Localizer, row: usize, currency: Option<Currency>) -> FieldGroup {
-        let fields =
-            self.inputs.iter().map(|input| input.field(say, &self.field_name(row, input.name), currency));
-        FieldGroup::new(say.t(self.title), fields.collect()).with_hint(say.t(self.hint))
+    fn field_group(&self, localizer: &Localizer, row: usize, currency: Option<Currency>) -> FieldGroup {
+        let fields = self
+            .inputs
+            .iter()
+            .map(|input| input.field(localizer, &self.field_name(row, input.name), currency));
+        FieldGroup::new(localizer.t(self.title), fields.collect()).with_hint(localizer.t(self.hint))
     }
 
     fn push_fields(&self, row: usize, rule: &Value, currency: Option<Currency>, fields: &mut FormValues) {
@@ -475,13 +478,13 @@ impl Input {
         self
     }
 
-    fn field(&self, say: &Localizer, name: &str, currency: Option<Currency>) -> Field {
-        let mut label = say.t(self.label);
+    fn field(&self, localizer: &Localizer, name: &str, currency: Option<Currency>) -> Field {
+        let mut label = localizer.t(self.label);
         if let (InputKind::Amount | InputKind::Amounts, Some(currency)) = (self.kind, currency) {
             label = format!("{label} ({currency})");
         }
         let translate = |options: &[(&str, &str)]| -> Vec<FieldOption> {
-            options.iter().map(|(value, key)| FieldOption::new(*value, say.t(key))).collect()
+            options.iter().map(|(value, key)| FieldOption::new(*value, localizer.t(key))).collect()
         };
         let field = match self.kind {
             InputKind::Text | InputKind::Key => Field::text(name, label).with_max_chars(MAX_TEXT_CHARS),
@@ -501,7 +504,7 @@ impl Input {
                 Field { options: translate(flags), ..Field::with_kind("checks", name, label) }
             }
         };
-        let hint = self.hint.map(|key| say.t(key)).unwrap_or_default();
+        let hint = self.hint.map(|key| localizer.t(key)).unwrap_or_default();
         Field { hint, is_required: self.is_required, ..field }
     }
 }

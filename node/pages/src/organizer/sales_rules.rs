@@ -48,36 +48,37 @@ pub(super) struct RulesCopy {
 
 /// Shows a performance's rules.
 pub(super) async fn show_rules(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
-    let mut page = build_page(&desk, &details, &FormState::from_fields(stored_fields(&details)));
-    page.buyer_prices = describe_prices(&desk.say, &details, &details.performance.sale);
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let mut page = build_page(&organizer, &details, &FormState::from_fields(stored_fields(&details)));
+    page.buyer_prices = describe_prices(&organizer.localizer, &details, &details.performance.sale);
     page.is_saved = FormValues::from_query(&uri).contains("saved");
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 /// Saves the rules, or previews them (button `preview`). With `copy`, it continues with a bulk edit of the event's
 /// upcoming performances at the same venue.
 pub(super) async fn submit_rules(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let details = desk.load_performance(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
     let mut filled = FormState::from_submission(&posted);
     let Some(offer) = parse_offer(&details, &mut filled) else {
-        return desk.show_rejected_form(&filled, &build_page(&desk, &details, &filled));
+        return organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &filled));
     };
     if filled.fields.contains("preview") {
-        let mut page = build_page(&desk, &details, &filled);
-        page.buyer_prices = describe_prices(&desk.say, &details, &with_rules(&details, &offer.rules));
+        let mut page = build_page(&organizer, &details, &filled);
+        page.buyer_prices =
+            describe_prices(&organizer.localizer, &details, &with_rules(&details, &offer.rules));
         page.is_preview = true;
-        return desk.visit.render(&page);
+        return organizer.page_context.render(&page);
     }
     let next = if filled.fields.contains("copy") {
         bulk_edit_path(&details, &offer.rules)
@@ -87,18 +88,22 @@ pub(super) async fn submit_rules(
     // The offer repeats the other terms as they were read, so the write always needs a version.
     let version = filled.version().or(Some(details.performance.stamp.version));
     let action = Action::UpdatePerformance { performance: id, version, offer };
-    if desk.submit_action(&posted, &mut filled, Some(action), rules_form::field_for_pointer).await?.is_some()
+    if organizer
+        .submit_action(&posted, &mut filled, Some(action), rules_form::field_for_pointer)
+        .await?
+        .is_some()
     {
         return Ok(redirect_to(&next));
     }
     filled.refresh_after_conflict(stored_fields(&details));
-    desk.show_rejected_form(&filled, &build_page(&desk, &details, &filled))
+    organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &filled))
 }
 
 /// Builds the checkboxes that select the rules to copy.
-pub(super) fn copied_rules_field(say: &Localizer) -> Field {
-    let options = RULE_TITLES.iter().map(|(name, title)| FieldOption::new(*name, say.t(title))).collect();
-    Field { options, ..Field::with_kind("checks", "rule", say.t("rules-copy-which")) }
+pub(super) fn copied_rules_field(localizer: &Localizer) -> Field {
+    let options =
+        RULE_TITLES.iter().map(|(name, title)| FieldOption::new(*name, localizer.t(title))).collect();
+    Field { options, ..Field::with_kind("checks", "rule", localizer.t("rules-copy-which")) }
 }
 
 /// The field value and the title's message key of each rule, in the order of [`TermsOfSale::all_rules`].
@@ -131,7 +136,7 @@ impl RulesCopy {
     /// Returns the target's offer with the copied rules, and one line for each rule and price that changes.
     pub(super) fn to_offer(
         &self,
-        say: &Localizer,
+        localizer: &Localizer,
         target: &PerformanceDetails,
     ) -> Result<(PerformanceOffer, Vec<String>), NotChanged> {
         let before: &TermsOfSale = &target.performance.sale;
@@ -139,7 +144,11 @@ impl RulesCopy {
         if currency != self.source.performance.sale.currency
             && self.rules.iter().any(|rule| rule.field_with_amounts().is_some())
         {
-            return Err(NotChanged::Skipped(say.with("bulk-skip-currency", "currency", currency.code())));
+            return Err(NotChanged::Skipped(localizer.with(
+                "bulk-skip-currency",
+                "currency",
+                currency.code(),
+            )));
         }
         let after = with_rules(target, &self.rules);
         let mut lines = Vec::new();
@@ -152,14 +161,20 @@ impl RulesCopy {
                 (false, true) => "rules-copy-removed",
                 (false, false) => "rules-copy-replaced",
             };
-            lines.push(say.with(key, "rule", &say.t(title)));
+            lines.push(localizer.with(key, "rule", &localizer.t(title)));
         }
         for price in &before.prices {
             let [old, new] = [before, &after].map(|sale| {
-                price_list(target, sale).ticket_price(price.amount, say.now_ms(), SaleKind::Online)
+                price_list(target, sale).ticket_price(price.amount, localizer.now_ms(), SaleKind::Online)
             });
             if old != new {
-                lines.push(describe_change(say, &ticket_name(say, target, price), old, new, before));
+                lines.push(describe_change(
+                    localizer,
+                    &ticket_name(localizer, target, price),
+                    old,
+                    new,
+                    before,
+                ));
             }
         }
         Ok((PerformanceOffer { rules: self.rules.clone(), ..current_offer(target) }, lines))
@@ -203,23 +218,31 @@ fn bulk_edit_path(details: &PerformanceDetails, submitted: &[RuleChange]) -> Str
     path
 }
 
-fn build_page(desk: &OrganizerContext, details: &PerformanceDetails, filled: &FormState) -> SalesRulesPage {
-    let (say, performance) = (&desk.say, &details.performance);
+fn build_page(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    filled: &FormState,
+) -> SalesRulesPage {
+    let (localizer, performance) = (&organizer.localizer, &details.performance);
     let here = format!("/organizer/performances/{}", performance.id);
-    let mut groups =
-        rules_form::field_groups(say, &filled.fields, performance.sale.currency, details.venue.facts.tax());
-    if has_other_upcoming(desk, details) {
-        let options = vec![FieldOption::new("yes", say.t("rules-copy-yes"))];
-        let copy = Field { options, ..Field::with_kind("checks", "copy", say.t("rules-copy")) };
-        let hint = say.with("rules-copy-hint", "venue", &details.venue.facts.name);
+    let mut groups = rules_form::field_groups(
+        localizer,
+        &filled.fields,
+        performance.sale.currency,
+        details.venue.facts.tax(),
+    );
+    if has_other_upcoming(organizer, details) {
+        let options = vec![FieldOption::new("yes", localizer.t("rules-copy-yes"))];
+        let copy = Field { options, ..Field::with_kind("checks", "copy", localizer.t("rules-copy")) };
+        let hint = localizer.with("rules-copy-hint", "venue", &details.venue.facts.name);
         groups.push(FieldGroup::new(String::new(), vec![copy.with_hint(hint)]));
     }
-    let form = FormView::new(say, format!("{here}/rules"), groups, filled);
-    let when = say.format_time(performance.schedule.starts_at_ms, &details.zone);
+    let form = FormView::new(localizer, format!("{here}/rules"), groups, filled);
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &details.zone);
     SalesRulesPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, details, &when),
-        heading: say.t("rules-title"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, details, &when),
+        heading: localizer.t("rules-title"),
         lead: format!("{}, {}", details.event.facts.title, when.text),
         problem: filled.problem_view(),
         form: form.with_hidden_field("version", filled.fields.get("version")).with_cancel_link(here),
@@ -229,9 +252,9 @@ fn build_page(desk: &OrganizerContext, details: &PerformanceDetails, filled: &Fo
     }
 }
 
-fn has_other_upcoming(desk: &OrganizerContext, details: &PerformanceDetails) -> bool {
-    let catalog = desk.visit.app.replica.catalog_cache().read();
-    let mut upcoming = catalog.upcoming_for_event(details.event.id, desk.say.now_ms());
+fn has_other_upcoming(organizer: &OrganizerContext, details: &PerformanceDetails) -> bool {
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let mut upcoming = catalog.upcoming_for_event(details.event.id, organizer.localizer.now_ms());
     upcoming.any(|other| other.venue == details.venue.id && other.id != details.performance.id)
 }
 
@@ -248,39 +271,45 @@ fn price_list<'s>(details: &PerformanceDetails, sale: &'s TermsOfSale) -> PriceL
 }
 
 /// Lists each ticket and add-on with its configured and its online price, and the per-order fees.
-fn describe_prices(say: &Localizer, details: &PerformanceDetails, sale: &TermsOfSale) -> Vec<String> {
+fn describe_prices(localizer: &Localizer, details: &PerformanceDetails, sale: &TermsOfSale) -> Vec<String> {
     let (list, mut lines) = (price_list(details, sale), Vec::new());
     for price in &sale.prices {
         let price_at = |at_ms: u64| list.ticket_price(price.amount, at_ms, SaleKind::Online);
-        let name = ticket_name(say, details, price);
-        let mut line = describe_change(say, &name, price.amount, price_at(say.now_ms()), sale);
-        if let Some(tier) = list.tier_at(say.now_ms()) {
-            let later = say.format_money(price_at(tier.ends.at_ms(list.starts_at_ms)), sale.currency);
-            line =
-                format!("{line} ({})", say.with2("rules-preview-tier", "name", &tier.name, "price", &later));
+        let name = ticket_name(localizer, details, price);
+        let mut line = describe_change(localizer, &name, price.amount, price_at(localizer.now_ms()), sale);
+        if let Some(tier) = list.tier_at(localizer.now_ms()) {
+            let later = localizer.format_money(price_at(tier.ends.at_ms(list.starts_at_ms)), sale.currency);
+            line = format!(
+                "{line} ({})",
+                localizer.with2("rules-preview-tier", "name", &tier.name, "price", &later)
+            );
         }
         lines.push(line);
     }
     for add_on in &list.rules.add_ons {
-        lines.push(describe_change(say, &add_on.name, add_on.amount, list.add_on_price(add_on), sale));
+        lines.push(describe_change(localizer, &add_on.name, add_on.amount, list.add_on_price(add_on), sale));
     }
     for fee in list.fees(FeeScope::Order, SaleKind::Online) {
-        let mut amount = say.format_money(list.fixed_fee(fee), sale.currency);
+        let mut amount = localizer.format_money(list.fixed_fee(fee), sale.currency);
         if fee.percent.0 > 0 {
             amount = format!("{amount} + {} %", fee.percent);
         }
-        lines.push(say.with2("rules-preview-order-fee", "name", &fee.name, "amount", &amount));
+        lines.push(localizer.with2("rules-preview-order-fee", "name", &fee.name, "amount", &amount));
     }
     lines
 }
 
-fn ticket_name(say: &Localizer, details: &PerformanceDetails, price: &Price) -> String {
+fn ticket_name(localizer: &Localizer, details: &PerformanceDetails, price: &Price) -> String {
     let category = price_categories(details).get(usize::from(price.category));
     let concession = details.performance.sale.concessions.get(usize::from(price.concession));
-    let concession = say.concession_label(concession.map_or("", String::as_str));
+    let concession = localizer.concession_label(concession.map_or("", String::as_str));
     format!("{}, {concession}", category.map_or("", |category| category.name.as_str()))
 }
 
-fn describe_change(say: &Localizer, name: &str, from: i64, to: i64, sale: &TermsOfSale) -> String {
-    format!("{name} {} → {}", say.format_money(from, sale.currency), say.format_money(to, sale.currency))
+fn describe_change(localizer: &Localizer, name: &str, from: i64, to: i64, sale: &TermsOfSale) -> String {
+    format!(
+        "{name} {} → {}",
+        localizer.format_money(from, sale.currency),
+        localizer.format_money(to, sale.currency)
+    )
 }

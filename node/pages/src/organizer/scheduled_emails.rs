@@ -82,14 +82,14 @@ pub(super) struct ScheduledEmailsQuery {
 
 /// Lists the scheduled messages and shows the form.
 pub(super) async fn list_scheduled_emails(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     Query(query): Query<ScheduledEmailsQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    organizer_messages::require_email_enabled(&desk.visit.app)?;
-    let event = desk.load_event(id)?;
-    let context = desk.visit.context();
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer_messages::require_email_enabled(&organizer.page_context.app)?;
+    let event = organizer.load_event(id)?;
+    let context = organizer.page_context.context();
     let fields = if query.change.is_empty() {
         // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
         let reply_to = organizer_messages::default_reply_to(&context, id).map(|email| email.to_string());
@@ -103,8 +103,8 @@ pub(super) async fn list_scheduled_emails(
     } else {
         message_to_fields(&organizer_messages::find_message(&context, id, &query.change)?)
     };
-    let page = build_page(&desk, &event, &fields).await?;
-    desk.visit.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
+    let page = build_page(&organizer, &event, &fields).await?;
+    organizer.page_context.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
 }
 
 /// Converts a message to field values.
@@ -129,32 +129,32 @@ fn message_to_fields(message: &ScheduledMessage) -> FormValues {
 
 /// Saves or deletes a message.
 pub(super) async fn submit_scheduled_email(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let event = desk.load_event(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
     let secret = posted.derive_token().0;
-    match save_or_delete(&desk, id, &posted.form, secret).await {
+    match save_or_delete(&organizer, id, &posted.form, secret).await {
         Ok(()) => Ok(redirect_to(&format!("/organizer/events/{id}/messages?saved=yes"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let view = Some(ProblemView::new(&problem));
             let page =
-                ScheduledEmailsPage { problem: view, ..build_page(&desk, &event, &posted.form).await? };
-            desk.visit.render_with_status(problem.status(), &page)
+                ScheduledEmailsPage { problem: view, ..build_page(&organizer, &event, &posted.form).await? };
+            organizer.page_context.render_with_status(problem.status(), &page)
         }
     }
 }
 
 async fn save_or_delete(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     fields: &FormValues,
     secret: u128,
 ) -> Result<(), Problem> {
-    let context = desk.visit.context();
+    let context = organizer.page_context.context();
     let id = match fields.get_non_empty("id") {
         Some(id) if fields.get("step") == "delete" => {
             return organizer_messages::delete_message(&context, event, &id).await;
@@ -178,13 +178,13 @@ async fn save_or_delete(
 }
 
 async fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: &Event,
     fields: &FormValues,
 ) -> Result<ScheduledEmailsPage, Problem> {
-    let (app, say) = (&desk.visit.app, &desk.say);
-    let messages = organizer_messages::list_messages(&desk.visit.context(), event.id)?;
-    let written = build_rows(desk, event, &messages).await;
+    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
+    let messages = organizer_messages::list_messages(&organizer.page_context.context(), event.id)?;
+    let written = build_rows(organizer, event, &messages).await;
     let catalog = app.replica.catalog_cache().read();
     let chosen = fields.get_all("category");
     let categories = event_price_categories(&catalog, event.id).into_iter().map(|category| {
@@ -195,13 +195,16 @@ async fn build_page(
     let date =
         performance.and_then(|id| catalog.performance_or_draft(id)).filter(|date| date.event == event.id);
     let date = date.map(|date| {
-        let when = say.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text;
+        let when = localizer.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text;
         (date.id.to_string(), when, !fields.get("date").is_empty())
     });
     let here = format!("/organizer/events/{}", event.id);
     Ok(ScheduledEmailsPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new(here.clone(), event.facts.title.clone())],
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new(here.clone(), event.facts.title.clone()),
+        ],
         lead: event.facts.title.clone(),
         here,
         problem: None,
@@ -225,29 +228,30 @@ async fn build_page(
 
 /// Builds the list of messages with their next send times and recipient counts.
 async fn build_rows(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: &Event,
     messages: &[ScheduledMessage],
 ) -> Vec<ScheduledEmailRow> {
-    let (app, say) = (&desk.visit.app, &desk.say);
+    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
     let (mut shown, mut by_date) = (Vec::new(), BTreeMap::<PerformanceId, Vec<usize>>::new());
     {
         let catalog = app.replica.catalog_cache().read();
         let names = event_price_categories(&catalog, event.id);
         for (nth, message) in messages.iter().enumerate() {
             let timed = &message.timed;
-            let next = next_send(&catalog, message, say.now_ms());
+            let next = next_send(&catalog, message, localizer.now_ms());
             let zone_of = |id| catalog.performance_or_draft(id).map(|date| catalog.time_zone(date.venue));
-            let next_when = next.and_then(|(date, at_ms)| Some(say.format_time(at_ms, &zone_of(date)?)));
+            let next_when =
+                next.and_then(|(date, at_ms)| Some(localizer.format_time(at_ms, &zone_of(date)?)));
             let days = u64::from(timed.days.unsigned_abs());
             let day = match timed.days {
-                0 => say.t("org-timed-same-day"),
-                1.. => say.count("org-timed-days-after", days),
-                _ => say.count("org-timed-days-before", days),
+                0 => localizer.t("org-timed-same-day"),
+                1.. => localizer.count("org-timed-days-after", days),
+                _ => localizer.count("org-timed-days-before", days),
             };
             let readers = match timed.readers {
-                MessageAudience::Holders => say.t("org-timed-holders"),
-                MessageAudience::Buyers => say.t("org-timed-buyers"),
+                MessageAudience::Holders => localizer.t("org-timed-holders"),
+                MessageAudience::Buyers => localizer.t("org-timed-buyers"),
             };
             let name = |key: &String| {
                 names
@@ -257,8 +261,9 @@ async fn build_rows(
             };
             let categories = timed.categories.iter().map(name).collect::<Vec<_>>().join(", ");
             let only = timed.performance.and_then(|id| catalog.performance_or_draft(id));
-            let only = only
-                .map(|date| say.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text);
+            let only = only.map(|date| {
+                localizer.format_time(date.schedule.starts_at_ms, &catalog.time_zone(date.venue)).text
+            });
             let facts = [
                 Some(format!("{day}, {}", format_time_of_day(timed.minute))),
                 only,

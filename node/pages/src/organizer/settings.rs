@@ -64,18 +64,18 @@ enum Section {
     Share,
 }
 
-pub(super) async fn show_settings(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(visit).await?;
+pub(super) async fn show_settings(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(page_context).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
-    context.desk.visit.render(&SettingsPage { is_saved, ..build_page(&context, None) })
+    context.organizer.page_context.render(&SettingsPage { is_saved, ..build_page(&context, None) })
 }
 
 /// Saves the profile, or starts, changes or ends a share.
 pub(super) async fn update_settings(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let (form, filled) = (&posted.form, FormState::from_submission(&posted));
     let action = form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
@@ -101,15 +101,15 @@ async fn change_share(context: &OrganizationContext, action: &str, form: &FormVa
 }
 
 pub(super) async fn update_policy(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let mut filled = FormState::from_submission(&posted);
     let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut filled.faulty);
     if !filled.faulty.is_empty() {
         return context
-            .desk
+            .organizer
             .show_rejected_form(&filled, &build_page(&context, Some((Section::Policy, &filled))));
     }
     let policy = SecurityPolicy {
@@ -128,7 +128,7 @@ fn show_result(
 ) -> Result<Response, Problem> {
     match filled.record_result(result, first_pointer_segment)? {
         Some(()) => Ok(redirect_to("/organizer/settings?saved")),
-        None => context.desk.show_rejected_form(&filled, &build_page(context, Some((section, &filled)))),
+        None => context.organizer.show_rejected_form(&filled, &build_page(context, Some((section, &filled)))),
     }
 }
 
@@ -155,22 +155,23 @@ fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
 
 /// Builds the page from the stored values, except for a `rejected` form.
 fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
-    let (desk, record, stored) = (&context.desk, &context.record, stored_values(context));
+    let (organizer, record, stored) = (&context.organizer, &context.record, stored_values(context));
     let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
     let share_row = |(share, terms): (VenueShare, ShareTerms)| {
         let venue = context.venue_name(share.venue);
-        let guest = organization_name(&desk.visit.app.replica.catalog_cache().read(), share.guest);
+        let guest =
+            organization_name(&organizer.page_context.app.replica.catalog_cache().read(), share.guest);
         ShareRow { ids: share, terms, is_host: share.guest != record.id, venue, guest }
     };
     SettingsPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&desk.say)],
-        heading: desk.say.t("settings-title"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
+        heading: organizer.localizer.t("settings-title"),
         problem: rejected.and_then(|form| form.1.problem_view()),
         is_saved: false,
         organization_id: record.id.to_string(),
         profile_form: profile_form(context, state(Section::Profile)),
-        policy_form: desk
+        policy_form: organizer
             .grant
             .has(Permission::ManageTeam)
             .then(|| policy_form(context, state(Section::Policy))),
@@ -200,56 +201,59 @@ fn stored_values(context: &OrganizationContext) -> FormState {
 }
 
 fn profile_form(context: &OrganizationContext, filled: &FormState) -> FormView {
-    let say = &context.desk.say;
-    let terms = Field::with_kind("textarea", "terms", say.t("settings-terms"));
+    let localizer = &context.organizer.localizer;
+    let terms = Field::with_kind("textarea", "terms", localizer.t("settings-terms"));
     let fields = vec![
-        Field::text("name", say.t("settings-name")).required(),
-        Field::text("legal_name", say.t("settings-legal-name")),
-        Field::text("tax_number", say.t("settings-tax-number")),
-        Field::text("street_address", say.t("settings-street-address")),
-        Field::with_kind("email", "contact_email", say.t("settings-contact-email")),
-        Field::with_kind("tel", "contact_phone", say.t("settings-contact-phone")),
+        Field::text("name", localizer.t("settings-name")).required(),
+        Field::text("legal_name", localizer.t("settings-legal-name")),
+        Field::text("tax_number", localizer.t("settings-tax-number")),
+        Field::text("street_address", localizer.t("settings-street-address")),
+        Field::with_kind("email", "contact_email", localizer.t("settings-contact-email")),
+        Field::with_kind("tel", "contact_phone", localizer.t("settings-contact-phone")),
         terms.with_max_chars(DESCRIPTION_CHARS_MAX).full_width(),
-        Field::text("color", say.t("settings-color")).with_hint(say.t("settings-color-hint")),
+        Field::text("color", localizer.t("settings-color")).with_hint(localizer.t("settings-color-hint")),
     ];
-    let group = FieldGroup::new(say.t("settings-profile"), fields).with_hint(say.t("settings-profile-hint"));
+    let group = FieldGroup::new(localizer.t("settings-profile"), fields)
+        .with_hint(localizer.t("settings-profile-hint"));
     context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled)
 }
 
 fn policy_form(context: &OrganizationContext, filled: &FormState) -> FormView {
-    let say = &context.desk.say;
-    let options = vec![FieldOption::new("true", say.t("settings-second-factor-required"))];
-    let required = Field::with_kind("checks", "requires_second_factor", say.t("settings-second-factor"));
+    let localizer = &context.organizer.localizer;
+    let options = vec![FieldOption::new("true", localizer.t("settings-second-factor-required"))];
+    let required =
+        Field::with_kind("checks", "requires_second_factor", localizer.t("settings-second-factor"));
     let fields = vec![
-        Field { options, ..required }.with_hint(say.t("settings-second-factor-hint")),
-        Field::number("session_max_minutes", say.t("settings-session"))
-            .with_hint(say.t("settings-session-hint")),
+        Field { options, ..required }.with_hint(localizer.t("settings-second-factor-hint")),
+        Field::number("session_max_minutes", localizer.t("settings-session"))
+            .with_hint(localizer.t("settings-session-hint")),
     ];
-    let group = FieldGroup::new(say.t("settings-policy"), fields);
+    let group = FieldGroup::new(localizer.t("settings-policy"), fields);
     context.sensitive_form(routes::ORGANIZER_POLICY_POST.path, group, filled)
 }
 
 fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormView> {
-    let (say, venues) = (&context.desk.say, context.venue_options());
+    let (localizer, venues) = (&context.organizer.localizer, context.venue_options());
     if venues.is_empty() {
         return None;
     }
     let fields = vec![
-        Field::select("venue_id", say.t("settings-share-venue"), venues).required(),
-        Field::text("organization_id", say.t("settings-share-guest")).required(),
+        Field::select("venue_id", localizer.t("settings-share-venue"), venues).required(),
+        Field::text("organization_id", localizer.t("settings-share-guest")).required(),
     ];
-    let group = FieldGroup::new(say.t("settings-share"), fields).with_hint(say.t("settings-share-hint"));
+    let group =
+        FieldGroup::new(localizer.t("settings-share"), fields).with_hint(localizer.t("settings-share-hint"));
     let form = context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled);
-    Some(form.with_hidden_field("do", "share").with_submit_label(say.t("settings-share")))
+    Some(form.with_hidden_field("do", "share").with_submit_label(localizer.t("settings-share")))
 }
 
 /// Returns other organizations' next performances at this one's venues. They remain after a share has ended.
 fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
-    let (say, host) = (&context.desk.say, context.record.id.owner());
-    let catalog = context.desk.visit.app.replica.catalog_cache().read();
+    let (localizer, host) = (&context.organizer.localizer, context.record.id.owner());
+    let catalog = context.organizer.page_context.app.replica.catalog_cache().read();
     let mut found = Vec::new();
     for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == host) {
-        for performance in catalog.upcoming_at_venue(venue.id, say.now_ms()) {
+        for performance in catalog.upcoming_at_venue(venue.id, localizer.now_ms()) {
             if let Some(event) = catalog.event(performance.event).filter(|event| event.stamp.owner != host) {
                 found.push((performance.schedule.starts_at_ms, venue, event));
             }
@@ -260,7 +264,7 @@ fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
         title: event.facts.title.clone(),
         venue: venue.facts.name.clone(),
         guest: organization_name(&catalog, OrganizationId::from_owner(event.stamp.owner)),
-        starts: say.format_time(at_ms, &catalog.time_zone(venue.id)),
+        starts: localizer.format_time(at_ms, &catalog.time_zone(venue.id)),
     });
     rows.collect()
 }

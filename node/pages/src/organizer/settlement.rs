@@ -55,17 +55,17 @@ pub(super) struct SettlementLink {
 }
 
 /// Returns the order's debts, followed by its open invoice or bank transfer.
-pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenBalance> {
-    let say = &desk.say;
+pub(super) fn open_balances(organizer: &OrganizerContext, order: &Order) -> Vec<OpenBalance> {
+    let localizer = &organizer.localizer;
     let balance = |kind: &'static str, key: &str, amount: i64, since_ms: u64, actions: &[DebtAction]| {
-        let permitted = actions.iter().filter(|_action| desk.grant.has(Permission::SettleBalances));
+        let permitted = actions.iter().filter(|_action| organizer.grant.has(Permission::SettleBalances));
         let links = permitted.map(|action| SettlementLink {
             action: *action,
-            href: settlement_path(desk, order.id, *action),
-            label: say.t(text_keys(*action).0),
+            href: settlement_path(organizer, order.id, *action),
+            label: localizer.t(text_keys(*action).0),
         });
-        let amount = say.format_money(amount, order.currency);
-        OpenBalance { kind, description: say.t(key), amount, since_ms, links: links.collect() }
+        let amount = localizer.format_money(amount, order.currency);
+        OpenBalance { kind, description: localizer.t(key), amount, since_ms, links: links.collect() }
     };
     let is_disputed = order.dispute_state() == DisputeState::Open;
     let mut balances = Vec::new();
@@ -97,10 +97,13 @@ pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenB
         let mut open =
             balance("bank_transfer", key, order.total, order.placed_at_ms, &[DebtAction::InvoicePaid(None)]);
         if let (Some(due), Some(details)) =
-            (order.transfer_due(), desk.visit.app.selling.performance_details(order.performance))
+            (order.transfer_due(), organizer.page_context.app.selling.performance_details(order.performance))
         {
-            open.description =
-                say.with("bank-transfer-due", "due", &say.format_time(due.due_at_ms, &details.zone).text);
+            open.description = localizer.with(
+                "bank-transfer-due",
+                "due",
+                &localizer.format_time(due.due_at_ms, &details.zone).text,
+            );
         }
         balances.push(open);
     }
@@ -109,41 +112,46 @@ pub(super) fn open_balances(desk: &OrganizerContext, order: &Order) -> Vec<OpenB
 
 /// Shows the form for the action in the query. Redirects to the order if the action is no longer possible.
 pub(super) async fn show_settlement_form(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
-    let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&desk.order_path(id))) };
-    let page = build_page(&desk, &stored.order, &details, action, &FormState::default());
-    if page.balance.is_some() { desk.visit.render(&page) } else { Ok(redirect_to(&desk.order_path(id))) }
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
+    let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&organizer.order_path(id))) };
+    let page = build_page(&organizer, &stored.order, &details, action, &FormState::default());
+    if page.balance.is_some() {
+        organizer.page_context.render(&page)
+    } else {
+        Ok(redirect_to(&organizer.order_path(id)))
+    }
 }
 
 /// Applies the action in the query.
 pub(super) async fn submit_settlement(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize_for_orders(visit)?;
-    let (stored, details) = desk.load_order(id)?;
+    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
+    let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
     let mut filled = FormState::from_submission(&posted);
     if let Some(action) = parse_form(order, chosen, &mut filled) {
         // Do not check the balance first, so that a repeated submission gets the original response.
         let (key, reason) = (posted.idempotency_key(), filled.fields.get("reason"));
-        let done = use_cases::settle_balance(&desk.visit.context(), key, id, action, &reason).await;
+        let done =
+            use_cases::settle_balance(&organizer.page_context.context(), key, id, action, &reason).await;
         if filled.record_result(done, first_pointer_segment)?.is_some() {
-            return Ok(redirect_to(&desk.order_path(id)));
+            return Ok(redirect_to(&organizer.order_path(id)));
         }
     }
-    desk.show_rejected_form(&filled, &build_page(&desk, order, &details, chosen, &filled))
+    organizer.show_rejected_form(&filled, &build_page(&organizer, order, &details, chosen, &filled))
 }
 
-fn settlement_path(desk: &OrganizerContext, order: OrderId, action: DebtAction) -> String {
+fn settlement_path(organizer: &OrganizerContext, order: OrderId, action: DebtAction) -> String {
     let query = match action {
         DebtAction::Retry(refund) => format!("retry={}", refund.0),
         DebtAction::PaidOtherwise(refund) => format!("paid={}", refund.0),
@@ -151,7 +159,7 @@ fn settlement_path(desk: &OrganizerContext, order: OrderId, action: DebtAction) 
         DebtAction::InvoicePaid(_amount) => "paid=invoice".to_owned(),
         DebtAction::WriteOffInvoice => "write_off=invoice".to_owned(),
     };
-    format!("{}/settlement?{query}", desk.order_path(order))
+    format!("{}/settlement?{query}", organizer.order_path(order))
 }
 
 /// The inverse of [`settlement_path`].
@@ -194,45 +202,46 @@ fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> 
 }
 
 fn build_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     order: &Order,
     details: &PerformanceDetails,
     action: DebtAction,
     filled: &FormState,
 ) -> SettlementPage {
-    let say = &desk.say;
+    let localizer = &organizer.localizer;
     let (name, effect) = text_keys(action);
-    let reason = Field::text("reason", say.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
-    let required = |reason: Field| reason.with_hint(say.t("balances-reason-hint")).required();
+    let reason =
+        Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
+    let required = |reason: Field| reason.with_hint(localizer.t("balances-reason-hint")).required();
     let fields = match action {
-        DebtAction::Retry(_) => vec![reason.with_hint(say.t("org-refund-reason-hint"))],
+        DebtAction::Retry(_) => vec![reason.with_hint(localizer.t("org-refund-reason-hint"))],
         DebtAction::InvoicePaid(_) => {
-            let amount = Field { inputmode: "decimal", ..Field::text("amount", say.t("org-amount")) };
-            vec![amount.with_max_chars(20).with_hint(say.t("balances-amount-hint")), required(reason)]
+            let amount = Field { inputmode: "decimal", ..Field::text("amount", localizer.t("org-amount")) };
+            vec![amount.with_max_chars(20).with_hint(localizer.t("balances-amount-hint")), required(reason)]
         }
         DebtAction::PaidOtherwise(_) | DebtAction::WriteOff(_) | DebtAction::WriteOffInvoice => {
             vec![required(reason)]
         }
     };
     let groups = vec![FieldGroup::new(String::new(), fields)];
-    let form = FormView::new(say, settlement_path(desk, order.id, action), groups, filled);
-    let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let mut trail = desk.order_breadcrumbs(details, &when);
-    trail.push(Breadcrumb::new(desk.order_path(order.id), say.t("org-order")));
+    let form = FormView::new(localizer, settlement_path(organizer, order.id, action), groups, filled);
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    let mut trail = organizer.order_breadcrumbs(details, &when);
+    trail.push(Breadcrumb::new(organizer.order_path(order.id), localizer.t("org-order")));
     SettlementPage {
-        frame: desk.order_page_layout(),
+        frame: organizer.order_page_layout(),
         trail,
-        heading: say.t(name),
+        heading: localizer.t(name),
         problem: filled.problem_view(),
         subject: format!("{} {}", BookingNumber::from(order.id), order.buyer.name),
-        balance: open_balances(desk, order)
+        balance: open_balances(organizer, order)
             .into_iter()
             .find(|balance| balance.links.iter().any(|link| link.action == action)),
-        effect: say.t(if order.awaits_transfer() || order.has_missed_transfer() {
+        effect: localizer.t(if order.awaits_transfer() || order.has_missed_transfer() {
             "bank-transfer-record-effect"
         } else {
             effect
         }),
-        form: form.with_submit_label(say.t(name)).with_cancel_link(desk.order_path(order.id)),
+        form: form.with_submit_label(localizer.t(name)).with_cancel_link(organizer.order_path(order.id)),
     }
 }

@@ -49,13 +49,13 @@ struct CatalogProgress {
 /// Returns whether the organization has published an event with a performance. Operators need no setup.
 ///
 /// Reads the catalog, so the caller must not hold its lock.
-pub(super) fn is_complete(desk: &OrganizerContext) -> bool {
-    desk.is_operator() || CatalogProgress::read(desk).is_published
+pub(super) fn is_complete(organizer: &OrganizerContext) -> bool {
+    organizer.is_operator() || CatalogProgress::read(organizer).is_published
 }
 
 /// Explains everything that restricts the organization as a whole.
-pub(super) fn restrictions(desk: &OrganizerContext) -> Vec<ProblemText> {
-    let (app, id) = (&desk.visit.app, desk.grant.organization);
+pub(super) fn restrictions(organizer: &OrganizerContext) -> Vec<ProblemText> {
+    let (app, id) = (&organizer.page_context.app, organizer.grant.organization);
     let catalog = app.replica.catalog_cache().read();
     let mut names: Vec<_> = [Capability::Sell, Capability::Refund, Capability::Export]
         .into_iter()
@@ -68,28 +68,31 @@ pub(super) fn restrictions(desk: &OrganizerContext) -> Vec<ProblemText> {
     {
         names.push("not-connected");
     }
-    names.into_iter().map(|name| ProblemText::for_restriction(desk.visit.texts(), name)).collect()
+    names.into_iter().map(|name| ProblemText::for_restriction(organizer.page_context.texts(), name)).collect()
 }
 
 /// Shows the checklist.
-pub(super) async fn show_checklist(visit: PageContext) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let record = record_or_implicit(&desk.visit.app.replica.catalog_cache().read(), desk.grant.organization);
-    let restrictions = restrictions(&desk);
-    desk.visit.render(&SetupPage {
-        frame: desk.visit.layout(NavItem::Organize),
+pub(super) async fn show_checklist(page_context: PageContext) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let record = record_or_implicit(
+        &organizer.page_context.app.replica.catalog_cache().read(),
+        organizer.grant.organization,
+    );
+    let restrictions = restrictions(&organizer);
+    organizer.page_context.render(&SetupPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         name: record.profile.name.clone(),
-        is_complete: restrictions.is_empty() && is_complete(&desk),
+        is_complete: restrictions.is_empty() && is_complete(&organizer),
         restrictions,
-        steps: build_steps(&desk, &record),
+        steps: build_steps(&organizer, &record),
     })
 }
 
-fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep> {
+fn build_steps(organizer: &OrganizerContext, record: &Organization) -> Vec<SetupStep> {
     let CatalogProgress { venue, has_hall, event, has_performance, is_published } =
-        CatalogProgress::read(desk);
+        CatalogProgress::read(organizer);
     let is_approved = record.status.is_approved();
-    let may_edit = record.status.allows(Capability::Prepare) && desk.grant.has(Permission::EditCatalog);
+    let may_edit = record.status.allows(Capability::Prepare) && organizer.grant.has(Permission::EditCatalog);
     let link = |href: String, label: &'static str| may_edit.then_some((href, label));
     let step = |name, [title, text]: [&'static str; 2], is_done, link| SetupStep {
         name,
@@ -101,13 +104,13 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
     };
 
     let mut steps = vec![step("organization", ["setup-organization", "setup-organization-text"], true, None)];
-    let is_open = desk.visit.app.settings.cluster.organizations.sign_up == SignUpMode::Open;
+    let is_open = organizer.page_context.app.settings.cluster.organizations.sign_up == SignUpMode::Open;
     // An organizer's own organization never applied.
     if !is_approved || (!is_open && record.is_signed_up()) {
         steps.push(step("approval", ["setup-approval", "sell-approval"], is_approved, None));
     }
     let has_payouts = record.payout_account.as_ref().is_some_and(|account| account.is_ready);
-    let payouts = (desk.grant.has(Permission::ManagePayouts)
+    let payouts = (organizer.grant.has(Permission::ManagePayouts)
         && record.status.allows(Capability::ConnectPayouts))
     .then(|| ("/organizer/payouts".to_owned(), "setup-payouts-link"));
     let new_venue = link("/organizer/venues/new".to_owned(), "org-venue-new");
@@ -119,7 +122,7 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
     let publication = event
         .filter(|_event| has_performance && record.status.allows(Capability::Publish))
         .and_then(|id| link(format!("/organizer/programme?events={id}"), "setup-publish"));
-    let needs_payouts = desk.visit.app.selling.needs_connected_account(record.id);
+    let needs_payouts = organizer.page_context.app.selling.needs_connected_account(record.id);
     let payouts_text = if needs_payouts { "decision-text-not-connected" } else { "setup-payouts-text" };
     steps.extend([
         SetupStep {
@@ -136,13 +139,14 @@ fn build_steps(desk: &OrganizerContext, record: &Organization) -> Vec<SetupStep>
 }
 
 impl CatalogProgress {
-    fn read(desk: &OrganizerContext) -> Self {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
-        let venue = catalog.venues_all().find(|venue| desk.can_access_venue(venue)).map(|venue| venue.id);
-        let has_hall = catalog.halls().any(|hall| desk.grant.may_schedule_in(&catalog, hall.id));
+    fn read(organizer: &OrganizerContext) -> Self {
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let venue =
+            catalog.venues_all().find(|venue| organizer.can_access_venue(venue)).map(|venue| venue.id);
+        let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let furthest = catalog
             .events_and_drafts()
-            .filter(|event| desk.can_access(event.stamp.owner))
+            .filter(|event| organizer.can_access(event.stamp.owner))
             .map(|event| (catalog.performances_of(event.id).next().is_some(), !event.is_draft(), event.id))
             .max();
         Self {

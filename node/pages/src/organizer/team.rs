@@ -61,8 +61,8 @@ struct InvitationRow {
     expires: FormattedTime,
 }
 
-pub(super) async fn show_team(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(visit).await?;
+pub(super) async fn show_team(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(page_context).await?;
     let query = FormValues::from_query(&uri);
     let (member, mut filled) = (selected_member(&context, &query)?, FormState::default());
     if let Some(member) = member {
@@ -73,38 +73,40 @@ pub(super) async fn show_team(visit: PageContext, uri: Uri) -> Result<Response, 
     if member.is_none() && query.contains("credentials") {
         page.credentials = Some(CredentialSection::load(&context, None).await?);
     }
-    context.desk.visit.render(&TeamPage { is_invited: query.contains("invited"), ..page })
+    context.organizer.page_context.render(&TeamPage { is_invited: query.contains("invited"), ..page })
 }
 
 /// Invites someone, revokes an invitation, or changes a member's access.
 pub(super) async fn update_team(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
     match filled
         .record_result(Box::pin(apply_change(&context, member, &posted)).await, first_pointer_segment)?
     {
         Some(response) => Ok(response),
-        None => context.desk.show_rejected_form(&filled, &build_page(&context, member, &filled).await?),
+        None => context.organizer.show_rejected_form(&filled, &build_page(&context, member, &filled).await?),
     }
 }
 
 /// Removes a member. Every member may leave, and only owners may remove others.
 pub(super) async fn remove_member(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(visit, &posted.form).await?;
+    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
     let removed = set_access(&context, member, None, &posted);
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(removed.await, first_pointer_segment)? {
-        Some(()) if member.account == context.desk.grant.account => Ok(redirect_to("/account")),
+        Some(()) if member.account == context.organizer.grant.account => Ok(redirect_to("/account")),
         Some(()) => Ok(redirect_to(routes::ORGANIZER_TEAM.path)),
-        None => context.desk.show_rejected_form(&filled, &build_page(&context, Some(member), &filled).await?),
+        None => {
+            context.organizer.show_rejected_form(&filled, &build_page(&context, Some(member), &filled).await?)
+        }
     }
 }
 
@@ -133,7 +135,7 @@ async fn apply_change(
         return Ok(redirect_to("/organizer/team?invited"));
     }
     let page = build_page(context, None, &FormState::default()).await?;
-    context.desk.visit.render(&TeamPage { link, ..page })
+    context.organizer.page_context.render(&TeamPage { link, ..page })
 }
 
 async fn set_access(
@@ -143,7 +145,7 @@ async fn set_access(
     posted: &PostedForm<FormValues>,
 ) -> Result<(), Problem> {
     let revokes =
-        context.desk.grant.has(Permission::ManageTeam) && !posted.form.contains("keep_integrations");
+        context.organizer.grant.has(Permission::ManageTeam) && !posted.form.contains("keep_integrations");
     team::set_access(
         &context.caller,
         posted.idempotency_key(),
@@ -170,7 +172,7 @@ async fn build_page(
     selected: Option<&Member>,
     filled: &FormState,
 ) -> Result<TeamPage, Problem> {
-    let (desk, say, record) = (&context.desk, &context.desk.say, &context.record);
+    let (organizer, localizer, record) = (&context.organizer, &context.organizer.localizer, &context.record);
     let shown = selected.map_or(record.members.as_slice(), std::slice::from_ref);
     let lookups: Vec<_> = shown.iter().map(|member| load_member(context, member)).collect();
     let members = try_join_all(lookups).await?;
@@ -182,7 +184,7 @@ async fn build_page(
             id: open.id,
             email: open.email.to_string(),
             access: context.describe_access(&open.membership),
-            expires: say.format_time(open.expires_ms, &TimeZone::UTC),
+            expires: localizer.format_time(open.expires_ms, &TimeZone::UTC),
         }));
     }
     let credentials = match selected.filter(|_member| can_manage) {
@@ -190,17 +192,18 @@ async fn build_page(
         None => None,
     };
     let removal = selected.map(|member| {
-        let is_caller = member.account == context.desk.grant.account;
+        let is_caller = member.account == context.organizer.grant.account;
         (
             routes::ORGANIZER_TEAM_REMOVAL.path,
-            if is_caller { say.t("team-leave") } else { say.t("team-remove") },
+            if is_caller { localizer.t("team-leave") } else { localizer.t("team-remove") },
         )
     });
-    let describe = |role: MemberRole| (context.role_name(role), say.texts().word("member-can", role.name()));
+    let describe =
+        |role: MemberRole| (context.role_name(role), localizer.texts().word("member-can", role.name()));
     Ok(TeamPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say)],
-        heading: say.t("team-title"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("team-title"),
         problem: filled.problem_view(),
         organization_id: record.id.to_string(),
         is_invited: false,
@@ -222,29 +225,30 @@ fn build_form(
     selected: Option<&Member>,
     filled: &FormState,
 ) -> Option<FormView> {
-    let (say, path) = (&context.desk.say, routes::ORGANIZER_TEAM.path);
-    let can_manage = context.desk.grant.has(Permission::ManageTeam);
+    let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_TEAM.path);
+    let can_manage = context.organizer.grant.has(Permission::ManageTeam);
     let mut fields = if can_manage { context.membership_fields() } else { Vec::new() };
     if let Some(member) = selected {
         if can_manage {
-            let options = vec![FieldOption::new("yes", say.t("credentials-keep"))];
+            let options = vec![FieldOption::new("yes", localizer.t("credentials-keep"))];
             let keep = Field {
                 options,
-                ..Field::with_kind("checks", "keep_integrations", say.t("credentials-integrations"))
+                ..Field::with_kind("checks", "keep_integrations", localizer.t("credentials-integrations"))
             };
-            fields.push(keep.with_hint(say.t("credentials-keep-hint")).full_width());
+            fields.push(keep.with_hint(localizer.t("credentials-keep-hint")).full_width());
         }
         let form = context.sensitive_form(path, FieldGroup::new(String::new(), fields), filled);
         return Some(form.with_hidden_field("member", member.account.to_string()));
     }
-    fields.insert(0, Field::with_kind("email", "email", say.t("team-email")).required());
-    let group = FieldGroup::new(say.t("team-invite"), fields);
-    can_manage
-        .then(|| context.sensitive_form(path, group, filled).with_submit_label(say.t("team-invite-send")))
+    fields.insert(0, Field::with_kind("email", "email", localizer.t("team-email")).required());
+    let group = FieldGroup::new(localizer.t("team-invite"), fields);
+    can_manage.then(|| {
+        context.sensitive_form(path, group, filled).with_submit_label(localizer.t("team-invite-send"))
+    })
 }
 
 async fn load_member(context: &OrganizationContext, member: &Member) -> Result<MemberRow, Problem> {
-    let replica = &context.desk.visit.app.replica;
+    let replica = &context.organizer.page_context.app.replica;
     let account = Box::pin(replica.context().account(replica.id(), member.account)).await?;
     let account = account.as_ref();
     Ok(MemberRow {
@@ -253,6 +257,6 @@ async fn load_member(context: &OrganizationContext, member: &Member) -> Result<M
         email: account.map(|account| account.email.to_string()).unwrap_or_default(),
         access: context.describe_access(&member.membership),
         has_second_factor: account.is_some_and(|account| account.has_second_factor),
-        is_caller: member.account == context.desk.grant.account,
+        is_caller: member.account == context.organizer.grant.account,
     })
 }

@@ -96,7 +96,11 @@ pub(super) fn price_field_name(category: usize, concession: usize) -> String {
 }
 
 /// Builds the field groups for the terms. `fields` supplies the concessions of the price table.
-pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormValues) -> Vec<FieldGroup> {
+pub(super) fn field_groups(
+    localizer: &Localizer,
+    stage: &SelectedHall,
+    fields: &FormValues,
+) -> Vec<FieldGroup> {
     let columns = parse_concessions(fields);
     let rows = stage.price_categories().iter().enumerate().map(|(category, known)| PriceGridRow {
         label: known.name.clone(),
@@ -106,7 +110,7 @@ pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormV
             .enumerate()
             .map(|(column, concession)| PriceCell {
                 name: price_field_name(category, column),
-                label: format!("{}, {}", known.name, say.concession_label(concession)),
+                label: format!("{}, {}", known.name, localizer.concession_label(concession)),
                 value: String::new(),
                 fault: None,
                 by_now: None,
@@ -115,51 +119,57 @@ pub(super) fn field_groups(say: &Localizer, stage: &SelectedHall, fields: &FormV
             .collect(),
     });
     let grid = PriceGrid {
-        columns: columns.iter().map(|key| say.concession_label(key)).collect(),
+        columns: columns.iter().map(|key| localizer.concession_label(key)).collect(),
         rows: rows.collect(),
     };
     let currencies = SUGGESTED_CURRENCIES.split(' ').map(|code| FieldOption::new(code, ""));
     // The default ticket type is always public.
     let hideable =
-        columns.iter().skip(1).map(|key| FieldOption::new(key.as_str(), say.concession_label(key)));
-    let needs_code = Field::with_kind("checks", "needs_code", say.t("rules-needs-code"));
+        columns.iter().skip(1).map(|key| FieldOption::new(key.as_str(), localizer.concession_label(key)));
+    let needs_code = Field::with_kind("checks", "needs_code", localizer.t("rules-needs-code"));
     let prices = vec![
-        Field::text("currency", say.t("org-currency"))
-            .with_hint(say.t("org-currency-hint"))
+        Field::text("currency", localizer.t("org-currency"))
+            .with_hint(localizer.t("org-currency-hint"))
             .with_suggestions(currencies.collect())
             .with_max_chars(3)
             .required(),
-        Field::text("concessions", say.t("org-concessions")).with_hint(say.t("org-concessions-hint")),
-        Field { grid: Some(grid), ..Field::with_kind("prices", "prices", say.t("org-prices")) }
-            .with_hint(say.t("org-prices-hint")),
-        Field { options: hideable.collect(), ..needs_code }.with_hint(say.t("rules-needs-code-hint")),
+        Field::text("concessions", localizer.t("org-concessions"))
+            .with_hint(localizer.t("org-concessions-hint")),
+        Field { grid: Some(grid), ..Field::with_kind("prices", "prices", localizer.t("org-prices")) }
+            .with_hint(localizer.t("org-prices-hint")),
+        Field { options: hideable.collect(), ..needs_code }.with_hint(localizer.t("rules-needs-code-hint")),
     ];
     let limits = vec![
-        Field::number("ticket_limit", say.t("org-ticket-limit")).with_hint(say.t("org-ticket-limit-hint")),
-        Field::number("hold_minutes", say.t("org-hold-minutes")).with_hint(say.t("org-hold-minutes-hint")),
-        Field::number("extension_minutes", say.t("org-extension-minutes")),
-        Field::number("payment_minutes", say.t("org-payment-minutes")),
+        Field::number("ticket_limit", localizer.t("org-ticket-limit"))
+            .with_hint(localizer.t("org-ticket-limit-hint")),
+        Field::number("hold_minutes", localizer.t("org-hold-minutes"))
+            .with_hint(localizer.t("org-hold-minutes-hint")),
+        Field::number("extension_minutes", localizer.t("org-extension-minutes")),
+        Field::number("payment_minutes", localizer.t("org-payment-minutes")),
     ];
     let refund = vec![
-        Field::number("refund_hours", say.t("org-refund-hours")).with_hint(say.t("org-refund-hours-hint")),
-        Field::number("fee_percent", say.t("org-fee")).with_hint(say.t("org-fee-hint")),
+        Field::number("refund_hours", localizer.t("org-refund-hours"))
+            .with_hint(localizer.t("org-refund-hours-hint")),
+        Field::number("fee_percent", localizer.t("org-fee")).with_hint(localizer.t("org-fee-hint")),
     ];
-    let aids = Aid::ALL.iter().map(|aid| FieldOption::new(aid.word(), say.accessibility_label(*aid)));
-    let mut accessibility = Field::with_kind("checks", "accessibility", say.t("org-accessibility"))
-        .with_hint(say.t("org-accessibility-hint"));
+    let aids = Aid::ALL.iter().map(|aid| FieldOption::new(aid.word(), localizer.accessibility_label(*aid)));
+    let mut accessibility = Field::with_kind("checks", "accessibility", localizer.t("org-accessibility"))
+        .with_hint(localizer.t("org-accessibility-hint"));
     accessibility.options = aids.collect();
     let versions = Format::ALL.iter().map(|format| format.word());
-    let mut formats =
-        Field::with_kind("checks", "formats", say.t("org-formats")).with_hint(say.t("org-formats-hint"));
-    formats.options = versions.map(|word| FieldOption::new(word, say.texts().word("format", word))).collect();
-    let mut shares_hall = Field::with_kind("checks", "shares_hall", say.t("org-shares-hall"))
-        .with_hint(say.t("org-shares-hall-hint"));
-    shares_hall.options = vec![FieldOption::new("yes", say.t("org-shares-hall-yes"))];
+    let mut formats = Field::with_kind("checks", "formats", localizer.t("org-formats"))
+        .with_hint(localizer.t("org-formats-hint"));
+    formats.options =
+        versions.map(|word| FieldOption::new(word, localizer.texts().word("format", word))).collect();
+    let mut shares_hall = Field::with_kind("checks", "shares_hall", localizer.t("org-shares-hall"))
+        .with_hint(localizer.t("org-shares-hall-hint"));
+    shares_hall.options = vec![FieldOption::new("yes", localizer.t("org-shares-hall-yes"))];
     vec![
         FieldGroup::new(String::new(), vec![formats, accessibility, shares_hall]),
-        FieldGroup::new(say.t("org-prices"), prices),
-        FieldGroup::new(say.t("org-refund-policy"), refund).with_hint(say.t("org-refund-policy-hint")),
-        FieldGroup::new(say.t("org-limits"), limits),
+        FieldGroup::new(localizer.t("org-prices"), prices),
+        FieldGroup::new(localizer.t("org-refund-policy"), refund)
+            .with_hint(localizer.t("org-refund-policy-hint")),
+        FieldGroup::new(localizer.t("org-limits"), limits),
     ]
 }
 

@@ -58,53 +58,57 @@ pub(super) async fn if_prompt<T, E>(query: impl Future<Output = Result<T, E>>) -
 }
 
 /// Returns the published performances that the member may see, by start time.
-pub(super) fn own_performances(desk: &OrganizerContext) -> Vec<Arc<Performance>> {
-    let owner = desk.grant.organization.owner();
-    let scope = if desk.is_operator() { OrganizerScope::All } else { OrganizerScope::Of(owner) };
-    let mut all = scope.performances_for(&desk.grant, &desk.visit.app.replica.catalog_cache().read(), None);
+pub(super) fn own_performances(organizer: &OrganizerContext) -> Vec<Arc<Performance>> {
+    let owner = organizer.grant.organization.owner();
+    let scope = if organizer.is_operator() { OrganizerScope::All } else { OrganizerScope::Of(owner) };
+    let mut all = scope.performances_for(
+        &organizer.grant,
+        &organizer.page_context.app.replica.catalog_cache().read(),
+        None,
+    );
     all.sort_unstable_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));
     all
 }
 
 /// Returns the date at a venue at a given time.
-fn local_day(desk: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
-    current_day(at_ms, &desk.visit.app.replica.catalog_cache().read().time_zone(venue))
+fn local_day(organizer: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
+    current_day(at_ms, &organizer.page_context.app.replica.catalog_cache().read().time_zone(venue))
 }
 
 pub(super) async fn list_performances(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     own: &[Arc<Performance>],
 ) -> Result<Vec<TodayRow>, Problem> {
-    let (app, now_ms) = (&desk.visit.app, desk.say.now_ms());
+    let (app, now_ms) = (&organizer.page_context.app, organizer.localizer.now_ms());
     let mut shown = Vec::new();
     for performance in own {
         let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
         if shown.len() < ROWS_MAX
             && performance.status == PerformanceStatus::Scheduled
             && starts_ms.abs_diff(now_ms) < LONGEST_DAY_MS
-            && local_day(desk, venue, starts_ms) == local_day(desk, venue, now_ms)
+            && local_day(organizer, venue, starts_ms) == local_day(organizer, venue, now_ms)
         {
             shown.push(performance);
         }
     }
     let ids: Vec<PerformanceId> = shown.iter().map(|performance| performance.id).collect();
-    let admitted = join_all(ids.iter().map(|id| count_admitted(desk, *id))).await;
+    let admitted = join_all(ids.iter().map(|id| count_admitted(organizer, *id))).await;
     let counts = app.selling.seat_counts(&ids)?;
     let mut rows = Vec::with_capacity(shown.len());
     for ((performance, counts), admitted) in shown.into_iter().zip(counts).zip(admitted) {
         let event = app.replica.catalog_cache().read().event_or_draft(performance.event).cloned();
         rows.push(TodayRow {
             title: event.map(|event| event.facts.title.clone()).unwrap_or_default(),
-            line: performance_row(desk, performance, counts),
-            admitted: admitted.map(|count| desk.say.count("dashboard-admitted", count.into())),
+            line: performance_row(organizer, performance, counts),
+            admitted: admitted.map(|count| organizer.localizer.count("dashboard-admitted", count.into())),
         });
     }
     Ok(rows)
 }
 
-async fn count_admitted(desk: &OrganizerContext, id: PerformanceId) -> Option<u32> {
-    let (replica, venue) = (&desk.visit.app.replica, id.partition());
-    if !desk.grant.has(Permission::ViewSales)
+async fn count_admitted(organizer: &OrganizerContext, id: PerformanceId) -> Option<u32> {
+    let (replica, venue) = (&organizer.page_context.app.replica, id.partition());
+    if !organizer.grant.has(Permission::ViewSales)
         || office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS
     {
         return None;
@@ -115,10 +119,10 @@ async fn count_admitted(desk: &OrganizerContext, id: PerformanceId) -> Option<u3
 
 /// Sums the sales of the latest performances. Returns `None` if there are none, or the member may not see sales.
 pub(super) async fn sum_recent_sales(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     own: &[Arc<Performance>],
 ) -> Option<RecentSales> {
-    if !desk.grant.has(Permission::ViewSales) {
+    if !organizer.grant.has(Permission::ViewSales) {
         return None;
     }
     let default_currency = own.last()?.sale.currency;
@@ -129,10 +133,10 @@ pub(super) async fn sum_recent_sales(
     let mut is_partial = own.len() > PERFORMANCES_MAX || venues.len() > VENUES_MAX;
     let (mut days, mut queries) = (Vec::new(), Vec::new());
     for (venue, performances) in venues.iter().take(VENUES_MAX) {
-        let day = local_day(desk, *venue, desk.say.now_ms());
+        let day = local_day(organizer, *venue, organizer.localizer.now_ms());
         let period = DayRange { from: day.saturating_sub(6), until: day };
         days.push(day);
-        queries.push(if_prompt(desk.visit.app.selling.analyze_sales(performances, period)));
+        queries.push(if_prompt(organizer.page_context.app.selling.analyze_sales(performances, period)));
     }
     let analyses = join_all(queries).await;
     let (mut today, mut week) = (BTreeMap::new(), BTreeMap::new());
@@ -145,24 +149,26 @@ pub(super) async fn sum_recent_sales(
         }
     }
     Some(RecentSales {
-        today: PeriodSales::new(&desk.say, &today, default_currency),
-        week: PeriodSales::new(&desk.say, &week, default_currency),
+        today: PeriodSales::new(&organizer.localizer, &today, default_currency),
+        week: PeriodSales::new(&organizer.localizer, &week, default_currency),
         is_partial,
     })
 }
 
 impl PeriodSales {
-    fn new(say: &Localizer, sums: &BTreeMap<Currency, DaySales>, default_currency: Currency) -> Self {
+    fn new(localizer: &Localizer, sums: &BTreeMap<Currency, DaySales>, default_currency: Currency) -> Self {
         let nonzero = sums.iter().filter(|(_currency, sum)| sum.sold != sum.refunded);
-        let amounts: Vec<String> =
-            nonzero.map(|(currency, sum)| say.format_money(sum.sold - sum.refunded, *currency)).collect();
+        let amounts: Vec<String> = nonzero
+            .map(|(currency, sum)| localizer.format_money(sum.sold - sum.refunded, *currency))
+            .collect();
         Self {
             amount: if amounts.is_empty() {
-                say.format_money(0, default_currency)
+                localizer.format_money(0, default_currency)
             } else {
                 amounts.join(" + ")
             },
-            tickets: say.count("org-tickets", sums.values().map(|sum| sum.tickets.unsigned_abs()).sum()),
+            tickets: localizer
+                .count("org-tickets", sums.values().map(|sum| sum.tickets.unsigned_abs()).sum()),
         }
     }
 }

@@ -66,20 +66,20 @@ pub(super) struct ReportChoice {
 
 /// Shows all reports of a venue.
 pub(super) async fn show_reports(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
-    let report = venue_report::load(&desk.visit.context(), id, &period).await?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
+    let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
-        .map(|kind| ReportSection::new(&desk.say, kind.table(), &kind.rows(app, &venue, &report)));
+        .map(|kind| ReportSection::new(&organizer.localizer, kind.table(), &kind.rows(app, &venue, &report)));
     let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
-    desk.visit.render(&ReportsPage {
-        frame: desk.visit.layout(NavItem::Organize),
+    organizer.page_context.render(&ReportsPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
         here: format!("{path}/reports"),
-        trail: vec![Breadcrumb::dashboard(&desk.say), Breadcrumb::new(path, name.clone())],
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(path, name.clone())],
         venue: name.clone(),
         from: report.from.to_string(),
         to: report.to.to_string(),
@@ -89,15 +89,15 @@ pub(super) async fn show_reports(
 
 /// Exports one report.
 pub(super) async fn export_report(
-    visit: PageContext,
+    page_context: PageContext,
     uri: Uri,
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
     Query(ReportChoice { report: kind }): Query<ReportChoice>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let (app, venue) = (&desk.visit.app, desk.load_venue(id)?);
-    let report = venue_report::load(&desk.visit.context(), id, &period).await?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
+    let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
     Ok(kind.table().respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
 }
 
@@ -215,13 +215,13 @@ fn seller_name(app: &App, venue: &Venue, seller: OrganizationId) -> Cell {
 }
 
 impl ReportSection {
-    pub(super) fn new(say: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
-        let texts = say.texts();
+    pub(super) fn new(localizer: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
+        let texts = localizer.texts();
         // Formatted amounts already show their currency, which is the last column.
         let columns = &table.columns[..table.columns.len() - 1];
         let labels: Vec<String> = columns.iter().map(|column| texts.word("report-column", column)).collect();
         let show_row = |row: &Row| -> Vec<ShownCell> {
-            labels.iter().zip(row).map(|(label, cell)| ShownCell::new(say, label, cell)).collect()
+            labels.iter().zip(row).map(|(label, cell)| ShownCell::new(localizer, label, cell)).collect()
         };
         Self {
             name: table.name,
@@ -235,13 +235,15 @@ impl ReportSection {
 }
 
 impl ShownCell {
-    fn new(say: &Localizer, label: &str, cell: &Cell) -> Self {
+    fn new(localizer: &Localizer, label: &str, cell: &Cell) -> Self {
         let text = match cell {
             Cell::Empty => String::new(),
             Cell::Text(text) => text.clone(),
             Cell::Integer(number) => number.to_string(),
-            Cell::Money(amount, currency) => say.format_money(*amount, *currency),
-            Cell::LocalTime(at_ms, zone) | Cell::Timestamp(at_ms, zone) => say.format_time(*at_ms, zone).text,
+            Cell::Money(amount, currency) => localizer.format_money(*amount, *currency),
+            Cell::LocalTime(at_ms, zone) | Cell::Timestamp(at_ms, zone) => {
+                localizer.format_time(*at_ms, zone).text
+            }
         };
         Self { label: label.to_owned(), text, is_number: matches!(cell, Cell::Integer(_) | Cell::Money(..)) }
     }

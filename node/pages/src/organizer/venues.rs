@@ -78,13 +78,13 @@ struct HallRow {
 }
 
 /// Lists the organizer's venues.
-pub(super) async fn list_venues(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+pub(super) async fn list_venues(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
-    let say = desk.say;
+    let localizer = organizer.localizer;
     let (venues, more) = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| desk.can_access_venue(venue)).skip(skip);
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let own = catalog.venues_all().filter(|venue| organizer.can_access_venue(venue)).skip(skip);
         let own: Vec<_> = own.take(PAGE_SIZE + 1).collect();
         let cards = own.iter().take(PAGE_SIZE).map(|venue| {
             let maps = catalog.halls_of(venue.id).map(|hall| hall.map_summary(hall.latest_map_version()));
@@ -92,18 +92,18 @@ pub(super) async fn list_venues(visit: PageContext, page: Pagination) -> Result<
             VenueCard {
                 href: format!("/organizer/venues/{}", venue.id),
                 name: venue.facts.name.clone(),
-                kind: say.venue_kind_label(venue.facts.kind),
+                kind: localizer.venue_kind_label(venue.facts.kind),
                 place: format_street_address(&venue.facts),
-                halls: say.count("org-halls", capacities.len() as u64),
-                capacity: say.count("org-places", capacities.iter().sum()),
+                halls: localizer.count("org-halls", capacities.len() as u64),
+                capacity: localizer.count("org-places", capacities.iter().sum()),
             }
         });
         (cards.collect(), own.len() > PAGE_SIZE)
     };
     let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
-    desk.visit.render(&VenuesPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&say)],
+    organizer.page_context.render(&VenuesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&localizer)],
         venues,
         next: next.map(|cursor| format!("/organizer/venues?cursor={cursor}")),
     })
@@ -117,120 +117,123 @@ pub(super) fn format_street_address(facts: &VenueDetails) -> String {
 
 /// Shows the form for a new venue. The query can prefill fields, which the page uses to preview what is
 /// inferred from a street address.
-pub(super) async fn show_new_venue(visit: PageContext, uri: Uri) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+pub(super) async fn show_new_venue(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut fields = FormValues::from_query(&uri);
     if !fields.contains("kind") {
         fields.push("kind", "theater");
     }
     let filled = FormState::from_fields(fields);
-    desk.visit.render(&build_new_page(&desk, &filled))
+    organizer.page_context.render(&build_new_page(&organizer, &filled))
 }
 
 /// Creates a venue.
 pub(super) async fn create_venue(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let key = filled.fields.get_non_empty("key");
-    let action = parse_venue_form(&desk.say, &mut filled).map(|facts| Action::CreateVenue {
+    let action = parse_venue_form(&organizer.localizer, &mut filled).map(|facts| Action::CreateVenue {
         number: None,
         key,
         facts,
     });
-    match desk
+    match organizer
         .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::venue)
         .await?
     {
         Some(id) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
-        None => desk.show_rejected_form(&filled, &build_new_page(&desk, &filled)),
+        None => organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled)),
     }
 }
 
-fn build_new_page(desk: &OrganizerContext, filled: &FormState) -> VenuePage {
-    let say = &desk.say;
+fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> VenuePage {
+    let localizer = &organizer.localizer;
     let form = FormView::new(
-        say,
+        localizer,
         "/organizer/venues/new".to_owned(),
-        visible_groups(say, true, &filled.fields),
+        visible_groups(localizer, true, &filled.fields),
         filled,
     );
     VenuePage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/venues", say.t("org-venues"))],
-        heading: say.t("org-venue-new"),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),
+        ],
+        heading: localizer.t("org-venue-new"),
         problem: filled.problem_view(),
-        form: form.with_submit_label(say.t("org-venue-make")).with_cancel_link("/organizer/venues"),
+        form: form.with_submit_label(localizer.t("org-venue-make")).with_cancel_link("/organizer/venues"),
         known: None,
     }
 }
 
 /// Shows a venue.
-pub(super) async fn show_venue(visit: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let venue = desk.load_venue(id)?;
-    desk.visit.render(&build_edit_page(
-        &desk,
+pub(super) async fn show_venue(page_context: PageContext, Id(id): Id<VenueId>) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
+    organizer.page_context.render(&build_edit_page(
+        &organizer,
         &venue,
-        &FormState::from_fields(venue_to_fields(&desk.say, &venue)),
+        &FormState::from_fields(venue_to_fields(&organizer.localizer, &venue)),
     ))
 }
 
 /// Updates a venue.
 pub(super) async fn update_venue(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let venue = desk.load_venue(id)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
     let mut filled = FormState::from_submission(&posted);
     let version = filled.version();
-    let action = parse_venue_form(&desk.say, &mut filled).map(|facts| Action::UpdateVenue {
+    let action = parse_venue_form(&organizer.localizer, &mut filled).map(|facts| Action::UpdateVenue {
         venue: id,
         version,
         facts,
     });
-    match desk.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
+    match organizer.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
         None => {
-            filled.refresh_after_conflict(venue_to_fields(&desk.say, &venue));
-            desk.show_rejected_form(&filled, &build_edit_page(&desk, &venue, &filled))
+            filled.refresh_after_conflict(venue_to_fields(&organizer.localizer, &venue));
+            organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &venue, &filled))
         }
     }
 }
 
 /// Deletes a venue and its halls.
 pub(super) async fn delete_venue(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let venue = desk.load_venue(id)?;
-    let mut filled = FormState::from_fields(venue_to_fields(&desk.say, &venue));
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
+    let mut filled = FormState::from_fields(venue_to_fields(&organizer.localizer, &venue));
     let action = Action::DeleteVenue { venue: id, version: None };
-    match desk.submit_action(&posted, &mut filled, Some(action), field_for_pointer).await? {
+    match organizer.submit_action(&posted, &mut filled, Some(action), field_for_pointer).await? {
         Some(_gone) => Ok(redirect_to("/organizer/venues")),
-        None => desk.show_rejected_form(&filled, &build_edit_page(&desk, &venue, &filled)),
+        None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &venue, &filled)),
     }
 }
 
-fn build_edit_page(desk: &OrganizerContext, venue: &Venue, filled: &FormState) -> VenuePage {
-    let say = &desk.say;
+fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormState) -> VenuePage {
+    let localizer = &organizer.localizer;
     let here = format!("/organizer/venues/{}", venue.id);
-    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let halls = catalog.halls_of(venue.id).map(|hall| {
         let map = hall.map_summary(hall.latest_map_version());
-        let number = |number: u32| say.format_number(number.into());
+        let number = |number: u32| localizer.format_number(number.into());
         HallRow {
             href: format!("/organizer/halls/{}", hall.id),
             name: hall.name.clone(),
             seats: number(map.map_or(0, |map| map.seats)),
             standing: number(map.map_or(0, |map| map.standing)),
-            capacity: say.format_number(map.map_or(0, |map| map.capacity())),
+            capacity: localizer.format_number(map.map_or(0, |map| map.capacity())),
             categories: map
                 .into_iter()
                 .flat_map(|map| &map.categories)
@@ -244,13 +247,16 @@ fn build_edit_page(desk: &OrganizerContext, venue: &Venue, filled: &FormState) -
         office_href: format!("{here}/office"),
         deletion: format!("{here}/deletion"),
         has_performances: catalog.has_performances(venue.id),
-        embed_line: crate::catalog::embed::embed_snippet(&desk.visit, venue.id),
+        embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
         halls: halls.collect(),
     };
-    let form = FormView::new(say, here, visible_groups(say, false, &filled.fields), filled);
+    let form = FormView::new(localizer, here, visible_groups(localizer, false, &filled.fields), filled);
     VenuePage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/venues", say.t("org-venues"))],
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),
+        ],
         heading: venue.facts.name.clone(),
         problem: filled.problem_view(),
         form: form.with_hidden_field("version", filled.fields.get("version")),
@@ -258,9 +264,9 @@ fn build_edit_page(desk: &OrganizerContext, venue: &Venue, filled: &FormState) -
     }
 }
 
-fn venue_to_fields(say: &Localizer, venue: &Venue) -> FormValues {
+fn venue_to_fields(localizer: &Localizer, venue: &Venue) -> FormValues {
     let mut fields = form_json::document_to_fields(
-        &field_groups(say, false, String::new()),
+        &field_groups(localizer, false, String::new()),
         &VenueForm::from_venue(venue),
     );
     // Leave inferred fields empty, so that they are inferred again when the street address changes.
@@ -277,69 +283,71 @@ fn venue_to_fields(say: &Localizer, venue: &Venue) -> FormValues {
     fields
 }
 
-fn visible_groups(say: &Localizer, is_new: bool, fields: &FormValues) -> Vec<FieldGroup> {
-    let mut groups = field_groups(say, is_new, describe_inferred_location(say, fields));
-    groups.push(rules_form::tax_group(say));
+fn visible_groups(localizer: &Localizer, is_new: bool, fields: &FormValues) -> Vec<FieldGroup> {
+    let mut groups = field_groups(localizer, is_new, describe_inferred_location(localizer, fields));
+    groups.push(rules_form::tax_group(localizer));
     groups
 }
 
-fn field_groups(say: &Localizer, is_new: bool, understood: String) -> Vec<FieldGroup> {
-    let kinds = VenueKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), say.venue_kind_label(*kind)));
+fn field_groups(localizer: &Localizer, is_new: bool, understood: String) -> Vec<FieldGroup> {
+    let kinds =
+        VenueKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), localizer.venue_kind_label(*kind)));
     let countries = Country::all()
-        .map(|country| FieldOption::new(country.code(), country.name(say.texts().language().tag())));
+        .map(|country| FieldOption::new(country.code(), country.name(localizer.texts().language().tag())));
     let zones = jiff::tz::db().available().filter(|name| name.as_str().contains('/'));
     let zones = zones.map(|name| FieldOption::new(name.as_str(), ""));
     let mut about = vec![
-        Field::text("name", say.t("org-venue-name")).required(),
-        Field::select("kind", say.t("org-kind"), kinds.collect()).required(),
+        Field::text("name", localizer.t("org-venue-name")).required(),
+        Field::select("kind", localizer.t("org-kind"), kinds.collect()).required(),
     ];
     if is_new {
-        let key = Field::text("key", say.t("org-key")).with_max_chars(200);
-        about.push(key.with_hint(say.t("org-key-hint")).full_width());
+        let key = Field::text("key", localizer.t("org-key")).with_max_chars(200);
+        about.push(key.with_hint(localizer.t("org-key-hint")).full_width());
     }
     let place = vec![
-        Field::text("address", say.t("org-address")).autocomplete("street-address").full_width(),
-        Field::text("city", say.t("org-city")).autocomplete("address-level2"),
-        Field::text("zip", say.t("org-zip")).autocomplete("postal-code"),
-        Field::text("region", say.t("org-region")).autocomplete("address-level1"),
+        Field::text("address", localizer.t("org-address")).autocomplete("street-address").full_width(),
+        Field::text("city", localizer.t("org-city")).autocomplete("address-level2"),
+        Field::text("zip", localizer.t("org-zip")).autocomplete("postal-code"),
+        Field::text("region", localizer.t("org-region")).autocomplete("address-level1"),
     ];
     let by_hand = vec![
-        Field::text("country", say.t("org-country"))
-            .with_hint(say.t("org-country-hint"))
+        Field::text("country", localizer.t("org-country"))
+            .with_hint(localizer.t("org-country-hint"))
             .with_suggestions(countries.collect()),
-        Field::text("time_zone", say.t("org-time-zone"))
-            .with_hint(say.t("org-time-zone-hint"))
+        Field::text("time_zone", localizer.t("org-time-zone"))
+            .with_hint(localizer.t("org-time-zone-hint"))
             .with_suggestions(zones.collect()),
-        Field { inputmode: "text", ..Field::text("lat", say.t("org-latitude")).with_max_chars(20) },
-        Field { inputmode: "text", ..Field::text("lon", say.t("org-longitude")).with_max_chars(20) },
+        Field { inputmode: "text", ..Field::text("lat", localizer.t("org-latitude")).with_max_chars(20) },
+        Field { inputmode: "text", ..Field::text("lon", localizer.t("org-longitude")).with_max_chars(20) },
     ];
     vec![
-        FieldGroup::new(say.t("org-venue-about"), about),
-        FieldGroup::new(say.t("org-venue-place"), place).with_hint(understood),
+        FieldGroup::new(localizer.t("org-venue-about"), about),
+        FieldGroup::new(localizer.t("org-venue-place"), place).with_hint(understood),
         FieldGroup {
             is_folded: true,
-            ..FieldGroup::new(say.t("org-place-by-hand"), by_hand).with_hint(say.t("org-place-by-hand-hint"))
+            ..FieldGroup::new(localizer.t("org-place-by-hand"), by_hand)
+                .with_hint(localizer.t("org-place-by-hand-hint"))
         },
     ]
 }
 
 /// Describes the location and time zone that would be saved.
-fn describe_inferred_location(say: &Localizer, fields: &FormValues) -> String {
+fn describe_inferred_location(localizer: &Localizer, fields: &FormValues) -> String {
     let [city, region, country, zip, time_zone] =
         ["city", "region", "country", "zip", "time_zone"].map(|name| fields.get(name));
     if city.is_empty() && zip.is_empty() {
-        return say.t("org-place-follows");
+        return localizer.t("org-place-follows");
     }
     let point = parse_coordinates(fields, &mut FieldErrors::default())
         .and_then(|point| Point::from_degrees(point.lat, point.lon));
     let mut facts = VenueDetails { city, region, country, zip, point, time_zone, ..VenueDetails::default() };
     if let Err(unsure) = fill_in_location(&mut facts) {
-        return say.translate_error(&unsure.to_string());
+        return localizer.translate_error(&unsure.to_string());
     }
     if let Some(country) = Country::new(&facts.country) {
-        country.name(say.texts().language().tag()).clone_into(&mut facts.country);
+        country.name(localizer.texts().language().tag()).clone_into(&mut facts.country);
     }
-    say.with2("org-place-understood", "place", &format_street_address(&facts), "zone", &facts.time_zone)
+    localizer.with2("org-place-understood", "place", &format_street_address(&facts), "zone", &facts.time_zone)
 }
 
 fn field_for_pointer(pointer: &str) -> String {
@@ -350,9 +358,9 @@ fn field_for_pointer(pointer: &str) -> String {
     }
 }
 
-fn parse_venue_form(say: &Localizer, filled: &mut FormState) -> Option<VenueDetails> {
+fn parse_venue_form(localizer: &Localizer, filled: &mut FormState) -> Option<VenueDetails> {
     let FormState { fields, faulty, .. } = filled;
-    let mut groups = field_groups(say, true, String::new());
+    let mut groups = field_groups(localizer, true, String::new());
     // Latitude and longitude are two form fields but one JSON value, so they are parsed separately.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
     let mut form: VenueForm = form_json::fields_to_document(&groups, fields, faulty)?;

@@ -22,19 +22,19 @@ impl Breadcrumb {
     }
 
     /// Returns the breadcrumb of the dashboard.
-    pub(super) fn dashboard(say: &Localizer) -> Self {
-        Self::new("/organizer", say.t("org-organize"))
+    pub(super) fn dashboard(localizer: &Localizer) -> Self {
+        Self::new("/organizer", localizer.t("org-organize"))
     }
 
     /// Returns the breadcrumbs of the pages below a performance.
     pub(super) fn performance_trail(
-        say: &Localizer,
+        localizer: &Localizer,
         showing: &PerformanceDetails,
         when: &FormattedTime,
     ) -> Vec<Self> {
         let (event, performance) = (&showing.event, &showing.performance);
         vec![
-            Self::dashboard(say),
+            Self::dashboard(localizer),
             Self::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
             Self::new(format!("/organizer/performances/{}", performance.id), when.text.clone()),
         ]
@@ -50,17 +50,18 @@ pub(super) struct OccupancyBar {
 }
 
 impl OccupancyBar {
-    pub(super) fn new(say: &Localizer, counts: Option<SeatStatusCounts>) -> Self {
+    pub(super) fn new(localizer: &Localizer, counts: Option<SeatStatusCounts>) -> Self {
         let Some(counts) = counts else {
-            return Self { sold_end: 0, held_end: 0, words: say.t("org-not-known") };
+            return Self { sold_end: 0, held_end: 0, words: localizer.t("org-not-known") };
         };
         let capacity = u64::from(counts.capacity.max(1));
         let end = |places: u32| (u64::from(places) * 1_000 / capacity) as u32;
-        let (sold, of) = (say.format_number(counts.booked.into()), say.format_number(counts.capacity.into()));
+        let (sold, of) =
+            (localizer.format_number(counts.booked.into()), localizer.format_number(counts.capacity.into()));
         Self {
             sold_end: end(counts.booked),
             held_end: end(counts.booked.saturating_add(counts.held)),
-            words: say.with2("org-sold-of", "sold", &sold, "capacity", &of),
+            words: localizer.with2("org-sold-of", "sold", &sold, "capacity", &of),
         }
     }
 }
@@ -77,12 +78,12 @@ pub(super) struct Badge {
 
 /// Returns the status badge of a performance for its seller.
 pub(super) fn performance_badge(
-    say: &Localizer,
+    localizer: &Localizer,
     performance: &Performance,
     counts: Option<SeatStatusCounts>,
     is_draft: bool,
 ) -> Badge {
-    let now_ms = say.now_ms();
+    let now_ms = localizer.now_ms();
     let schedule = performance.schedule;
     let is_full = counts.is_some_and(|counts| counts.free == 0 && counts.held == 0 && counts.capacity > 0);
     let (key, kind) = match performance.status {
@@ -95,13 +96,13 @@ pub(super) fn performance_badge(
         PerformanceStatus::Scheduled => ("on-sale", "good"),
     };
     let name = match key {
-        "cancelled" => say.t("org-status-cancelled"),
-        "over" => say.t("org-status-over"),
-        "draft" => say.t("draft-label"),
-        "not-yet" => say.t("org-status-not-yet"),
-        "sale-over" => say.t("org-status-sale-over"),
-        "sold-out" => say.t("org-status-sold-out"),
-        _on_sale => say.t("org-status-on-sale"),
+        "cancelled" => localizer.t("org-status-cancelled"),
+        "over" => localizer.t("org-status-over"),
+        "draft" => localizer.t("draft-label"),
+        "not-yet" => localizer.t("org-status-not-yet"),
+        "sale-over" => localizer.t("org-status-sale-over"),
+        "sold-out" => localizer.t("org-status-sold-out"),
+        _on_sale => localizer.t("org-status-on-sale"),
     };
     Badge { key, name, kind }
 }
@@ -109,15 +110,16 @@ pub(super) fn performance_badge(
 /// Formats the non-zero amount of each currency, joined by ` + `. If there is none, formats zero in the
 /// default currency `usual`.
 pub(super) fn format_amounts(
-    say: &Localizer,
+    localizer: &Localizer,
     takings: &RevenueTotals,
     usual: Option<Currency>,
     of: impl Fn(&RevenueAmounts) -> i64,
 ) -> String {
     let told = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
-    let told: Vec<String> = told.map(|(currency, sums)| say.format_money(of(sums), *currency)).collect();
+    let told: Vec<String> =
+        told.map(|(currency, sums)| localizer.format_money(of(sums), *currency)).collect();
     match (told.is_empty(), usual) {
-        (true, Some(currency)) => say.format_money(0, currency),
+        (true, Some(currency)) => localizer.format_money(0, currency),
         (true, None) => "0".to_owned(),
         (false, _) => told.join(" + "),
     }

@@ -62,27 +62,30 @@ struct OtherPerformance {
 type Fields = Vec<(String, String)>;
 
 /// Shows the room, or the form that schedules one.
-pub(super) async fn show_room(visit: PageContext, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.visit.render(&build_page(&desk, id)?)
+pub(super) async fn show_room(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer.page_context.render(&build_page(&organizer, id)?)
 }
 
 /// Applies the form that its `action` field names.
 pub(super) async fn change_room(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<Fields>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let fields = &posted.form;
-    match apply_form(&desk.visit, id, fields).await {
+    match apply_form(&organizer.page_context, id, fields).await {
         Ok(()) => Ok(redirect_to(&format!("/organizer/performances/{id}/waiting-room"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let mut page = build_page(&desk, id)?;
-            page.problem = Some(translate_problem(desk.visit.texts(), &problem));
+            let mut page = build_page(&organizer, id)?;
+            page.problem = Some(translate_problem(organizer.page_context.texts(), &problem));
             page.restore_input(fields);
-            desk.visit.render_with_status(problem.status(), &page)
+            organizer.page_context.render_with_status(problem.status(), &page)
         }
     }
 }
@@ -106,11 +109,11 @@ fn field<'f>(fields: &'f [(String, String)], name: &str) -> Option<&'f str> {
 }
 
 async fn apply_form(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     fields: &[(String, String)],
 ) -> Result<(), Problem> {
-    let context = visit.context();
+    let context = page_context.context();
     let (paused, message) = match field(fields, "action") {
         Some("save") => return schedule_room(&context, id, parse_settings(fields)?).await.map(drop),
         Some("remove") => return close_room(&context, id, None).await,
@@ -153,70 +156,71 @@ impl RoomPage {
     }
 }
 
-fn build_page(desk: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
-    let (app, say) = (&desk.visit.app, &desk.say);
-    let details = desk.load_performance(id)?;
+fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
+    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
+    let details = organizer.load_performance(id)?;
     let status = publish_status(&app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled);
     let status = status.as_ref();
     let schedule = details.performance.schedule;
     let opens_at_ms = status.map_or(schedule.on_sale_from_ms, |status| status.sale.opens_at_ms);
-    let when = say.format_time(schedule.starts_at_ms, &details.zone);
+    let when = localizer.format_time(schedule.starts_at_ms, &details.zone);
     let rate = status.and_then(|status| status.settings.admissions_per_minute);
     // Without a mail server, nobody can confirm an e-mail address.
     let can_confirm = app.settings.cluster.mail.is_enabled();
     Ok(RoomPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(say, &details, &when),
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, &details, &when),
         id: id.to_string(),
-        lead: say.with("sale-begins", "when", &say.format_time(opens_at_ms, &details.zone).text),
+        lead: localizer.with("sale-begins", "when", &localizer.format_time(opens_at_ms, &details.zone).text),
         problem: None,
-        room: status.map(|status| LiveRoom::new(desk, status)),
+        room: status.map(|status| LiveRoom::new(organizer, status)),
         rate: rate.map_or_else(String::new, |rate| rate.to_string()),
         rate_max: *ADMISSIONS_PER_MINUTE_RANGE.end(),
         require_account: status.map_or(can_confirm, |status| status.settings.require_account),
         message: status.map_or_else(String::new, |status| status.message.clone()),
         message_max: MESSAGE_CHARS_MAX,
-        others: other_performances(desk, &details, status),
+        others: other_performances(organizer, &details, status),
     })
 }
 
 impl LiveRoom {
-    fn new(desk: &OrganizerContext, status: &RoomStatus) -> Self {
-        let say = &desk.say;
-        let state = room_state(status, say.now_ms());
+    fn new(organizer: &OrganizerContext, status: &RoomStatus) -> Self {
+        let localizer = &organizer.localizer;
+        let state = room_state(status, localizer.now_ms());
         let message = STATE_MESSAGES.into_iter().find(|(name, _key)| *name == state);
         Self {
-            state: message.map_or_else(String::new, |(_name, key)| say.t(key)),
+            state: message.map_or_else(String::new, |(_name, key)| localizer.t(key)),
             is_paused: status.is_paused,
-            waiting: say.format_number(status.waiting),
-            per_minute: say.format_number(status.per_minute.into()),
-            available: say.format_number(status.sale.free_seats),
-            held: say.format_number(status.sale.held_seats),
+            waiting: localizer.format_number(status.waiting),
+            per_minute: localizer.format_number(status.per_minute.into()),
+            available: localizer.format_number(status.sale.free_seats),
+            held: localizer.format_number(status.sale.held_seats),
         }
     }
 }
 
 /// Lists the room's other performances, and then the event's upcoming ones at the same venue.
 fn other_performances(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     details: &PerformanceDetails,
     status: Option<&RoomStatus>,
 ) -> Vec<OtherPerformance> {
-    let (app, own) = (&desk.visit.app, &details.performance);
+    let (app, own) = (&organizer.page_context.app, &details.performance);
     let shared = status.map_or_else(Vec::new, |status| status.performances.clone());
     let mut ids = shared.clone();
     {
         let catalog = app.replica.catalog_cache().read();
-        let candidates = catalog.upcoming_for_event(own.event, desk.say.now_ms()).filter(|other| {
-            other.venue == own.venue
-                && other.status == PerformanceStatus::Scheduled
-                && !shared.contains(&other.id)
-        });
+        let candidates =
+            catalog.upcoming_for_event(own.event, organizer.localizer.now_ms()).filter(|other| {
+                other.venue == own.venue
+                    && other.status == PerformanceStatus::Scheduled
+                    && !shared.contains(&other.id)
+            });
         ids.extend(candidates.take(CANDIDATES_MAX).map(|other| other.id));
     }
     let describe = |id: PerformanceId| {
         let other = app.selling.performance_details_or_draft(id)?;
-        let when = desk.say.format_time(other.performance.schedule.starts_at_ms, &other.zone);
+        let when = organizer.localizer.format_time(other.performance.schedule.starts_at_ms, &other.zone);
         let label = format!("{}, {}", other.event.facts.title, when.text);
         Some(OtherPerformance { id: id.to_string(), label, is_shared: shared.contains(&id) })
     };

@@ -99,70 +99,76 @@ pub(super) struct EndpointPageQuery {
 }
 
 /// Lists the endpoints and shows the form for a new one.
-pub(super) async fn list_endpoints(visit: PageContext) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    desk.visit.render(&build_list_page(&desk, None, &FormValues::default()).await?)
+pub(super) async fn list_endpoints(page_context: PageContext) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    organizer.page_context.render(&build_list_page(&organizer, None, &FormValues::default()).await?)
 }
 
 /// Adds an endpoint and shows its signing secret.
 pub(super) async fn add_endpoint(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let form = &posted.form;
-    let (context, id) = (desk.visit.context(), EndpointId(posted.derive_token().0));
+    let (context, id) = (organizer.page_context.context(), EndpointId(posted.derive_token().0));
     let (url, kinds) = (form.get("url"), form.get_all("kinds"));
-    match use_cases::create(&context, desk.grant.organization, id, &url, Some(&kinds)).await {
-        Ok(endpoint) => show_secret(&desk, &endpoint),
+    match use_cases::create(&context, organizer.grant.organization, id, &url, Some(&kinds)).await {
+        Ok(endpoint) => show_secret(&organizer, &endpoint),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_list_page(&desk, Some(ProblemView::for_form(&problem)), form).await?;
-            desk.visit.render_with_status(problem.status(), &page)
+            let page = build_list_page(&organizer, Some(ProblemView::for_form(&problem)), form).await?;
+            organizer.page_context.render_with_status(problem.status(), &page)
         }
     }
 }
 
 /// Shows an endpoint and its deliveries.
 pub(super) async fn show_endpoint(
-    visit: PageContext,
+    page_context: PageContext,
     Path(id): Path<String>,
     Query(query): Query<EndpointPageQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let endpoint =
-        use_cases::find(&desk.visit.context(), desk.grant.organization, parse_endpoint_id(&id)?).await?;
-    desk.visit.render(&build_endpoint_page(&desk, &endpoint, &query)?)
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let endpoint = use_cases::find(
+        &organizer.page_context.context(),
+        organizer.grant.organization,
+        parse_endpoint_id(&id)?,
+    )
+    .await?;
+    organizer.page_context.render(&build_endpoint_page(&organizer, &endpoint, &query)?)
 }
 
 /// Handles the buttons on the endpoint page.
 pub(super) async fn submit_endpoint_action(
-    visit: PageContext,
+    page_context: PageContext,
     Path(id): Path<String>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
+    let organizer = OrganizerContext::authorize(page_context)?;
     let id = parse_endpoint_id(&id)?;
-    match run_endpoint_action(&desk, id, &posted).await {
+    match run_endpoint_action(&organizer, id, &posted).await {
         Err(problem) if problem.status().is_client_error() => {
-            let endpoint = use_cases::find(&desk.visit.context(), desk.grant.organization, id).await?;
-            let page = build_endpoint_page(&desk, &endpoint, &EndpointPageQuery::default())?;
+            let endpoint =
+                use_cases::find(&organizer.page_context.context(), organizer.grant.organization, id).await?;
+            let page = build_endpoint_page(&organizer, &endpoint, &EndpointPageQuery::default())?;
             let page = EndpointPage { problem: Some(ProblemView::for_form(&problem)), ..page };
-            desk.visit.render_with_status(problem.status(), &page)
+            organizer.page_context.render_with_status(problem.status(), &page)
         }
         result => result,
     }
 }
 
 async fn run_endpoint_action(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     id: EndpointId,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (context, organization, form) = (desk.visit.context(), desk.grant.organization, &posted.form);
+    let (context, organization, form) =
+        (organizer.page_context.context(), organizer.grant.organization, &posted.form);
     if form.contains("secret") {
         let secret = Secret(posted.derive_secret());
-        return show_secret(desk, &use_cases::rotate_secret(&context, organization, id, secret).await?);
+        return show_secret(organizer, &use_cases::rotate_secret(&context, organization, id, secret).await?);
     }
     if form.contains("remove") {
         use_cases::delete(&context, organization, id).await?;
@@ -184,59 +190,59 @@ async fn run_endpoint_action(
     Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=sent")))
 }
 
-fn show_secret(desk: &OrganizerContext, endpoint: &AttributedEndpoint) -> Result<Response, Problem> {
-    let page = build_endpoint_page(desk, endpoint, &EndpointPageQuery::default())?;
-    desk.visit.render(&EndpointPage { secret: Some(format_secret(&endpoint.0.secret.0)), ..page })
+fn show_secret(organizer: &OrganizerContext, endpoint: &AttributedEndpoint) -> Result<Response, Problem> {
+    let page = build_endpoint_page(organizer, endpoint, &EndpointPageQuery::default())?;
+    organizer.page_context.render(&EndpointPage { secret: Some(format_secret(&endpoint.0.secret.0)), ..page })
 }
 
 async fn build_list_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     problem: Option<ProblemView>,
     form: &FormValues,
 ) -> Result<EndpointListPage, Problem> {
-    let endpoints = use_cases::list(&desk.visit.context(), desk.grant.organization).await?;
+    let endpoints = use_cases::list(&organizer.page_context.context(), organizer.grant.organization).await?;
     let typed = form.get_all("kinds");
     // A blank form has all event types selected.
     let is_chosen =
         |kind: WebhookEventType| !form.contains("url") || typed.iter().any(|word| word == kind.as_str());
     Ok(EndpointListPage {
-        frame: desk.visit.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&desk.say)],
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         problem,
-        endpoints: endpoints.iter().map(|endpoint| EndpointRow::new(desk, endpoint)).collect(),
+        endpoints: endpoints.iter().map(|endpoint| EndpointRow::new(organizer, endpoint)).collect(),
         url: form.get("url"),
-        kinds: event_type_checkboxes(desk, is_chosen),
+        kinds: event_type_checkboxes(organizer, is_chosen),
         request: random_token(),
     })
 }
 
 fn build_endpoint_page(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     attributed: &AttributedEndpoint,
     query: &EndpointPageQuery,
 ) -> Result<EndpointPage, Problem> {
     let (endpoint, before) = (&attributed.0, parse_delivery_cursor(&query.before));
     let (deliveries, next) = use_cases::deliveries(
-        &desk.visit.context(),
-        desk.grant.organization,
+        &organizer.page_context.context(),
+        organizer.grant.organization,
         endpoint.id,
         before,
         DELIVERIES_PER_PAGE,
     )?;
     let next = next.map(|(at_ms, id)| format!("/organizer/webhooks/{}?before={at_ms}.{id}", endpoint.id));
     let trail = vec![
-        Breadcrumb::dashboard(&desk.say),
-        Breadcrumb::new("/organizer/webhooks", desk.say.t("webhooks-title")),
+        Breadcrumb::dashboard(&organizer.localizer),
+        Breadcrumb::new("/organizer/webhooks", organizer.localizer.t("webhooks-title")),
     ];
     Ok(EndpointPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail,
         problem: None,
-        kinds: event_type_checkboxes(desk, |kind| endpoint.kinds.has(kind)),
-        endpoint: EndpointRow::new(desk, attributed),
+        kinds: event_type_checkboxes(organizer, |kind| endpoint.kinds.has(kind)),
+        endpoint: EndpointRow::new(organizer, attributed),
         secret: None,
         done: query.done.clone(),
-        deliveries: deliveries.into_iter().map(|delivery| DeliveryRow::new(desk, delivery)).collect(),
+        deliveries: deliveries.into_iter().map(|delivery| DeliveryRow::new(organizer, delivery)).collect(),
         next,
         request: random_token(),
     })
@@ -249,27 +255,27 @@ fn parse_delivery_cursor(text: &str) -> Option<DeliveryCursor> {
 }
 
 fn event_type_checkboxes(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     is_chosen: impl Fn(WebhookEventType) -> bool,
 ) -> Vec<EventTypeCheckbox> {
     let choice = |kind: WebhookEventType| EventTypeCheckbox {
         word: kind.as_str(),
-        name: event_type_label(desk, kind),
+        name: event_type_label(organizer, kind),
         is_chosen: is_chosen(kind),
     };
-    WebhookEventType::available_at(desk.visit.app.replica.group().level()).map(choice).collect()
+    WebhookEventType::available_at(organizer.page_context.app.replica.group().level()).map(choice).collect()
 }
 
-fn event_type_label(desk: &OrganizerContext, kind: WebhookEventType) -> String {
-    desk.visit.texts().word("webhook", &kind.as_str().replace('.', "_"))
+fn event_type_label(organizer: &OrganizerContext, kind: WebhookEventType) -> String {
+    organizer.page_context.texts().word("webhook", &kind.as_str().replace('.', "_"))
 }
 
 impl EndpointRow {
-    fn new(desk: &OrganizerContext, (endpoint, creator): &AttributedEndpoint) -> Self {
+    fn new(organizer: &OrganizerContext, (endpoint, creator): &AttributedEndpoint) -> Self {
         Self {
             id: endpoint.id.to_string(),
             url: endpoint.url.clone(),
-            creator: describe_creator(&desk.say, creator.as_ref()),
+            creator: describe_creator(&organizer.localizer, creator.as_ref()),
             is_on: endpoint.standing == EndpointStatus::On,
             is_gone: matches!(endpoint.standing, EndpointStatus::Gone(_)),
         }
@@ -277,8 +283,8 @@ impl EndpointRow {
 }
 
 impl DeliveryRow {
-    fn new(desk: &OrganizerContext, delivery: Delivery) -> Self {
-        let when = |at_ms: u64| desk.say.format_time(at_ms, &TimeZone::UTC);
+    fn new(organizer: &OrganizerContext, delivery: Delivery) -> Self {
+        let when = |at_ms: u64| organizer.localizer.format_time(at_ms, &TimeZone::UTC);
         let attempt = |Attempt { at_ms, status, said, .. }| AttemptRow { at: when(at_ms), status, said };
         let (state, next) = match delivery.state {
             DeliveryStatus::Waiting(next_ms) => ("waiting", Some(when(next_ms))),
@@ -287,7 +293,7 @@ impl DeliveryRow {
         };
         Self {
             id: delivery.id.to_string(),
-            name: event_type_label(desk, delivery.happening.kind),
+            name: event_type_label(organizer, delivery.happening.kind),
             at: when(delivery.told_ms),
             state,
             next,

@@ -32,12 +32,13 @@ pub(crate) struct BankTransferSection {
 impl BankTransferChoice {
     /// Returns `None` if the performance does not offer bank transfers, or starts too soon.
     pub(super) fn new(
-        visit: &PageContext,
+        page_context: &PageContext,
         details: &PerformanceDetails,
         is_allowed: bool,
         is_chosen: bool,
     ) -> Option<Self> {
-        let (performance, now_ms, texts) = (&details.performance, visit.app.now_ms(), visit.texts());
+        let (performance, now_ms, texts) =
+            (&details.performance, page_context.app.now_ms(), page_context.texts());
         let due_at_ms =
             performance.rules().pay_later.as_ref()?.due_at_ms(now_ms, performance.schedule.starts_at_ms)?;
         let due = texts.format_time(due_at_ms, &details.zone, now_ms);
@@ -48,14 +49,14 @@ impl BankTransferChoice {
 impl BankTransferSection {
     /// Returns `None` unless the order awaits a transfer.
     pub(crate) fn for_order(
-        visit: &PageContext,
+        page_context: &PageContext,
         order: &Order,
         role: OrderRole,
         details: &PerformanceDetails,
     ) -> Option<Self> {
-        let (due, texts) = (order.transfer_due()?, visit.texts());
+        let (due, texts) = (order.transfer_due()?, page_context.texts());
         let amount = texts.money(order.total, order.currency);
-        let due_at = texts.format_time(due.due_at_ms, &details.zone, visit.app.now_ms());
+        let due_at = texts.format_time(due.due_at_ms, &details.zone, page_context.app.now_ms());
         Some(Self {
             request: texts.with2("bank-transfer-request", "amount", amount, "due", due_at.text),
             instructions: due.instructions.to_owned(),
@@ -67,10 +68,10 @@ impl BankTransferSection {
 
 /// Withdraws an order that awaits a transfer. Does nothing if the order has since been paid or has expired.
 pub(crate) async fn withdraw_order(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::withdraw_order(&visit.context(), id).await?;
+    use_cases::withdraw_order(&page_context.context(), id).await?;
     Ok(redirect_to(&format!("/bookings/{id}")))
 }

@@ -195,7 +195,7 @@ enum NavigationSource {
 
 /// Shows a booking. A token in the link is moved to a cookie, so that it does not stay in the URL.
 pub(crate) async fn show_booking(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     Query(BookingPageQuery { key, go_on, back, notice, payment_intent_client_secret }): Query<
         BookingPageQuery,
@@ -207,25 +207,25 @@ pub(crate) async fn show_booking(
     let is_back = !back.is_empty();
     if let Some(secret) = guest_tokens::decode(&key) {
         let mut response = redirect_to(&format!("/bookings/{id}"));
-        let cookie = visit.order_cookie(id, secret);
+        let cookie = page_context.order_cookie(id, secret);
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         return Ok(response);
     }
-    let (stored, role) = match load_visible_order(&visit, id) {
+    let (stored, role) = match load_visible_order(&page_context, id) {
         Ok(found) => found,
-        Err(problem) => return show_completion(&visit, id)?.ok_or(problem),
+        Err(problem) => return show_completion(&page_context, id)?.ok_or(problem),
     };
     if is_back {
-        visit.app.outbox.request_payment_poll(id);
+        page_context.app.outbox.request_payment_poll(id);
     }
     let arrival = match (go_on.is_empty(), is_back) {
         (false, _) => NavigationSource::Onward,
         (true, true) => NavigationSource::Back,
         (true, false) => NavigationSource::Usual,
     };
-    let mut page = build_page(&visit, &stored, role, None, arrival)?;
+    let mut page = build_page(&page_context, &stored, role, None, arrival)?;
     let has_cancelled = stored.order.tickets.iter().any(|ticket| ticket.status == TicketStatus::Cancelled);
-    let texts = visit.texts();
+    let texts = page_context.texts();
     page.result = match notice.as_str() {
         "canceled" if has_cancelled => {
             page.confirmation = None;
@@ -235,41 +235,41 @@ pub(crate) async fn show_booking(
         "not-corrected" => Some(("warn", texts.t("confirmation-not-corrected"))),
         _other => None,
     };
-    let mut response = visit.render(&page)?;
-    let cookie = remembered_bookings::remember(&visit, &stored.order);
+    let mut response = page_context.render(&page)?;
+    let cookie = remembered_bookings::remember(&page_context, &stored.order);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
 }
 
 /// Shows a booking with the reason why one of its forms was rejected.
 pub(crate) fn show_booking_with_problem(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: OrderId,
     problem: &Problem,
 ) -> Result<Response, Problem> {
-    let (stored, role) = load_visible_order(visit, id)?;
-    let page = build_page(visit, &stored, role, Some(problem), NavigationSource::Usual)?;
-    visit.render_with_status(problem.status(), &page)
+    let (stored, role) = load_visible_order(page_context, id)?;
+    let page = build_page(page_context, &stored, role, Some(problem), NavigationSource::Usual)?;
+    page_context.render_with_status(problem.status(), &page)
 }
 
 /// Loads an order and the caller's relationship to it. Fails as not found if the caller may not see it.
 pub(crate) fn load_visible_order(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: OrderId,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
-    use_cases::load_authorized_order(&visit.app, id, &visit.credentials())
+    use_cases::load_authorized_order(&page_context.app, id, &page_context.credentials())
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     stored: &OrderWithReceipt,
     role: OrderRole,
     problem: Option<&Problem>,
     arrival: NavigationSource,
 ) -> Result<BookingPage, Problem> {
     let (order, view) = (&stored.order, OrderView::new(&stored.order));
-    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
-    let selling = &visit.app.selling;
+    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
+    let selling = &page_context.app.selling;
     let details =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = selling.seat_map(&details.performance)?;
@@ -283,12 +283,12 @@ fn build_page(
     let door = selling.door_status(order)?;
     let can_cancel = cancellable_tickets(order, role, &door, now_ms).is_ok();
     let here = format!("/bookings/{}", order.id);
-    let tickets = ticket_views(visit, order, &door, &details, &hall);
-    let hold_is_open = can_retry_payment(visit, order)?;
+    let tickets = ticket_views(page_context, order, &door, &details, &hall);
+    let hold_is_open = can_retry_payment(page_context, order)?;
     let payment_notice = build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back);
     Ok(BookingPage {
-        wallets: wallets::wallet_buttons(visit),
-        frame: visit.layout(NavItem::Bookings),
+        wallets: wallets::wallet_buttons(page_context),
+        frame: page_context.layout(NavItem::Bookings),
         id: order.id.to_string(),
         number: BookingNumber::from(order.id).to_string(),
         headline: texts.t(headline_key(order)),
@@ -297,7 +297,7 @@ fn build_page(
         when: when(details.performance.schedule.starts_at_ms),
         moved: moved_from_ms
             .filter(|_from| !is_off)
-            .map(|from_ms| build_reschedule_notice(visit, order, role, can_cancel, when(from_ms).text))
+            .map(|from_ms| build_reschedule_notice(page_context, order, role, can_cancel, when(from_ms).text))
             .transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         street: details.venue.facts.address.clone(),
@@ -305,19 +305,19 @@ fn build_page(
         doors: format_door_time(texts, &details).filter(|_doors| !is_off),
         cancellation_reason: is_off.then(|| details.performance.cancelled_because.clone()),
         result: None,
-        confirmation: Confirmation::new(visit, order, role).filter(|_thanks| !is_off),
+        confirmation: Confirmation::new(page_context, order, role).filter(|_thanks| !is_off),
         problem: problem.map(ProblemView::new),
         hold: order.hold.to_string(),
         hold_is_open,
         notices: payment_notice.into_iter().chain(build_balance_notices(texts, order)).collect(),
-        bank_transfer: BankTransferSection::for_order(visit, order, role, &details),
+        bank_transfer: BankTransferSection::for_order(page_context, order, role, &details),
         goes_on: arrival == NavigationSource::Onward,
         seller: order.choice.seller.clone(),
         brand: selling.seller_presentation(&details.event).brand,
         is_pending: needs_auto_refresh(order),
         payment: view.payment_status,
         // The caller may have a team member's link, which must not reveal the buyer's.
-        guest_link: visit
+        guest_link: page_context
             .credentials()
             .token
             .filter(|_token| is_guest)
@@ -332,10 +332,10 @@ fn build_page(
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
         can_exchange: role == OrderRole::Buyer
-            && !exchangeable_tickets(visit, order, Party::Buyer)?.is_empty(),
-        exchanges: ExchangeLink::for_booking(visit, order),
-        consent: consent::build_notice(visit, order, role, &details),
-        documents: DocumentsSection::load(visit, order, here.clone())?,
+            && !exchangeable_tickets(page_context, order, Party::Buyer)?.is_empty(),
+        exchanges: ExchangeLink::for_booking(page_context, order),
+        consent: consent::build_notice(page_context, order, role, &details),
+        documents: DocumentsSection::load(page_context, order, here.clone())?,
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
         refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),
@@ -353,27 +353,28 @@ fn build_page(
 /// Builds the notice for a performance rescheduled from `before`. While a full refund is available, it asks
 /// the buyer to confirm attendance.
 fn build_reschedule_notice(
-    visit: &PageContext,
+    page_context: &PageContext,
     order: &Order,
     role: OrderRole,
     can_cancel: bool,
     before: String,
 ) -> Result<RescheduleNotice, Problem> {
-    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
     let moved = texts.with("moved-from", "before", before);
     let needs_answer = order.valid_tickets().next().is_some() && now_ms < order.whole_until_ms;
     if !needs_answer {
         return Ok(RescheduleNotice { words: moved, come: None, has_said: false, refund: None });
     }
-    let terms = visit.app.selling.ledger_performance(order.performance)?.map(|sold| sold.terms);
+    let terms = page_context.app.selling.ledger_performance(order.performance)?.map(|sold| sold.terms);
     let moved_ms =
         terms.and_then(|terms| terms.last_rescheduling()).map_or(u64::MAX, |moved| moved.bought_before_ms);
     let has_own = order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none());
     let has_said = order.valid_tickets().any(|(_index, ticket)| ticket.comes_ms == moved_ms);
     let is_buyer = role == OrderRole::Buyer;
     let can_say = is_buyer && !has_said && has_own;
-    let is_noted = visit.app.replica.group().level() >= levels::HOLDER_NOTIFICATIONS;
-    let zone = visit.app.selling.performance_details_or_draft(order.performance).map(|details| details.zone);
+    let is_noted = page_context.app.replica.group().level() >= levels::HOLDER_NOTIFICATIONS;
+    let zone =
+        page_context.app.selling.performance_details_or_draft(order.performance).map(|details| details.zone);
     let when = |at_ms| texts.format_time(at_ms, zone.as_ref().unwrap_or(&TimeZone::UTC), now_ms);
     Ok(RescheduleNotice {
         words: format!("{moved} {}", format_order_refund_terms(texts, order, when, now_ms)),
@@ -385,22 +386,22 @@ fn build_reschedule_notice(
 
 /// Records that the buyer will attend the rescheduled performance.
 pub(crate) async fn confirm_attendance(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::confirm_attendance(&visit.context(), id).await?;
+    use_cases::confirm_attendance(&page_context.context(), id).await?;
     Ok(redirect_to(&format!("/bookings/{id}#moved")))
 }
 
-fn can_retry_payment(visit: &PageContext, order: &Order) -> Result<bool, Problem> {
+fn can_retry_payment(page_context: &PageContext, order: &Order) -> Result<bool, Problem> {
     if order.status != OrderStatus::Declined {
         return Ok(false);
     }
-    let hold = visit.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
+    let hold = page_context.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
     Ok(hold.is_some_and(|hold| {
-        let is_own = hold.exchange.is_some() || visit.owns_hold(hold.holder);
-        hold.expires_at_ms > visit.app.now_ms() && is_own && hold.order.is_none()
+        let is_own = hold.exchange.is_some() || page_context.owns_hold(hold.holder);
+        hold.expires_at_ms > page_context.app.now_ms() && is_own && hold.order.is_none()
     }))
 }
 
@@ -501,13 +502,14 @@ pub(crate) fn translate_reason(texts: Texts, words: &str) -> String {
 }
 
 fn ticket_views(
-    visit: &PageContext,
+    page_context: &PageContext,
     order: &Order,
     door: &DoorStatus,
     details: &PerformanceDetails,
     hall: &HallMap,
 ) -> Vec<TicketView> {
-    let (texts, selling, credentials) = (visit.texts(), &visit.app.selling, visit.credentials());
+    let (texts, selling, credentials) =
+        (page_context.texts(), &page_context.app.selling, page_context.credentials());
     let view = OrderView::new(order);
     let views = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
         let id = order.id.ticket(index);
@@ -515,7 +517,7 @@ fn ticket_views(
         let words = format_line_item(texts, hall, &details.performance.sale, &ticket.place);
         let role = selling.ticket_role(order, index, &credentials);
         let base = format!("/bookings/{}/tickets/{index}", order.id);
-        let passing = TransferControls::new(visit, order, (index, ticket), door, &base);
+        let passing = TransferControls::new(page_context, order, (index, ticket), door, &base);
         let position = usize::from(index);
         let is_blocked = door.is_blocked(order, position);
         let restriction = if is_blocked {
@@ -579,24 +581,24 @@ pub(crate) fn render_qr_svg(code: &str) -> String {
 
 /// Starts the transfer of one of the booking's tickets.
 pub(crate) async fn start_transfer(
-    visit: PageContext,
+    page_context: PageContext,
     axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
     posted: PostedForm<TransferForm>,
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
-    let offered = transfers::offer_ticket(&visit, id, posted).await;
-    redirect_or_show_error(&visit, id, offered)
+    let offered = transfers::offer_ticket(&page_context, id, posted).await;
+    redirect_or_show_error(&page_context, id, offered)
 }
 
 /// Cancels a pending transfer.
 pub(crate) async fn cancel_transfer(
-    visit: PageContext,
+    page_context: PageContext,
     axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
-    let canceled = use_cases::cancel_transfer(&visit.context(), posted.idempotency_key(), id).await;
-    redirect_or_show_error(&visit, id, canceled)
+    let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
+    redirect_or_show_error(&page_context, id, canceled)
 }
 
 fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {
@@ -607,13 +609,13 @@ fn parse_ticket_id(order: &str, index: u8) -> Result<TicketId, Problem> {
 
 /// Redirects to the ticket on the booking page, or shows the page with the error.
 fn redirect_or_show_error(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: TicketId,
     done: Result<(), Problem>,
 ) -> Result<Response, Problem> {
     match done {
         Ok(()) => Ok(redirect_to(&format!("/bookings/{}#{id}", id.order()))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_booking_with_problem(visit, id.order(), &problem),
+        Err(problem) => show_booking_with_problem(page_context, id.order(), &problem),
     }
 }

@@ -58,8 +58,8 @@ struct BookingCard {
 
 /// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
 /// first, then past ones.
-pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let (app, account) = (&visit.app, visit.caller.caller().account_id());
+pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let (app, account) = (&page_context.app, page_context.caller.caller().account_id());
     let before = page.decode_cursor::<OrderId>()?;
     let found = match account {
         Some(account) => {
@@ -67,17 +67,19 @@ pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Resul
         }
         None => OrderPage::default(),
     };
-    let ids = if before.is_none() { visit.remembered.order_ids() } else { Vec::new() };
+    let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
     let remembered = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
     let mut all: Vec<BookingCard> = Vec::new();
     if let Some(account) = account {
-        all.extend(found.orders.iter().flat_map(|stored| cards_for_order(&visit, &stored.order, account)));
+        all.extend(
+            found.orders.iter().flat_map(|stored| cards_for_order(&page_context, &stored.order, account)),
+        );
     }
     for (order, _receipt) in &remembered.orders {
         let is_in_account = account.is_some() && order.buyer.account == account;
-        if visit.remembered.grants_access(order) && !is_in_account {
+        if page_context.remembered.grants_access(order) && !is_in_account {
             let details = app.selling.performance_details_or_draft(order.performance);
-            all.extend(details.map(|details| BookingCard::from_order(&visit, order, &details)));
+            all.extend(details.map(|details| BookingCard::from_order(&page_context, order, &details)));
         }
     }
     let since_ms = app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
@@ -85,8 +87,8 @@ pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Resul
         all.into_iter().partition(|card| card.is_live && card.starts_at_ms > since_ms);
     cards.sort_by_key(|card| card.starts_at_ms);
     past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
-    visit.render(&BookingsPage {
-        frame: visit.layout(NavItem::Bookings),
+    page_context.render(&BookingsPage {
+        frame: page_context.layout(NavItem::Bookings),
         cards,
         past,
         next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
@@ -97,24 +99,24 @@ pub(crate) async fn list_bookings(visit: PageContext, page: Pagination) -> Resul
 }
 
 /// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.
-fn cards_for_order(visit: &PageContext, order: &Order, account: AccountId) -> Vec<BookingCard> {
-    let Some(details) = visit.app.selling.performance_details_or_draft(order.performance) else {
+fn cards_for_order(page_context: &PageContext, order: &Order, account: AccountId) -> Vec<BookingCard> {
+    let Some(details) = page_context.app.selling.performance_details_or_draft(order.performance) else {
         return Vec::new();
     };
-    let bought =
-        (order.buyer.account == Some(account)).then(|| BookingCard::from_order(visit, order, &details));
+    let bought = (order.buyer.account == Some(account))
+        .then(|| BookingCard::from_order(page_context, order, &details));
     let given = tickets_transferred_to(order, account)
-        .filter_map(|index| BookingCard::from_transfer(visit, order, index, &details));
+        .filter_map(|index| BookingCard::from_transfer(page_context, order, index, &details));
     bought.into_iter().chain(given).collect()
 }
 
 impl BookingCard {
-    fn from_order(visit: &PageContext, order: &Order, details: &PerformanceDetails) -> Self {
-        let texts = visit.texts();
+    fn from_order(page_context: &PageContext, order: &Order, details: &PerformanceDetails) -> Self {
+        let texts = page_context.texts();
         Self {
             href: format!("/bookings/{}", order.id),
             title: details.event.facts.title.clone(),
-            when: format_start_time(visit, details),
+            when: format_start_time(page_context, details),
             venue: format_venue(details),
             tickets: texts.count("tickets", OrderView::new(order).ticket_count),
             status: order_status_badge(texts, order),
@@ -125,20 +127,20 @@ impl BookingCard {
     }
 
     fn from_transfer(
-        visit: &PageContext,
+        page_context: &PageContext,
         order: &Order,
         index: u8,
         details: &PerformanceDetails,
     ) -> Option<Self> {
-        let texts = visit.texts();
+        let texts = page_context.texts();
         let ticket = order.tickets.get(usize::from(index))?;
         // The list stays available if the door's records cannot be read. The ticket's page reports the error.
-        let door = visit.app.selling.door_status(order).unwrap_or_default();
+        let door = page_context.app.selling.door_status(order).unwrap_or_default();
         let from = &ticket.gift.as_ref()?.from.name;
         Some(Self {
             href: format!("/tickets/{}", order.id.ticket(index)),
             title: details.event.facts.title.clone(),
-            when: format_start_time(visit, details),
+            when: format_start_time(page_context, details),
             venue: format_venue(details),
             tickets: if from.is_empty() {
                 texts.t("given-to-you").into_owned()
@@ -153,6 +155,10 @@ impl BookingCard {
     }
 }
 
-fn format_start_time(visit: &PageContext, details: &PerformanceDetails) -> FormattedTime {
-    visit.texts().format_time(details.performance.schedule.starts_at_ms, &details.zone, visit.app.now_ms())
+fn format_start_time(page_context: &PageContext, details: &PerformanceDetails) -> FormattedTime {
+    page_context.texts().format_time(
+        details.performance.schedule.starts_at_ms,
+        &details.zone,
+        page_context.app.now_ms(),
+    )
 }

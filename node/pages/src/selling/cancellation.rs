@@ -87,7 +87,7 @@ enum TicketSelection<'t> {
 /// Shows the ticket selection. With `review` in the query, shows the refund for the named tickets or for
 /// `all`. A guest token from an e-mailed link is moved to a cookie.
 pub(crate) async fn show_cancellation(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
@@ -104,7 +104,7 @@ pub(crate) async fn show_cancellation(
     if let Some(secret) = key {
         let review = if is_all { "?review=all" } else { "" };
         let mut response = redirect_to(&format!("/bookings/{id}/cancel{review}"));
-        let cookie = visit.order_cookie(id, secret);
+        let cookie = page_context.order_cookie(id, secret);
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         return Ok(response);
     }
@@ -114,23 +114,23 @@ pub(crate) async fn show_cancellation(
         (true, false, []) => (TicketSelection::NotYet, Some(Problem::new(kinds::EMPTY_SELECTION))),
         (true, false, named) => (TicketSelection::Named(named), None),
     };
-    let page = build_page(&visit, id, chosen, problem.as_ref())?;
-    visit.render(&page)
+    let page = build_page(&page_context, id, chosen, problem.as_ref())?;
+    page_context.render(&page)
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: OrderId,
     chosen: TicketSelection<'_>,
     problem: Option<&Problem>,
 ) -> Result<CancelPage, Problem> {
     let (ref order, role) =
-        use_cases::authorize_order(&visit.context(), id, ActingAs::Either, &[Permission::Refund])?;
-    let selling = &visit.app.selling;
+        use_cases::authorize_order(&page_context.context(), id, ActingAs::Either, &[Permission::Refund])?;
+    let selling = &page_context.app.selling;
     let details =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = selling.seat_map(&details.performance)?;
-    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
+    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
     let (door, party) = (selling.door_status(order)?, role.cancelling_party());
     let cancellable = cancellable_tickets(order, role, &door, now_ms)?;
     let (mut lines, mut excluded, mut indices) = (Vec::new(), Vec::new(), Vec::new());
@@ -187,7 +187,7 @@ fn build_page(
         }
     };
     Ok(CancelPage {
-        frame: visit.layout(NavItem::Bookings),
+        frame: page_context.layout(NavItem::Bookings),
         title: details.event.facts.title.clone(),
         back: format!("/bookings/{id}"),
         action: format!("/bookings/{id}/cancel"),
@@ -288,14 +288,14 @@ pub(crate) struct CancelForm {
 
 /// Cancels tickets and redirects to the booking, which shows the refund.
 pub(crate) async fn cancel_tickets(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<CancelForm>,
 ) -> Result<Response, Problem> {
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
     let key = posted.idempotency_key();
-    use_cases::cancel_tickets(&visit.context(), key, id, ActingAs::Either, Some(tickets), None, false)
+    use_cases::cancel_tickets(&page_context.context(), key, id, ActingAs::Either, Some(tickets), None, false)
         .await?;
     Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

@@ -127,22 +127,24 @@ struct AccountView {
 
 /// Shows the checkout page. The token in the payment link of an exchange is moved to a cookie.
 pub(crate) async fn show_checkout(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<HoldId>,
     Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
 ) -> Result<Response, Problem> {
     if let Some(secret) = guest_tokens::decode(&key) {
-        return Ok(open_checkout(&visit, id, secret));
+        return Ok(open_checkout(&page_context, id, secret));
     }
-    let hold = match find_own_hold(&visit, id)? {
+    let hold = match find_own_hold(&page_context, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
-    let page = build_page(&visit, id, &hold, &CheckoutForm::default(), Feedback::default()).await?;
-    let mut response = allow_payment_form(&visit, &page, visit.render(&page)?);
-    let cookies =
-        [visit.held_performance_cookie(id, hold.performance), checkout_proof_cookie(&visit, id, &hold)];
+    let page = build_page(&page_context, id, &hold, &CheckoutForm::default(), Feedback::default()).await?;
+    let mut response = allow_payment_form(&page_context, &page, page_context.render(&page)?);
+    let cookies = [
+        page_context.held_performance_cookie(id, hold.performance),
+        checkout_proof_cookie(&page_context, id, &hold),
+    ];
     for cookie in cookies.into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
@@ -151,66 +153,67 @@ pub(crate) async fn show_checkout(
 
 /// Responds to a submission with the hold as it is now, and with everything that the buyer has typed.
 async fn show_again(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: HoldId,
     form: &CheckoutForm,
     status: StatusCode,
     feedback: Feedback,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(visit, id)? {
+    let hold = match find_own_hold(page_context, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(page_context, performance),
     };
-    let page = build_page(visit, id, &hold, form, feedback).await?;
-    Ok(allow_payment_form(visit, &page, visit.render_with_status(status, &page)?))
+    let page = build_page(page_context, id, &hold, form, feedback).await?;
+    Ok(allow_payment_form(page_context, &page, page_context.render_with_status(status, &page)?))
 }
 
 /// Responds to a rejected submission. `adjust` can change where the page shows the problem.
 async fn show_rejection(
-    visit: &PageContext,
+    page_context: &PageContext,
     (id, hold): (HoldId, &Hold),
     form: &CheckoutForm,
     problem: Problem,
     adjust: fn(Feedback) -> Feedback,
 ) -> Result<Response, Problem> {
     if problem.code() == "hold-lapsed" {
-        return show_hold_expired(visit, hold.performance);
+        return show_hold_expired(page_context, hold.performance);
     }
     if !problem.status().is_client_error() {
         return Err(problem);
     }
-    let currency = find_performance(visit, hold)?.sale.currency;
-    let feedback = adjust(Feedback::rejected(visit.texts(), &problem, currency));
-    Box::pin(show_again(visit, id, form, problem.status(), feedback)).await
+    let currency = find_performance(page_context, hold)?.sale.currency;
+    let feedback = adjust(Feedback::rejected(page_context.texts(), &problem, currency));
+    Box::pin(show_again(page_context, id, form, problem.status(), feedback)).await
 }
 
-fn find_performance(visit: &PageContext, hold: &Hold) -> Result<Arc<Performance>, Problem> {
-    visit.app.selling.performance(hold.performance).ok_or_else(|| Problem::not_found("performance"))
+fn find_performance(page_context: &PageContext, hold: &Hold) -> Result<Arc<Performance>, Problem> {
+    page_context.app.selling.performance(hold.performance).ok_or_else(|| Problem::not_found("performance"))
 }
 
 /// Shows the page for an expired hold, with a link back to its performance.
-fn show_hold_expired(visit: &PageContext, performance: PerformanceId) -> Result<Response, Problem> {
-    let details = visit.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
+fn show_hold_expired(page_context: &PageContext, performance: PerformanceId) -> Result<Response, Problem> {
+    let details =
+        page_context.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
     let page = HoldExpiredPage {
-        frame: visit.layout(NavItem::Events),
+        frame: page_context.layout(NavItem::Events),
         performance,
         event_href: format!("/events/{}", details.event.id),
         title: details.event.facts.title.clone(),
-        when: visit.texts().format_time(
+        when: page_context.texts().format_time(
             details.performance.schedule.starts_at_ms,
             &details.zone,
-            visit.app.now_ms(),
+            page_context.app.now_ms(),
         ),
         venue: format_venue(&details),
     };
-    visit.render_with_status(StatusCode::GONE, &page)
+    page_context.render_with_status(StatusCode::GONE, &page)
 }
 
 /// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's
 /// origin.
-fn allow_payment_form(visit: &PageContext, page: &CheckoutPage, mut response: Response) -> Response {
-    let app = &visit.app;
+fn allow_payment_form(page_context: &PageContext, page: &CheckoutPage, mut response: Response) -> Response {
+    let app = &page_context.app;
     let policy = page.form.as_ref().and_then(|form| app.siblings.payment_page_csp(&app.geo, form));
     if let Some(policy) = policy {
         let headers = response.headers_mut();
@@ -221,19 +224,19 @@ fn allow_payment_form(visit: &PageContext, page: &CheckoutPage, mut response: Re
 }
 
 async fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: HoldId,
     hold: &Hold,
     form: &CheckoutForm,
     feedback: Feedback,
 ) -> Result<CheckoutPage, Problem> {
-    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
-    let selling = &visit.app.selling;
+    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
+    let selling = &page_context.app.selling;
     let details =
         selling.performance_details(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = selling.seat_map(&details.performance)?;
     let sale = &details.performance.sale;
-    let account = visit.load_account().await?;
+    let account = page_context.load_account().await?;
     let is_verified = account.as_ref().is_some_and(|account| account.address.is_proved);
     let account = account.map(|account| AccountView {
         name: account.name.as_str().to_owned(),
@@ -258,7 +261,7 @@ async fn build_page(
     let questions = details.performance.rules().questions.iter();
     let questions = questions.map(|question| QuestionView::new(question, form, &feedback)).collect();
     Ok(CheckoutPage {
-        frame: visit.layout(NavItem::Events),
+        frame: page_context.layout(NavItem::Events),
         hold: id.to_string(),
         performance: hold.performance,
         seats: serde_json::json!(seats).to_string(),
@@ -270,8 +273,8 @@ async fn build_page(
         title: title_with_formats(texts, &details),
         when: texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        exchange: ExchangeReview::new(visit, hold, false)?,
-        choices: ChoicesView::new(visit, hold, &details.performance, &hall, form, &feedback)?,
+        exchange: ExchangeReview::new(page_context, hold, false)?,
+        choices: ChoicesView::new(page_context, hold, &details.performance, &hall, form, &feedback)?,
         summary: OrderSummary::new(texts, hold_lines(hold), hold.total(), sale.currency),
         expected_total: hold.total(),
         is_free: hold.amount_due() == 0,
@@ -288,13 +291,13 @@ async fn build_page(
         questions,
         billing_address: form.field("billing_address").to_owned(),
         billing_fault: feedback.fault_at("billing_address"),
-        consent_label: super::consent::checkbox_label(visit, &details),
+        consent_label: super::consent::checkbox_label(page_context, &details),
         has_consent: form.marketing_consent == "yes",
-        form: visit.app.outbox.payment_form(
+        form: page_context.app.outbox.payment_form(
             selling.gateway_name(),
             Money { amount: hold.amount_due(), currency: sale.currency },
         ),
-        bank_transfer: BankTransferChoice::new(visit, &details, is_verified, form.is_paid_later()),
+        bank_transfer: BankTransferChoice::new(page_context, &details, is_verified, form.is_paid_later()),
         payment_account,
         seller: seller.unwrap_or_else(|| selling.seller_name()),
         terms_href,
@@ -345,81 +348,85 @@ fn cancellation_policy_text(texts: Texts, details: &PerformanceDetails, now_ms: 
 
 /// Changes the hold's ticket types, add-ons, donation or promo code.
 pub(crate) async fn change_hold(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&visit, id)? {
+    let hold = match find_own_hold(&page_context, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
-    save_choices(&visit, id, &hold, &posted.form).await
+    save_choices(&page_context, id, &hold, &posted.form).await
 }
 
 async fn save_choices(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: HoldId,
     hold: &Hold,
     form: &CheckoutForm,
 ) -> Result<Response, Problem> {
-    match apply_choices(visit, id, hold, form).await {
-        Ok(_is_changed) => show_again(visit, id, form, StatusCode::OK, Feedback::default()).await,
-        Err(problem) => show_rejection(visit, (id, hold), form, problem, Feedback::preferring_field).await,
+    match apply_choices(page_context, id, hold, form).await {
+        Ok(_is_changed) => show_again(page_context, id, form, StatusCode::OK, Feedback::default()).await,
+        Err(problem) => {
+            show_rejection(page_context, (id, hold), form, problem, Feedback::preferring_field).await
+        }
     }
 }
 
 /// Orders the held seats and redirects to the booking.
 pub(crate) async fn place_order(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<HoldId>,
     storefront: StorefrontUrl,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let lookup = find_own_hold(&visit, id);
+    let lookup = find_own_hold(&page_context, id);
     let may_have_missed_response = match &lookup {
         Ok(HoldLookup::Open(_)) => false,
-        Ok(HoldLookup::Ordered(order)) => visit.paid != Some(*order),
+        Ok(HoldLookup::Ordered(order)) => page_context.paid != Some(*order),
         Ok(HoldLookup::Lapsed(_)) | Err(_) => true,
     };
     if may_have_missed_response
         && let Some(Outcome::Ordered { order, .. }) =
-            visit.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?
+            page_context.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?
     {
-        return complete_order(&visit, order).await;
+        return complete_order(&page_context, order).await;
     }
     let hold = match lookup? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
     let form = &posted.form;
     // The buyer has not seen the total of choices that were never saved.
-    match Box::pin(apply_choices(&visit, id, &hold, form)).await {
+    match Box::pin(apply_choices(&page_context, id, &hold, form)).await {
         Ok(false) => {}
-        Ok(true) => return Box::pin(show_again(&visit, id, form, StatusCode::OK, Feedback::review())).await,
-        Err(problem) => return show_rejection(&visit, (id, &hold), form, problem, identity).await,
+        Ok(true) => {
+            return Box::pin(show_again(&page_context, id, form, StatusCode::OK, Feedback::review())).await;
+        }
+        Err(problem) => return show_rejection(&page_context, (id, &hold), form, problem, identity).await,
     }
-    let order = match book_hold(&visit, id, &hold, &posted, &storefront).await {
+    let order = match book_hold(&page_context, id, &hold, &posted, &storefront).await {
         Ok(order) => order,
         Err(mut problem) => {
             if problem.code() == kinds::TAX_CHANGED.code && hold.exchange.is_none() {
-                problem = refresh_prices(&visit, id, &hold).await.err().unwrap_or(problem);
+                problem = refresh_prices(&page_context, id, &hold).await.err().unwrap_or(problem);
             }
-            return show_rejection(&visit, (id, &hold), form, problem, identity).await;
+            return show_rejection(&page_context, (id, &hold), form, problem, identity).await;
         }
     };
-    complete_order(&visit, order).await
+    complete_order(&page_context, order).await
 }
 
 /// Waits briefly for the payment result, and redirects to the booking.
-async fn complete_order(visit: &PageContext, order: OrderId) -> Result<Response, Problem> {
-    let found = visit.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
-    Ok(grant_booking(visit, &found.ok_or_else(|| Problem::not_found("order"))?.order))
+async fn complete_order(page_context: &PageContext, order: OrderId) -> Result<Response, Problem> {
+    let found = page_context.app.selling.await_payment(order, PAYMENT_RESULT_TIMEOUT).await?;
+    Ok(grant_booking(page_context, &found.ok_or_else(|| Problem::not_found("order"))?.order))
 }
 
 async fn book_hold(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: HoldId,
     hold: &Hold,
     posted: &PostedForm<CheckoutForm>,
@@ -436,50 +443,52 @@ async fn book_hold(
     if hold.exchange.is_none() {
         input.contact = Contact::from_page(&form.email, &form.name);
         input.marketing_consent = form.marketing_consent == "yes";
-        if visit.app.selling.has_order_lines() {
-            input.checkout = form.checkout(&find_performance(visit, hold)?.rules().questions)?;
+        if page_context.app.selling.has_order_lines() {
+            input.checkout = form.checkout(&find_performance(page_context, hold)?.rules().questions)?;
         }
     }
     let key = posted.idempotency_key();
-    use_cases::book_hold(&visit.context(), key, id, Some(hold.secret), input).await.map_err(|problem| {
-        // Buyers do not type the token, so a message about its format would not help them.
-        let is_about_token = problem.errors().iter().any(|error| error.pointer == "/payment/method");
-        if is_about_token { Problem::new(kinds::PAYMENT_METHOD_UNKNOWN) } else { problem }
-    })
+    use_cases::book_hold(&page_context.context(), key, id, Some(hold.secret), input).await.map_err(
+        |problem| {
+            // Buyers do not type the token, so a message about its format would not help them.
+            let is_about_token = problem.errors().iter().any(|error| error.pointer == "/payment/method");
+            if is_about_token { Problem::new(kinds::PAYMENT_METHOD_UNKNOWN) } else { problem }
+        },
+    )
 }
 
 /// Extends the hold and saves the form's choices. A request without checkout fields is redirected to the checkout.
 pub(crate) async fn extend_hold(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&visit, id)? {
+    let hold = match find_own_hold(&page_context, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();
-    match use_cases::extend_hold(&visit.context(), key, id, Some(hold.secret)).await {
+    match use_cases::extend_hold(&page_context.context(), key, id, Some(hold.secret)).await {
         Ok(_until_ms) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
-        Ok(_until_ms) => Box::pin(save_choices(&visit, id, &hold, &posted.form)).await,
-        Err(problem) => show_rejection(&visit, (id, &hold), &posted.form, problem, identity).await,
+        Ok(_until_ms) => Box::pin(save_choices(&page_context, id, &hold, &posted.form)).await,
+        Err(problem) => show_rejection(&page_context, (id, &hold), &posted.form, problem, identity).await,
     }
 }
 
 /// Releases the hold and redirects to the seat selection.
 pub(crate) async fn release_hold(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&visit, id)? {
+    let hold = match find_own_hold(&page_context, id)? {
         HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&visit, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&visit, performance),
+        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
+        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
-    use_cases::release_hold(&visit.context(), posted.idempotency_key(), id, Some(hold.secret)).await?;
+    use_cases::release_hold(&page_context.context(), posted.idempotency_key(), id, Some(hold.secret)).await?;
     Ok(redirect_to(&match &hold.exchange {
         Some(replacement) => format!("/bookings/{}/exchange", replacement.order),
         None => format!("/performances/{}", hold.performance),

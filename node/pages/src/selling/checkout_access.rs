@@ -31,26 +31,26 @@ pub(super) enum HoldLookup {
 }
 
 /// Looks up a hold that belongs to this account or browser.
-pub(super) fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
-    let snapshot = visit.app.replica.snapshot()?;
+pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
+    let snapshot = page_context.app.replica.snapshot()?;
     let ledger = snapshot.ledger()?;
-    let hold = ledger.hold(id).map_err(Failure::from)?.filter(|hold| may_check_out(visit, hold));
+    let hold = ledger.hold(id).map_err(Failure::from)?.filter(|hold| may_check_out(page_context, hold));
     match hold {
         Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
-        Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(HoldLookup::Open(hold)),
+        Some(hold) if hold.expires_at_ms > page_context.app.now_ms() => Ok(HoldLookup::Open(hold)),
         Some(hold) => Ok(HoldLookup::Lapsed(hold.performance)),
         None => {
-            let paid = visit.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
+            let paid =
+                page_context.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
             let order = match paid.filter(|order| order.hold == id && order.claims_hold()) {
                 Some(order) => Some(order),
-                None => ledger
-                    .order_of_hold(id)
-                    .map_err(Failure::from)?
-                    .filter(|order| is_signed_in_buyer(visit, order) || has_missed_order(visit, order)),
+                None => ledger.order_of_hold(id).map_err(Failure::from)?.filter(|order| {
+                    is_signed_in_buyer(page_context, order) || has_missed_order(page_context, order)
+                }),
             };
             order
                 .map(|order| HoldLookup::Ordered(order.id))
-                .or(visit.held.map(HoldLookup::Lapsed))
+                .or(page_context.held.map(HoldLookup::Lapsed))
                 .ok_or_else(Problem::hold_expired)
         }
     }
@@ -58,21 +58,32 @@ pub(super) fn find_own_hold(visit: &PageContext, id: HoldId) -> Result<HoldLooku
 
 /// Builds the cookie that proves that this browser placed a guest's hold, for use after the ledger has deleted it.
 /// A waiting list offer gets none, because several browsers can open it.
-pub(super) fn checkout_proof_cookie(visit: &PageContext, id: HoldId, hold: &Hold) -> Option<HeaderValue> {
-    visit.visitor.filter(|visitor| hold.holder == Holder::Guest(visitor.0))?;
-    checkout_cookie(visit, id, &guest_tokens::encode(checkout_proof(visit, id)?), HELD_COOKIE_SECONDS)
+pub(super) fn checkout_proof_cookie(
+    page_context: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+) -> Option<HeaderValue> {
+    page_context.visitor.filter(|visitor| hold.holder == Holder::Guest(visitor.0))?;
+    checkout_cookie(
+        page_context,
+        id,
+        &guest_tokens::encode(checkout_proof(page_context, id)?),
+        HELD_COOKIE_SECONDS,
+    )
 }
 
 /// Responds to a request for a checkout that is complete.
-pub(super) fn redirect_to_booking(visit: &PageContext, id: OrderId) -> Result<Response, Problem> {
-    Ok(match visit.app.selling.order_with_receipt(id)? {
-        Some(found) if has_missed_order(visit, &found.order) => grant_booking(visit, &found.order),
+pub(super) fn redirect_to_booking(page_context: &PageContext, id: OrderId) -> Result<Response, Problem> {
+    Ok(match page_context.app.selling.order_with_receipt(id)? {
+        Some(found) if has_missed_order(page_context, &found.order) => {
+            grant_booking(page_context, &found.order)
+        }
         Some(_) | None => redirect_to(&format!("/bookings/{id}")),
     })
 }
 
 /// Redirects the browser that placed the order to its booking, with the cookies that open it.
-pub(super) fn grant_booking(visit: &PageContext, order: &Order) -> Response {
+pub(super) fn grant_booking(page_context: &PageContext, order: &Order) -> Response {
     // If the gateway or bank requires a further step, the booking page forwards the buyer there. The buyer
     // returns to the booking page afterward.
     let query = if matches!(order.payment, PaymentStatus::ActionRequired { .. }) { "?go-on=yes" } else { "" };
@@ -81,40 +92,57 @@ pub(super) fn grant_booking(visit: &PageContext, order: &Order) -> Response {
     let secret = order.original_secret();
     let (is_exchange, is_guest) = (order.replacement().is_some(), order.buyer.account.is_none());
     // The payer of an exchange's payment link may not be signed in.
-    let needs_token = is_guest || (is_exchange && !is_signed_in_buyer(visit, order));
+    let needs_token = is_guest || (is_exchange && !is_signed_in_buyer(page_context, order));
     let cookies = [
-        visit.paid_checkout_cookie(order.hold, order.id),
-        visit.order_cookie(order.id, secret).filter(|_cookie| needs_token),
-        visit.checkout_proof.and_then(|_proof| checkout_cookie(visit, order.hold, "", 0)),
+        page_context.paid_checkout_cookie(order.hold, order.id),
+        page_context.order_cookie(order.id, secret).filter(|_cookie| needs_token),
+        page_context.checkout_proof.and_then(|_proof| checkout_cookie(page_context, order.hold, "", 0)),
     ];
     for cookie in cookies.into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
     if is_guest && !is_exchange {
-        mark_buying_browser(visit, order.id, secret, &mut response);
+        mark_buying_browser(page_context, order.id, secret, &mut response);
     }
     response
 }
 
-fn is_signed_in_buyer(visit: &PageContext, order: &Order) -> bool {
-    order.buyer.account.is_some_and(|buyer| visit.owns_hold(Holder::Account(buyer)))
+fn is_signed_in_buyer(page_context: &PageContext, order: &Order) -> bool {
+    order.buyer.account.is_some_and(|buyer| page_context.owns_hold(Holder::Account(buyer)))
 }
 
 /// Returns whether the order's hold belonged to this browser, which has not received the response to the order form.
-fn has_missed_order(visit: &PageContext, order: &Order) -> bool {
+fn has_missed_order(page_context: &PageContext, order: &Order) -> bool {
     let owned_hold = match order.replacement() {
-        Some(_) => visit.credentials().token == Some(order.original_secret()),
-        None => visit.checkout_proof.is_some() && visit.checkout_proof == checkout_proof(visit, order.hold),
+        Some(_) => page_context.credentials().token == Some(order.original_secret()),
+        None => {
+            page_context.checkout_proof.is_some()
+                && page_context.checkout_proof == checkout_proof(page_context, order.hold)
+        }
     };
-    owned_hold && visit.paid != Some(order.id)
+    owned_hold && page_context.paid != Some(order.id)
 }
 
-fn checkout_proof(visit: &PageContext, hold: HoldId) -> Option<Secret> {
-    let hash = hash_parts(&visit.app, &[b"checkout", &hold.0.to_be_bytes(), &visit.visitor?.0.to_be_bytes()]);
+fn checkout_proof(page_context: &PageContext, hold: HoldId) -> Option<Secret> {
+    let hash = hash_parts(
+        &page_context.app,
+        &[b"checkout", &hold.0.to_be_bytes(), &page_context.visitor?.0.to_be_bytes()],
+    );
     Some(Secret(truncate_hash(&hash)))
 }
 
 /// The cookie reaches all nodes, because a browser reopens the checkout at another one when its own fails.
-fn checkout_cookie(visit: &PageContext, hold: HoldId, value: &str, seconds: u64) -> Option<HeaderValue> {
-    cookies::set_path_cookie_header(&visit.app, CHECKOUT_COOKIE, value, &format!("/checkout/{hold}"), seconds)
+fn checkout_cookie(
+    page_context: &PageContext,
+    hold: HoldId,
+    value: &str,
+    seconds: u64,
+) -> Option<HeaderValue> {
+    cookies::set_path_cookie_header(
+        &page_context.app,
+        CHECKOUT_COOKIE,
+        value,
+        &format!("/checkout/{hold}"),
+        seconds,
+    )
 }

@@ -71,12 +71,12 @@ struct Choices {
 ///
 /// If a new code is rejected, the other choices still apply.
 pub(super) async fn apply_choices(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: HoldId,
     hold: &Hold,
     form: &CheckoutForm,
 ) -> Result<bool, Problem> {
-    let selling = &visit.app.selling;
+    let selling = &page_context.app.selling;
     if !selling.has_order_lines() || hold.exchange.is_some() {
         return Ok(false);
     }
@@ -89,7 +89,7 @@ pub(super) async fn apply_choices(
             Some(code) => {
                 let mut with_code = chosen.clone();
                 with_code.options.promo_code = code;
-                reprice(visit, id, hold, with_code).await
+                reprice(page_context, id, hold, with_code).await
             }
             None => Err(Problem::new(kinds::PROMO_CODE_INVALID)),
         };
@@ -100,13 +100,17 @@ pub(super) async fn apply_choices(
         }
     }
     let is_changed = !chosen.matches(&current);
-    let result = if is_changed { reprice(visit, id, hold, chosen).await } else { Ok(()) };
+    let result = if is_changed { reprice(page_context, id, hold, chosen).await } else { Ok(()) };
     rejection.map_or(result, Err).map(|()| is_changed)
 }
 
 /// Prices the hold's current choices again, with the current tax.
-pub(super) async fn refresh_prices(visit: &PageContext, id: HoldId, hold: &Hold) -> Result<(), Problem> {
-    reprice(visit, id, hold, Choices::of(hold)).await
+pub(super) async fn refresh_prices(
+    page_context: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+) -> Result<(), Problem> {
+    reprice(page_context, id, hold, Choices::of(hold)).await
 }
 
 pub(super) fn is_about_code(problem: &Problem) -> bool {
@@ -118,11 +122,16 @@ pub(super) fn hold_lines(hold: &Hold) -> &[OrderLine] {
     hold.pricing.as_ref().map_or(&[], |pricing| &pricing.lines)
 }
 
-async fn reprice(visit: &PageContext, id: HoldId, hold: &Hold, choices: Choices) -> Result<(), Problem> {
+async fn reprice(
+    page_context: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+    choices: Choices,
+) -> Result<(), Problem> {
     let Choices { concessions, options } = choices;
     let repricing = Repricing { hold: id, secret: hold.secret, concessions: Some(concessions), options };
     // The request states every choice, so repeating it is harmless and needs no idempotency key.
-    Box::pin(visit.app.selling.reprice_hold(None, repricing)).await?;
+    Box::pin(page_context.app.selling.reprice_hold(None, repricing)).await?;
     Ok(())
 }
 
@@ -221,22 +230,23 @@ impl ChoicesView {
     }
 
     pub(super) fn new(
-        visit: &PageContext,
+        page_context: &PageContext,
         hold: &Hold,
         performance: &Performance,
         hall: &HallMap,
         form: &CheckoutForm,
         feedback: &Feedback,
     ) -> Result<Self, Problem> {
-        let (texts, sale, rules) = (visit.texts(), &performance.sale, performance.rules());
-        let (options, can_change) = (hold.options(), visit.app.selling.has_order_lines());
+        let (texts, sale, rules) = (page_context.texts(), &performance.sale, performance.rules());
+        let (options, can_change) = (hold.options(), page_context.app.selling.has_order_lines());
         // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
         let is_pending =
             feedback.is_caused_by(kinds::PROMO_CODE_NOT_APPLICABLE.code) && !form.field("code").is_empty();
         let code = if is_pending { form.field("code") } else { options.promo_code.as_str() };
-        let mut unlocked = listed_concessions(visit, performance, code)?;
+        let mut unlocked = listed_concessions(page_context, performance, code)?;
         unlocked.extend(hold.places.iter().map(|seat| seat.concession));
-        let at_ms = hold.pricing.as_ref().map_or_else(|| visit.app.now_ms(), |pricing| pricing.priced_at_ms);
+        let at_ms =
+            hold.pricing.as_ref().map_or_else(|| page_context.app.now_ms(), |pricing| pricing.priced_at_ms);
         let table = performance.price_table(at_ms, &unlocked);
 
         let ticket = |(index, seat): (usize, &PricedSeat)| {
@@ -315,16 +325,16 @@ impl DonationView {
 
 /// Returns the concessions that a code lists. This lookup is not rate-limited, so the code must be known to exist.
 fn listed_concessions(
-    visit: &PageContext,
+    page_context: &PageContext,
     performance: &Performance,
     code: &str,
 ) -> Result<Vec<u8>, Problem> {
     if code.is_empty() {
         return Ok(Vec::new());
     }
-    let snapshot = visit.app.replica.snapshot()?;
+    let snapshot = page_context.app.replica.snapshot()?;
     let ledger = snapshot.ledger()?;
-    let found = ledger.valid_code(performance.id, code, visit.app.now_ms()).map_err(Failure::from)?;
+    let found = ledger.valid_code(performance.id, code, page_context.app.now_ms()).map_err(Failure::from)?;
     let keys = found.map(|found| found.concessions).unwrap_or_default();
     let all = (0..=u8::MAX).zip(&performance.sale.concessions);
     Ok(all.filter(|(_index, key)| keys.contains(*key)).map(|(index, _key)| index).collect())

@@ -38,8 +38,13 @@ pub(super) struct CodeLinkView {
 
 impl LinkedCode {
     /// Looks up a code. A wrong one counts toward the client's limit on guesses.
-    pub(super) fn look_up(visit: &PageContext, address: IpAddr, id: PerformanceId, entered: &str) -> Self {
-        let app = &visit.app;
+    pub(super) fn look_up(
+        page_context: &PageContext,
+        address: IpAddr,
+        id: PerformanceId,
+        entered: &str,
+    ) -> Self {
+        let app = &page_context.app;
         // The codes of an offline box office cannot be checked, and it sells nothing online.
         if entered.trim().is_empty() || app.is_box_office_only(id.partition()) {
             return Self::default();
@@ -88,7 +93,7 @@ impl LinkedCode {
 
     pub(super) fn view(
         &self,
-        visit: &PageContext,
+        page_context: &PageContext,
         performance: &Performance,
         hall: &HallMap,
         table: &PriceTable,
@@ -113,10 +118,12 @@ impl LinkedCode {
         let has_presale = access.is_some_and(|access| access.presale_from_ms.is_some());
         CodeLinkView {
             code: access.map(|access| access.discount.code.clone()).unwrap_or_default(),
-            benefits: access.map(|access| describe(visit.texts(), performance, access)).unwrap_or_default(),
+            benefits: access
+                .map(|access| describe(page_context.texts(), performance, access))
+                .unwrap_or_default(),
             offer: offer.unwrap_or_default(),
             rejection: self.rejection.as_ref().map(ProblemView::new),
-            asks_for_code: is_before_sale && !has_presale && visit.app.selling.has_order_lines(),
+            asks_for_code: is_before_sale && !has_presale && page_context.app.selling.has_order_lines(),
         }
     }
 }

@@ -18,28 +18,30 @@ pub(super) struct ConsentNotice {
 }
 
 /// Returns the label of the checkbox, or `None` if the group's feature level cannot store consent.
-pub(super) fn checkbox_label(visit: &PageContext, details: &PerformanceDetails) -> Option<String> {
-    let is_offered = visit.app.replica.group().level() >= levels::ORGANIZATIONS;
-    is_offered.then(|| visit.texts().with("consent-checkbox", "organization", sender_name(visit, details)))
+pub(super) fn checkbox_label(page_context: &PageContext, details: &PerformanceDetails) -> Option<String> {
+    let is_offered = page_context.app.replica.group().level() >= levels::ORGANIZATIONS;
+    is_offered.then(|| {
+        page_context.texts().with("consent-checkbox", "organization", sender_name(page_context, details))
+    })
 }
 
 /// Returns `None` if the visitor is not the buyer, or the order stores no choice.
 pub(super) fn build_notice(
-    visit: &PageContext,
+    page_context: &PageContext,
     order: &Order,
     role: OrderRole,
     details: &PerformanceDetails,
 ) -> Option<ConsentNotice> {
     let choice = order.choice.marketing.filter(|_choice| role == OrderRole::Buyer)?;
     let key = if choice.is_granted { "consent-notice-granted" } else { "consent-notice-withdrawn" };
-    let text = visit.texts().with(key, "organization", sender_name(visit, details));
+    let text = page_context.texts().with(key, "organization", sender_name(page_context, details));
     Some(ConsentNotice { text, can_withdraw: choice.is_granted })
 }
 
-fn sender_name(visit: &PageContext, details: &PerformanceDetails) -> String {
-    let name = visit.app.selling.marketing_sender(details.performance.id);
+fn sender_name(page_context: &PageContext, details: &PerformanceDetails) -> String {
+    let name = page_context.app.selling.marketing_sender(details.performance.id);
     if name.is_empty() {
-        visit.texts().with("consent-organizer-of", "event", &details.event.facts.title)
+        page_context.texts().with("consent-organizer-of", "event", &details.event.facts.title)
     } else {
         name
     }
@@ -47,10 +49,10 @@ fn sender_name(visit: &PageContext, details: &PerformanceDetails) -> String {
 
 /// Withdraws the buyer's marketing consent.
 pub(crate) async fn withdraw_consent(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::withdraw_consent(&visit.context(), id, ActingAs::Buyer).await?;
+    use_cases::withdraw_consent(&page_context.context(), id, ActingAs::Buyer).await?;
     Ok(redirect_to(&format!("/bookings/{id}#consent")))
 }

@@ -54,17 +54,21 @@ pub(crate) struct DocumentForm {
 
 impl DocumentsSection {
     /// Returns `None` if the section would be empty. `back` is the path of the page.
-    pub(crate) fn load(visit: &PageContext, order: &Order, back: String) -> Result<Option<Self>, Problem> {
-        let (app, texts) = (&visit.app, visit.texts());
+    pub(crate) fn load(
+        page_context: &PageContext,
+        order: &Order,
+        back: String,
+    ) -> Result<Option<Self>, Problem> {
+        let (app, texts) = (&page_context.app, page_context.texts());
         if app.replica.group().level() < levels::ORDER_LINES {
             return Ok(None);
         }
         let mut documents = app.selling.unconfirmed_documents(order.id)?;
         let is_first = documents.is_empty();
-        use_cases::retain_readable(app, order, &visit.credentials(), &mut documents);
+        use_cases::retain_readable(app, order, &page_context.credentials(), &mut documents);
         let may_issue = order.can_have_documents()
-            && app.selling.order_role(order, &visit.credentials()).is_some_and(|role| {
-                app.authorize_seller(visit.caller.caller(), Permission::Refund, order, role).is_ok()
+            && app.selling.order_role(order, &page_context.credentials()).is_some_and(|role| {
+                app.authorize_seller(page_context.caller.caller(), Permission::Refund, order, role).is_ok()
             });
         let takes_address = may_issue && (is_first || order.billable_amount() > 0);
         if documents.is_empty() && !takes_address {
@@ -98,12 +102,12 @@ impl DocumentLink {
 
 /// Issues the order's first document, or corrects its recipient.
 pub(crate) async fn request_document(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<DocumentForm>,
 ) -> Result<Response, Problem> {
     let key = posted.content_idempotency_key();
-    use_cases::issue_document(&visit.context(), key, id, &posted.form.billing_address).await?;
+    use_cases::issue_document(&page_context.context(), key, id, &posted.form.billing_address).await?;
     let back = match safe_redirect_path(&posted.form.back) {
         "/" => format!("/bookings/{id}"),
         path => path.to_owned(),
@@ -113,8 +117,8 @@ pub(crate) async fn request_document(
 
 /// Returns the PDF of an existing document.
 pub(crate) async fn download_document(
-    visit: PageContext,
+    page_context: PageContext,
     Path((id, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    document_pdf_response(&visit.app, &id, &number, &visit.credentials()).await
+    document_pdf_response(&page_context.app, &id, &number, &page_context.credentials()).await
 }

@@ -20,24 +20,32 @@ const ENGLISH_TEXTS: Texts = Texts::for_language(Language::English);
 
 /// Serves a booking's tickets as PDF.
 pub(crate) async fn download_tickets_pdf(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let (proved, _standing) = load_visible_order(&visit, id)?;
-    tickets_pdf_response(&visit.app, &proved.order, None, &visit.credentials(), &query, visit.texts()).await
+    let (proved, _standing) = load_visible_order(&page_context, id)?;
+    tickets_pdf_response(
+        &page_context.app,
+        &proved.order,
+        None,
+        &page_context.credentials(),
+        &query,
+        page_context.texts(),
+    )
+    .await
 }
 
 /// Serves the calendar entry of a booking.
 pub(crate) async fn download_calendar_entry(
-    visit: PageContext,
+    page_context: PageContext,
     front: StorefrontUrl,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let (proved, _standing) = load_visible_order(&visit, id)?;
+    let (proved, _standing) = load_visible_order(&page_context, id)?;
     let named = (id.to_string(), format!("{}/bookings/{id}", front.0));
     let valid = proved.order.valid_tickets();
-    calendar_response(&visit.app, &proved.order, valid, named, &front)
+    calendar_response(&page_context.app, &proved.order, valid, named, &front)
 }
 
 /// Serves a calendar entry for an order's performance that lists the seats of the `valid` tickets. `id` and

@@ -23,51 +23,56 @@ struct ErasurePage {
 
 /// Shows the consequences of erasing the buyer's data.
 pub(crate) async fn review_booking_erasure(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     render(
-        &visit,
+        &page_context,
         format!("/bookings/{id}"),
         false,
-        use_cases::preview_booking_erasure(&visit.context(), id)?,
+        use_cases::preview_booking_erasure(&page_context.context(), id)?,
     )
 }
 
 /// Erases the buyer's data.
 pub(crate) async fn erase_booking(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let report = use_cases::erase_booking(&visit.context(), id).await?;
-    render(&visit, format!("/bookings/{id}"), true, report.retained)
+    let report = use_cases::erase_booking(&page_context.context(), id).await?;
+    render(&page_context, format!("/bookings/{id}"), true, report.retained)
 }
 
 /// Shows the consequences of erasing the data of a ticket's holder or recipient.
 pub(crate) async fn review_ticket_erasure(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    use_cases::authorize_ticket_erasure(&visit.app, id, &visit.credentials())?;
-    render(&visit, format!("/tickets/{id}"), false, RetainedData::default())
+    use_cases::authorize_ticket_erasure(&page_context.app, id, &page_context.credentials())?;
+    render(&page_context, format!("/tickets/{id}"), false, RetainedData::default())
 }
 
 /// Erases the data of a ticket's holder or recipient.
 pub(crate) async fn erase_ticket(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::erase_ticket(&visit.context(), id).await?;
-    render(&visit, format!("/tickets/{id}"), true, RetainedData::default())
+    use_cases::erase_ticket(&page_context.context(), id).await?;
+    render(&page_context, format!("/tickets/{id}"), true, RetainedData::default())
 }
 
 fn render(
-    visit: &PageContext,
+    page_context: &PageContext,
     back: String,
     is_confirmed: bool,
     retained: RetainedData,
 ) -> Result<Response, Problem> {
-    visit.render(&ErasurePage { frame: visit.layout(NavItem::Bookings), back, is_confirmed, retained })
+    page_context.render(&ErasurePage {
+        frame: page_context.layout(NavItem::Bookings),
+        back,
+        is_confirmed,
+        retained,
+    })
 }

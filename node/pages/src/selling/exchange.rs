@@ -31,7 +31,7 @@ pub(crate) type FormPairs = Vec<(String, String)>;
 
 /// An exchange of an order's tickets by an authorized visitor.
 pub(crate) struct ExchangeFlow<'v> {
-    pub(crate) visit: &'v PageContext,
+    pub(crate) page_context: &'v PageContext,
     pub(crate) order: &'v Order,
     pub(crate) frame: PageLayout,
     /// Path of the order's page.
@@ -84,39 +84,39 @@ struct ChoiceView {
 
 /// Shows the buyer's exchange form, or the seat page.
 pub(crate) async fn show_exchange(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (order, _role) = use_cases::authorize_order(&visit.context(), id, ActingAs::Buyer, &[])?;
-    ExchangeFlow::for_buyer(&visit, &order).show(&ExchangeChoices::parse(&uri, &[]), None)
+    let (order, _role) = use_cases::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
+    ExchangeFlow::for_buyer(&page_context, &order).show(&ExchangeChoices::parse(&uri, &[]), None)
 }
 
 /// Holds the buyer's new seats and redirects to the checkout.
 pub(crate) async fn start_exchange(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     headers: HeaderMap,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let (order, _role) = use_cases::authorize_order(&visit.context(), id, ActingAs::Buyer, &[])?;
-    let flow = ExchangeFlow::for_buyer(&visit, &order);
+    let (order, _role) = use_cases::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
+    let flow = ExchangeFlow::for_buyer(&page_context, &order);
     Box::pin(flow.submit(&uri, &headers, &posted)).await
 }
 
 /// Returns the indices of the tickets that `party` can exchange now.
 pub(crate) fn exchangeable_tickets(
-    visit: &PageContext,
+    page_context: &PageContext,
     order: &Order,
     party: Party,
 ) -> Result<Vec<usize>, Problem> {
-    let selling = &visit.app.selling;
+    let selling = &page_context.app.selling;
     let performance = selling.performance(order.performance).filter(|_found| selling.has_order_lines());
     let Some(performance) = performance else { return Ok(Vec::new()) };
     let door = selling.door_status(order)?;
     if party == Party::Buyer {
-        return Ok(order.exchangeable_by_buyer(performance.rules(), &door.used, visit.app.now_ms()));
+        return Ok(order.exchangeable_by_buyer(performance.rules(), &door.used, page_context.app.now_ms()));
     }
     let is_allowed =
         |index: &usize| order.permits(Action::Exchange, party, *index, door.is_used(*index)).is_ok();
@@ -150,9 +150,9 @@ impl ExchangeChoices {
 }
 
 impl<'v> ExchangeFlow<'v> {
-    fn for_buyer(visit: &'v PageContext, order: &'v Order) -> Self {
-        let (frame, back) = (visit.layout(NavItem::Bookings), format!("/bookings/{}", order.id));
-        Self { visit, order, frame, back, by: None }
+    fn for_buyer(page_context: &'v PageContext, order: &'v Order) -> Self {
+        let (frame, back) = (page_context.layout(NavItem::Bookings), format!("/bookings/{}", order.id));
+        Self { page_context, order, frame, back, by: None }
     }
 
     /// Shows the step that follows from `choices`, with the reason why a submission was rejected.
@@ -167,12 +167,12 @@ impl<'v> ExchangeFlow<'v> {
             let back = self.url(choices, target.id);
             let seats =
                 ExchangeSeats { action: format!("{back}&map=yes"), back, count: choices.tickets.len() };
-            return show_exchange_seats(self.visit, target.id, self.frame.clone(), seats, problem);
+            return show_exchange_seats(self.page_context, target.id, self.frame.clone(), seats, problem);
         }
         let page = self.build_page(choices, problem)?;
         match problem {
-            Some(problem) => self.visit.render_with_status(problem.status(), &page),
-            None => self.visit.render(&page),
+            Some(problem) => self.page_context.render_with_status(problem.status(), &page),
+            None => self.page_context.render(&page),
         }
     }
 
@@ -193,7 +193,7 @@ impl<'v> ExchangeFlow<'v> {
         }
         match self.hold_seats(&choices, &target, headers, posted).await {
             Ok(hold) if self.by.is_some() => Ok(redirect_to(&format!("{}/exchange?hold={hold}", self.back))),
-            Ok(hold) => Ok(open_checkout(self.visit, hold, posted.derive_token())),
+            Ok(hold) => Ok(open_checkout(self.page_context, hold, posted.derive_token())),
             Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
                 Ok(redirect_to_queue(target.id, &problem, ""))
             }
@@ -213,18 +213,18 @@ impl<'v> ExchangeFlow<'v> {
     }
 
     fn current_performance(&self) -> Result<PerformanceDetails, Problem> {
-        let selling = &self.visit.app.selling;
+        let selling = &self.page_context.app.selling;
         selling.performance_details(self.order.performance).ok_or_else(|| Problem::not_found("order"))
     }
 
     /// Returns the event's performances at the same venue that the visitor can exchange for, earliest first.
     fn targets(&self, current: &Performance) -> Vec<Arc<Performance>> {
-        let now_ms = self.visit.app.now_ms();
+        let now_ms = self.page_context.app.now_ms();
         let is_open = |other: &Performance| match self.by {
             Some(_staff) => now_ms < other.schedule.ticket_expiry_ms(),
             None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
         };
-        let catalog = self.visit.app.replica.catalog_cache().read();
+        let catalog = self.page_context.app.replica.catalog_cache().read();
         let mut targets: Vec<Arc<Performance>> = catalog
             .performances_of(current.event)
             .filter(|other| other.venue == current.venue && other.sale.currency == self.order.currency)
@@ -240,7 +240,7 @@ impl<'v> ExchangeFlow<'v> {
         if choices.tickets.is_empty() {
             return Err(Problem::new(kinds::EMPTY_SELECTION));
         }
-        let allowed = exchangeable_tickets(self.visit, self.order, self.party())?;
+        let allowed = exchangeable_tickets(self.page_context, self.order, self.party())?;
         if !choices.tickets.iter().all(|index| allowed.contains(index)) {
             return Err(Problem::new(kinds::EXCHANGE_OUTDATED));
         }
@@ -254,8 +254,9 @@ impl<'v> ExchangeFlow<'v> {
         choices: &ExchangeChoices,
         problem: Option<&Problem>,
     ) -> Result<ExchangePage, Problem> {
-        let (selling, texts, now_ms) = (&self.visit.app.selling, self.visit.texts(), self.visit.app.now_ms());
-        let allowed = exchangeable_tickets(self.visit, self.order, self.party())?;
+        let (selling, texts, now_ms) =
+            (&self.page_context.app.selling, self.page_context.texts(), self.page_context.app.now_ms());
+        let allowed = exchangeable_tickets(self.page_context, self.order, self.party())?;
         let current = self.current_performance()?;
         let hall = selling.seat_map(&current.performance)?;
         let tickets = allowed.into_iter().map(|index| {
@@ -311,12 +312,13 @@ impl<'v> ExchangeFlow<'v> {
         // The indices were validated, and an order has at most 200 tickets.
         input.tickets = Some(choices.tickets.iter().map(|index| id.ticket(*index as u8)).collect());
         (input.performance, input.waives_difference) = (Some(target.id), choices.waives_difference);
-        let pass = queue::pass_from(&self.visit.app, headers, target.id);
+        let pass = queue::pass_from(&self.page_context.app, headers, target.id);
         let select = |_target| Ok((self.selection(choices, target, &posted.form)?, pass));
         let (key, secret) = (posted.content_idempotency_key(), posted.derive_token());
         let acting = if self.by.is_some() { ActingAs::Seller } else { ActingAs::Buyer };
         let (_target, held) =
-            use_cases::start_exchange(&self.visit.context(), key, secret, id, acting, input, &select).await?;
+            use_cases::start_exchange(&self.page_context.context(), key, secret, id, acting, input, &select)
+                .await?;
         Ok(held.hold)
     }
 
@@ -328,7 +330,7 @@ impl<'v> ExchangeFlow<'v> {
         fields: &[(String, String)],
     ) -> Result<Selection, Problem> {
         if let Some(json) = find_field(fields, "selection") {
-            return exchanges::parse_selection(&self.visit.app, target.id, json);
+            return exchanges::parse_selection(&self.page_context.app, target.id, json);
         }
         let Some(place) = find_field(fields, "where") else { return self.similar_seats(choices, target) };
         let text = |name: &str| find_field(fields, name).unwrap_or_default().to_owned();
@@ -345,7 +347,7 @@ impl<'v> ExchangeFlow<'v> {
     /// Asks for the best seats that keep the tickets' types, price category or area, and wheelchair space, as far as
     /// the new performance has them.
     fn similar_seats(&self, choices: &ExchangeChoices, target: &Performance) -> Result<Selection, Problem> {
-        let (selling, current) = (&self.visit.app.selling, self.current_performance()?.performance);
+        let (selling, current) = (&self.page_context.app.selling, self.current_performance()?.performance);
         let (old_hall, new_hall) = (selling.seat_map(&current)?, selling.seat_map(target)?);
         let old: Vec<&PricedSeat> =
             choices.tickets.iter().map(|index| &self.order.tickets[*index].place).collect();

@@ -51,16 +51,25 @@ pub(crate) struct ExchangeLink {
 
 impl ExchangeReview {
     /// Returns `None` if the hold is not for an exchange. Staff read about the buyer in the third person.
-    pub(crate) fn new(visit: &PageContext, hold: &Hold, is_staff: bool) -> Result<Option<Self>, Problem> {
+    pub(crate) fn new(
+        page_context: &PageContext,
+        hold: &Hold,
+        is_staff: bool,
+    ) -> Result<Option<Self>, Problem> {
         let Some(replacement) = hold.exchange.as_deref() else { return Ok(None) };
-        let found = visit.app.selling.order_with_receipt(replacement.order)?;
+        let found = page_context.app.selling.order_with_receipt(replacement.order)?;
         let old = found.ok_or_else(|| Problem::not_found("order"))?.order;
         let replaced = replacement.indices().into_iter().filter_map(|index| old.tickets.get(index));
         let sides = [
-            TicketGroup::new(visit, "exchange-old", old.performance, replaced.map(|ticket| &ticket.place))?,
-            TicketGroup::new(visit, "exchange-new", hold.performance, hold.places.iter())?,
+            TicketGroup::new(
+                page_context,
+                "exchange-old",
+                old.performance,
+                replaced.map(|ticket| &ticket.place),
+            )?,
+            TicketGroup::new(page_context, "exchange-new", hold.performance, hold.places.iter())?,
         ];
-        let texts = visit.texts();
+        let texts = page_context.texts();
         let money = |amount: i64| texts.money(amount, old.currency);
         let row = |key: &str, amount: String| SummaryRow { label: texts.t(key).into_owned(), amount };
         let value = replacement.credit + replacement.refund + replacement.fee;
@@ -84,12 +93,12 @@ impl ExchangeReview {
 
 impl TicketGroup {
     fn new<'s>(
-        visit: &PageContext,
+        page_context: &PageContext,
         heading: &str,
         performance: PerformanceId,
         seats: impl Iterator<Item = &'s PricedSeat>,
     ) -> Result<Self, Problem> {
-        let (selling, texts) = (&visit.app.selling, visit.texts());
+        let (selling, texts) = (&page_context.app.selling, page_context.texts());
         let details = selling.performance_details_or_draft(performance);
         let details = details.ok_or_else(|| Problem::not_found("performance"))?;
         let hall = selling.seat_map(&details.performance)?;
@@ -98,7 +107,7 @@ impl TicketGroup {
             when: texts.format_time(
                 details.performance.schedule.starts_at_ms,
                 &details.zone,
-                visit.app.now_ms(),
+                page_context.app.now_ms(),
             ),
             tickets: seats
                 .map(|seat| format_line_item(texts, &hall, &details.performance.sale, seat))
@@ -111,11 +120,11 @@ impl ExchangeLink {
     /// Lists the booking that `order` replaces and those that replace its tickets. `href` receives a booking and
     /// whether it is the newer one.
     pub(crate) fn list(
-        visit: &PageContext,
+        page_context: &PageContext,
         order: &Order,
         href: impl Fn(OrderId, bool) -> Option<String>,
     ) -> Vec<Self> {
-        let texts = visit.texts();
+        let texts = page_context.texts();
         let older = order.completed_replacement().map(|replaced| (replaced.order, replaced.credit, false));
         let newer = order.successors().iter().map(|later| (later.order, later.credit, true));
         let link = |(id, credit, is_newer): (OrderId, i64, bool)| {
@@ -139,9 +148,9 @@ impl ExchangeLink {
     }
 
     /// Lists the links of the booking page. A guest gets the token of a newer booking that is still theirs.
-    pub(super) fn for_booking(visit: &PageContext, order: &Order) -> Vec<Self> {
-        let (selling, credentials) = (&visit.app.selling, visit.credentials());
-        Self::list(visit, order, |id, is_newer| {
+    pub(super) fn for_booking(page_context: &PageContext, order: &Order) -> Vec<Self> {
+        let (selling, credentials) = (&page_context.app.selling, page_context.credentials());
+        Self::list(page_context, order, |id, is_newer| {
             let other = selling.order_with_receipt(id).ok()??.order;
             if selling.order_role(&other, &credentials).is_some() {
                 return Some(format!("/bookings/{id}"));
@@ -160,30 +169,30 @@ impl ExchangeLink {
 
 /// Confirms an exchange to the visitor who paid through its payment link, which does not open the new booking. Returns
 /// `None` for anyone else.
-pub(super) fn show_completion(visit: &PageContext, id: OrderId) -> Result<Option<Response>, Problem> {
-    let Some(token) = visit.credentials().token else { return Ok(None) };
-    let found = visit.app.selling.order_with_receipt(id)?;
+pub(super) fn show_completion(page_context: &PageContext, id: OrderId) -> Result<Option<Response>, Problem> {
+    let Some(token) = page_context.credentials().token else { return Ok(None) };
+    let found = page_context.app.selling.order_with_receipt(id)?;
     let Some(found) = found.filter(|found| found.order.retired_secret() == Some(token)) else {
         return Ok(None);
     };
     let sign_in = found.order.buyer.account.map(|_account| format!("/sign-in?then=/bookings/{id}"));
-    visit.render(&CompletionPage { frame: visit.layout(NavItem::Bookings), sign_in }).map(Some)
+    page_context.render(&CompletionPage { frame: page_context.layout(NavItem::Bookings), sign_in }).map(Some)
 }
 
 /// Returns whether the visitor may use a hold at the checkout.
-pub(super) fn may_check_out(visit: &PageContext, hold: &Hold) -> bool {
+pub(super) fn may_check_out(page_context: &PageContext, hold: &Hold) -> bool {
     if hold.exchange.is_none() {
-        return visit.owns_hold(hold.holder);
+        return page_context.owns_hold(hold.holder);
     }
     // A guest's exchange is held under the id of the old order, which is no secret.
-    visit.credentials().token == Some(hold.secret)
-        || (matches!(hold.holder, Holder::Account(_)) && visit.owns_hold(hold.holder))
+    page_context.credentials().token == Some(hold.secret)
+        || (matches!(hold.holder, Holder::Account(_)) && page_context.owns_hold(hold.holder))
 }
 
 /// Redirects to the checkout of an exchange, with a cookie that grants access to it.
-pub(super) fn open_checkout(visit: &PageContext, hold: HoldId, secret: Secret) -> Response {
+pub(super) fn open_checkout(page_context: &PageContext, hold: HoldId, secret: Secret) -> Response {
     let mut response = redirect_to(&format!("/checkout/{hold}"));
-    let cookie = visit.exchange_cookie(hold, secret);
+    let cookie = page_context.exchange_cookie(hold, secret);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     response
 }

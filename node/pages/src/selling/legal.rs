@@ -81,34 +81,35 @@ struct OrganizationPage {
 }
 
 pub(crate) async fn show_organization(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrganizationId>,
 ) -> Result<Response, Problem> {
-    let brand = visit.app.selling.brand(id).ok_or_else(|| Problem::new(marquee_http::kinds::NOT_FOUND))?;
+    let brand =
+        page_context.app.selling.brand(id).ok_or_else(|| Problem::new(marquee_http::kinds::NOT_FOUND))?;
     let profile = brand.profile();
     let mut details = vec![profile.street_address.clone(), profile.contact_phone.clone()];
     if !profile.tax_number.is_empty() {
-        details.insert(1, visit.texts().with("brand-tax-number", "number", &profile.tax_number));
+        details.insert(1, page_context.texts().with("brand-tax-number", "number", &profile.tax_number));
     }
     details.retain(|line| !line.is_empty());
-    visit.render(&OrganizationPage { frame: visit.layout(NavItem::Elsewhere), brand, details })
+    page_context.render(&OrganizationPage { frame: page_context.layout(NavItem::Elsewhere), brand, details })
 }
 
-pub(crate) async fn show_terms(visit: PageContext) -> Result<Response, Problem> {
-    show_legal_page(visit, LegalDocument::Terms).await
+pub(crate) async fn show_terms(page_context: PageContext) -> Result<Response, Problem> {
+    show_legal_page(page_context, LegalDocument::Terms).await
 }
 
-pub(crate) async fn show_privacy_policy(visit: PageContext) -> Result<Response, Problem> {
-    show_legal_page(visit, LegalDocument::Privacy).await
+pub(crate) async fn show_privacy_policy(page_context: PageContext) -> Result<Response, Problem> {
+    show_legal_page(page_context, LegalDocument::Privacy).await
 }
 
-pub(crate) async fn show_imprint(visit: PageContext) -> Result<Response, Problem> {
-    show_legal_page(visit, LegalDocument::Imprint).await
+pub(crate) async fn show_imprint(page_context: PageContext) -> Result<Response, Problem> {
+    show_legal_page(page_context, LegalDocument::Imprint).await
 }
 
-async fn show_legal_page(visit: PageContext, subject: LegalDocument) -> Result<Response, Problem> {
-    let texts = visit.texts();
-    let seller = &visit.app.settings.cluster.seller;
+async fn show_legal_page(page_context: PageContext, subject: LegalDocument) -> Result<Response, Problem> {
+    let texts = page_context.texts();
+    let seller = &page_context.app.settings.cluster.seller;
     let written = match &seller.pages {
         Some(folder) => match read_markdown_file(folder, &subject.file_name(Some(texts.language()))).await {
             Some(text) => Some(text),
@@ -116,8 +117,8 @@ async fn show_legal_page(visit: PageContext, subject: LegalDocument) -> Result<R
         },
         None => None,
     };
-    visit.render(&LegalPage {
-        frame: visit.layout(NavItem::Elsewhere),
+    page_context.render(&LegalPage {
+        frame: page_context.layout(NavItem::Elsewhere),
         title: texts.t(subject.file_stem()).into_owned(),
         written: written.as_deref().map(render_markdown),
         name: seller.name.clone(),

@@ -42,28 +42,30 @@ pub(super) fn build_payment_notice(
         Some(replacement) => step(format!("/bookings/{}", replacement.order), "exchange-open-old"),
         None => step(format!("/performances/{}", order.performance), "choose-seats-again"),
     };
-    let say = |kind, title, words: &str, link| {
+    let new_notice = |kind, title, words: &str, link| {
         Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
     };
     match (&order.status, &order.payment) {
         _ if order.awaits_transfer() => None,
         _ if order.has_missed_transfer() => {
-            say("warn", "bank-transfer-ended", "bank-transfer-ended-words", Some(again))
+            new_notice("warn", "bank-transfer-ended", "bank-transfer-ended-words", Some(again))
         }
         (OrderStatus::Unfulfilled, _) if order.is_paid_by_transfer() => {
-            say("bad", "paid-too-late", "bank-transfer-too-late", Some(again))
+            new_notice("bad", "paid-too-late", "bank-transfer-too-late", Some(again))
         }
         (OrderStatus::AwaitingPayment, PaymentStatus::ActionRequired { .. }) if is_back => {
-            say("warn", "payment-under-way", "payment-under-way-words", None)
+            new_notice("warn", "payment-under-way", "payment-under-way-words", None)
         }
         (OrderStatus::AwaitingPayment, PaymentStatus::ActionRequired { url }) => {
             let link = step(url.clone(), "go-to-your-bank");
-            say("warn", "bank-asks", "bank-asks-words", Some(link))
+            new_notice("warn", "bank-asks", "bank-asks-words", Some(link))
         }
         (OrderStatus::AwaitingPayment, _) => {
-            say("warn", "payment-under-way", "payment-under-way-words", None)
+            new_notice("warn", "payment-under-way", "payment-under-way-words", None)
         }
-        (OrderStatus::Lapsed, _) => say("warn", "payment-takes-long", "payment-takes-long-words", None),
+        (OrderStatus::Lapsed, _) => {
+            new_notice("warn", "payment-takes-long", "payment-takes-long-words", None)
+        }
         (OrderStatus::Declined, payment) => {
             let words = if let PaymentStatus::Declined { message, .. } = payment { message } else { "" };
             let link = if hold_is_open {
@@ -79,14 +81,18 @@ pub(super) fn build_payment_notice(
             })
         }
         (OrderStatus::Unfulfilled, _) if order.replacement().is_some() => {
-            say("bad", "exchange-failed", "exchange-failed-words", Some(again))
+            new_notice("bad", "exchange-failed", "exchange-failed-words", Some(again))
         }
-        (OrderStatus::Unfulfilled, _) => say("bad", "paid-too-late", "paid-too-late-words", Some(again)),
+        (OrderStatus::Unfulfilled, _) => {
+            new_notice("bad", "paid-too-late", "paid-too-late-words", Some(again))
+        }
         (OrderStatus::Booked | OrderStatus::Cancelled, _) => match order.dispute_state() {
             DisputeState::Undisputed => None,
             DisputeState::Open if order.status == OrderStatus::Cancelled => None,
-            DisputeState::Open => say("bad", "payment-disputed", "payment-disputed-words", None),
-            DisputeState::Lost => say("bad", "payment-charged-back", "payment-charged-back-words", None),
+            DisputeState::Open => new_notice("bad", "payment-disputed", "payment-disputed-words", None),
+            DisputeState::Lost => {
+                new_notice("bad", "payment-charged-back", "payment-charged-back-words", None)
+            }
         },
     }
 }

@@ -55,21 +55,26 @@ impl RememberedBookings {
 }
 
 /// Builds the cookie that adds an order to the list, if the visitor has its token and it is not listed yet.
-pub(crate) fn remember(visit: &PageContext, order: &Order) -> Option<HeaderValue> {
-    if visit.credentials().token != Some(order.secret) || visit.remembered.grants_access(order) {
+pub(crate) fn remember(page_context: &PageContext, order: &Order) -> Option<HeaderValue> {
+    if page_context.credentials().token != Some(order.secret) || page_context.remembered.grants_access(order)
+    {
         return None;
     }
-    let value = visit.remembered.encode_with(order.id, order.secret);
-    bookings_cookie::set_cookie_header(&visit.app, &value)
+    let value = page_context.remembered.encode_with(order.id, order.secret);
+    bookings_cookie::set_cookie_header(&page_context.app, &value)
 }
 
 /// Removes the listed bookings and their tokens from this browser.
 pub(crate) async fn forget_bookings(
-    visit: PageContext,
+    page_context: PageContext,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let list = cookies::set_path_cookie_header(&visit.app, BOOKINGS_COOKIE, "", BOOKINGS_PATH, 0);
-    let tokens = visit.remembered.order_ids().into_iter().filter_map(|id| visit.expired_order_cookie(id));
+    let list = cookies::set_path_cookie_header(&page_context.app, BOOKINGS_COOKIE, "", BOOKINGS_PATH, 0);
+    let tokens = page_context
+        .remembered
+        .order_ids()
+        .into_iter()
+        .filter_map(|id| page_context.expired_order_cookie(id));
     let mut response = redirect_to("/bookings");
     for cookie in tokens.chain(list) {
         response.headers_mut().append(header::SET_COOKIE, cookie);

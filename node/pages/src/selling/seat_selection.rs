@@ -116,21 +116,27 @@ pub(crate) struct CodeQuery {
 
 /// Shows the seat map.
 pub(crate) async fn show_seat_map(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(WaitlistFlagQuery { returns }): Query<WaitlistFlagQuery>,
     Query(CodeQuery { code }): Query<CodeQuery>,
     ClientIp(address): ClientIp,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let needs_pass = queue::has_scheduled_pass(&visit.app, &headers, id) == Some(false);
-    let page = build_page(&visit, id, None, needs_pass, &LinkedCode::look_up(&visit, address, id, &code))?;
+    let needs_pass = queue::has_scheduled_pass(&page_context.app, &headers, id) == Some(false);
+    let page = build_page(
+        &page_context,
+        id,
+        None,
+        needs_pass,
+        &LinkedCode::look_up(&page_context, address, id, &code),
+    )?;
     let is_counted = page.closed.is_none() && returns.is_none();
     let returns = page.returns.map(|_no| returns.is_some());
-    let mut response = visit.render(&PerformancePage { returns, ..page })?;
+    let mut response = page_context.render(&PerformancePage { returns, ..page })?;
     if is_counted {
         // The page cache renders without a user agent, which counts nothing, and records its own hits.
-        SeatMapView(id).record(&visit.app, &headers);
+        SeatMapView(id).record(&page_context.app, &headers);
         response.extensions_mut().insert(SeatMapView(id));
     }
     Ok(response)
@@ -144,32 +150,32 @@ pub(crate) struct JoinWaitlistForm {
 
 /// Adds the visitor to the waitlist.
 pub(crate) async fn join_waitlist(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<JoinWaitlistForm>,
 ) -> Result<Response, Problem> {
-    match use_cases::request_notification(&visit.context(), id, posted.form.email.as_deref()).await {
+    match use_cases::request_notification(&page_context.context(), id, posted.form.email.as_deref()).await {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_rejected_form(&visit, id, &problem),
+        Err(problem) => show_rejected_form(&page_context, id, &problem),
     }
 }
 
 /// Shows the seat map with the reason why a waitlist form was rejected.
 pub(super) fn show_rejected_form(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     problem: &Problem,
 ) -> Result<Response, Problem> {
-    visit.render_with_status(
+    page_context.render_with_status(
         problem.status(),
-        &build_page(visit, id, Some(problem), false, &LinkedCode::default())?,
+        &build_page(page_context, id, Some(problem), false, &LinkedCode::default())?,
     )
 }
 
 /// Shows the seat map as a step of an exchange. The caller has checked that the visitor may choose this performance.
 pub(super) fn show_exchange_seats(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     frame: PageLayout,
     seats: ExchangeSeats,
@@ -183,23 +189,23 @@ pub(super) fn show_exchange_seats(
         order_fees: None,
         limit: seats.count as u32,
         exchange: Some(seats),
-        ..build_page(visit, id, problem, false, &LinkedCode::default())?
+        ..build_page(page_context, id, problem, false, &LinkedCode::default())?
     };
     match problem {
-        Some(problem) => visit.render_with_status(problem.status(), &page),
-        None => visit.render(&page),
+        Some(problem) => page_context.render_with_status(problem.status(), &page),
+        None => page_context.render(&page),
     }
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     problem: Option<&Problem>,
     needs_pass: bool,
     code: &LinkedCode,
 ) -> Result<PerformancePage, Problem> {
-    let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
-    let selling = &visit.app.selling;
+    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
+    let selling = &page_context.app.selling;
     let details = selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = selling.seat_map(&details.performance)?;
     let Performance { schedule, sale, .. } = &*details.performance;
@@ -217,28 +223,28 @@ fn build_page(
     let is_soon = !is_suspended
         && details.performance.status == PerformanceStatus::Scheduled
         && now_ms < on_sale_from_ms;
-    let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
+    let is_box_office_only = closed.is_none() && page_context.app.is_box_office_only(id.partition());
     let is_sold_out =
         closed.is_none() && !code.has_held_back_seats() && !selling.sold_out_performances([id])?.is_empty();
     // Held seats that are not paid for go to the visitors in the room, so it stays open without free seats.
-    let rooms = &visit.app.replica.context().spread.rooms;
+    let rooms = &page_context.app.replica.context().spread.rooms;
     let has_held_seats = rooms.cached(id).is_some_and(|room| room.sale.held_seats > 0);
     let is_selling = closed.is_none() && !is_box_office_only && (!is_sold_out || has_held_seats);
     // The waiting room opens with the public sale, so a presale needs no pass.
     let is_presale = (on_sale_from_ms..schedule.on_sale_from_ms).contains(&now_ms);
     let has_waiting_room = needs_pass && !is_presale && (is_soon || is_selling);
     let is_awaited = is_soon || is_box_office_only || (is_sold_out && !has_waiting_room);
-    let party_max = party_form_limit(&visit.app, id, is_sold_out, problem, limit)
+    let party_max = party_form_limit(&page_context.app, id, is_sold_out, problem, limit)
         .filter(|_max| closed.is_none() && !is_box_office_only && !has_waiting_room);
-    let returns =
-        (is_awaited && party_max.is_none() && visit.app.settings.cluster.mail.is_enabled()).then_some(false);
+    let returns = (is_awaited && party_max.is_none() && page_context.app.settings.cluster.mail.is_enabled())
+        .then_some(false);
     let closed = closed.or_else(|| {
         has_waiting_room.then(|| SalesClosedNotice {
             title: texts.t("problem-waiting-room"),
             words: texts.t("problem-waiting-room-words").into_owned(),
         })
     });
-    let mut frame = visit.layout(NavItem::Events);
+    let mut frame = page_context.layout(NavItem::Events);
     // While the box office is selling offline, hide the stale-data banner: it would wrongly promise that
     // online booking resumes shortly.
     frame.stale.take_if(|_age| is_box_office_only);
@@ -253,7 +259,7 @@ fn build_page(
         geometry_version,
         exchange: None,
         problem: problem.map(ProblemView::new),
-        link: code.view(visit, &details.performance, &hall, &table, is_soon),
+        link: code.view(page_context, &details.performance, &hall, &table, is_soon),
         closed,
         has_waiting_room,
         returns,
@@ -392,22 +398,22 @@ pub(crate) struct BestAvailableForm {
 
 /// Holds the best available seats and redirects to the checkout.
 pub(crate) async fn hold_best_available(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     ClientIp(address): ClientIp,
     headers: HeaderMap,
     posted: PostedForm<BestAvailableForm>,
 ) -> Result<Response, Problem> {
-    match place_hold(&visit, id, &headers, &posted).await {
+    match place_hold(&page_context, id, &headers, &posted).await {
         Ok(hold) => Ok(redirect_to(&format!("/checkout/{hold}"))),
         Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
             Ok(redirect_to_queue(id, &problem, &posted.form.code))
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let code = LinkedCode::look_up(&visit, address, id, &posted.form.code);
-            let page = build_page(&visit, id, Some(&problem), false, &code)?;
-            let mut response = visit.render_with_status(problem.status(), &page)?;
+            let code = LinkedCode::look_up(&page_context, address, id, &posted.form.code);
+            let page = build_page(&page_context, id, Some(&problem), false, &code)?;
+            let mut response = page_context.render_with_status(problem.status(), &page)?;
             if let Some(wait) = problem.into_response().headers_mut().remove(header::RETRY_AFTER) {
                 response.headers_mut().insert(header::RETRY_AFTER, wait);
             }
@@ -417,14 +423,14 @@ pub(crate) async fn hold_best_available(
 }
 
 async fn place_hold(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     headers: &HeaderMap,
     posted: &PostedForm<BestAvailableForm>,
 ) -> Result<HoldId, Problem> {
     /// Each ended hold costs a log entry. Beyond this number, the form places its hold without a key.
     const ENDED_HOLDS_MAX: u32 = 8;
-    let selling = &visit.app.selling;
+    let selling = &page_context.app.selling;
     let performance = selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
     let form = &posted.form;
     if u32::from(form.quantity) > selling.max_seats_per_hold() {
@@ -435,8 +441,8 @@ async fn place_hold(
     let promo_code = normalize_code(&form.code).filter(|_code| selling.has_order_lines()).unwrap_or_default();
     let options = HoldOptions { promo_code, ..HoldOptions::default() }.boxed();
     let request =
-        HoldRequest { performance: id, holder: visit.hold_owner(secret), selection, secret, options };
-    let (context, pass) = (visit.context(), queue::pass_from(&visit.app, headers, id));
+        HoldRequest { performance: id, holder: page_context.hold_owner(secret), selection, secret, options };
+    let (context, pass) = (page_context.context(), queue::pass_from(&page_context.app, headers, id));
     let (mut key, mut ended_holds) = (posted.content_idempotency_key(), 0);
     loop {
         let hold = use_cases::place_hold(&context, key, request.clone(), pass).await?.hold;

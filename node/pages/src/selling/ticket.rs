@@ -114,8 +114,8 @@ struct LoadedTicket {
 
 impl LoadedTicket {
     /// Returns `None` if the ticket does not exist.
-    fn load(visit: &PageContext, id: TicketId) -> Result<Option<Self>, Problem> {
-        let selling = &visit.app.selling;
+    fn load(page_context: &PageContext, id: TicketId) -> Result<Option<Self>, Problem> {
+        let selling = &page_context.app.selling;
         let Some(index) = id.index() else { return Ok(None) };
         let Some(stored) = selling.order_with_receipt(id.order())? else { return Ok(None) };
         let order = stored.order;
@@ -129,23 +129,27 @@ impl LoadedTicket {
         }))
     }
 
-    fn caller_access(&self, visit: &PageContext, credentials: &CallerCredentials) -> Option<TicketRole> {
-        visit.app.selling.ticket_role(&self.order, self.index, credentials)
+    fn caller_access(
+        &self,
+        page_context: &PageContext,
+        credentials: &CallerCredentials,
+    ) -> Option<TicketRole> {
+        page_context.app.selling.ticket_role(&self.order, self.index, credentials)
     }
 
     fn ticket(&self) -> &Ticket {
         &self.order.tickets[usize::from(self.index)]
     }
 
-    fn details(&self, visit: &PageContext, hall: &HallMap) -> TicketDetails {
+    fn details(&self, page_context: &PageContext, hall: &HallMap) -> TicketDetails {
         let (order, ticket, details) = (&self.order, self.ticket(), &self.details);
-        let texts = visit.texts();
+        let texts = page_context.texts();
         let (hall_name, venue) = (distinct_hall_name(details), format_venue(details));
         let giver = match (&ticket.offered, &ticket.gift) {
             (None, Some(gift)) => &gift.from,
             (Some(_), _) | (None, None) => order.holder(ticket),
         };
-        let when = |at_ms| texts.format_time(at_ms, &details.zone, visit.app.now_ms());
+        let when = |at_ms| texts.format_time(at_ms, &details.zone, page_context.app.now_ms());
         let moved_from_ms = details.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
         TicketDetails {
             title: title_with_formats(texts, details),
@@ -167,28 +171,27 @@ impl LoadedTicket {
 
 /// Shows the ticket to its holder, or the accept form to the recipient of a pending transfer.
 pub(crate) async fn show_ticket(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
 ) -> Result<Response, Problem> {
-    let loaded = LoadedTicket::load(&visit, id)?;
-    let credentials = visit.credentials();
-    let role = loaded.as_ref().and_then(|loaded| loaded.caller_access(&visit, &credentials));
+    let loaded = LoadedTicket::load(&page_context, id)?;
+    let credentials = page_context.credentials();
+    let role = loaded.as_ref().and_then(|loaded| loaded.caller_access(&page_context, &credentials));
     if !key.is_empty() {
-        return move_token_to_cookie(&visit, id, loaded.as_ref(), role, &key);
+        return move_token_to_cookie(&page_context, id, loaded.as_ref(), role, &key);
     }
     match (loaded, role) {
         (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().gift.is_some() => {
-            visit.render(&build_ticket_page(&visit, &loaded, None)?)
+            page_context.render(&build_ticket_page(&page_context, &loaded, None)?)
         }
-        (Some(loaded), Some(TicketRole::Invited)) => {
-            visit.render(&build_accept_page(&visit, &loaded, None, AcceptTransferForm::default()).await?)
-        }
+        (Some(loaded), Some(TicketRole::Invited)) => page_context
+            .render(&build_accept_page(&page_context, &loaded, None, AcceptTransferForm::default()).await?),
         // The buyer and the seller see the ticket on its booking page.
         (Some(_), Some(TicketRole::Holder | TicketRole::Of(_))) => {
             Ok(redirect_to(&format!("/bookings/{}", id.order())))
         }
-        (_, None) if credentials.ticket_token.is_some() => show_expired_link(&visit),
+        (_, None) if credentials.ticket_token.is_some() => show_expired_link(&page_context),
         // The ticket may belong to an account that is not signed in on this browser.
         (_, None) if credentials.account.is_none() => Err(Problem::new(kinds::UNAUTHENTICATED)),
         (_, None) => Err(Problem::not_found("ticket")),
@@ -199,7 +202,7 @@ pub(crate) async fn show_ticket(
 /// Moves the link's token to a cookie, so that it does not stay in the URL. An invalid or already used token
 /// is ignored, so that it does not overwrite a valid cookie.
 fn move_token_to_cookie(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: TicketId,
     loaded: Option<&LoadedTicket>,
     role: Option<TicketRole>,
@@ -207,46 +210,49 @@ fn move_token_to_cookie(
 ) -> Result<Response, Problem> {
     let ticket_token = guest_tokens::decode(key);
     let with_link = CallerCredentials { account: None, token: None, ticket_token };
-    let is_good = loaded.is_some_and(|loaded| loaded.caller_access(visit, &with_link).is_some());
+    let is_good = loaded.is_some_and(|loaded| loaded.caller_access(page_context, &with_link).is_some());
     match ticket_token.filter(|_token| is_good) {
         Some(secret) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));
-            let cookie = visit.ticket_cookie(id, secret);
+            let cookie = page_context.ticket_cookie(id, secret);
             response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
             Ok(response)
         }
         None if role.is_some() => Ok(redirect_to(&format!("/tickets/{id}"))),
-        None => show_expired_link(visit),
+        None => show_expired_link(page_context),
     }
 }
 
-fn show_expired_link(visit: &PageContext) -> Result<Response, Problem> {
-    visit.render_with_status(StatusCode::GONE, &ExpiredLinkPage { frame: visit.layout(NavItem::Bookings) })
+fn show_expired_link(page_context: &PageContext) -> Result<Response, Problem> {
+    page_context.render_with_status(
+        StatusCode::GONE,
+        &ExpiredLinkPage { frame: page_context.layout(NavItem::Bookings) },
+    )
 }
 
 fn build_ticket_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     loaded: &LoadedTicket,
     problem: Option<&Problem>,
 ) -> Result<TicketPage, Problem> {
     let LoadedTicket { order, index, details } = loaded;
-    let (selling, ticket) = (&visit.app.selling, loaded.ticket());
+    let (selling, ticket) = (&page_context.app.selling, loaded.ticket());
     let hall = selling.seat_map(&details.performance)?;
     let id = order.id.ticket(*index);
     let here = format!("/tickets/{id}");
     let guest = ticket.gift.as_ref().filter(|gift| gift.holder.account.is_none());
-    let code = selling.ticket_code(order, *index, &details.performance, &visit.credentials());
-    let (texts, door, position) = (visit.texts(), selling.door_status(order)?, usize::from(*index));
+    let code = selling.ticket_code(order, *index, &details.performance, &page_context.credentials());
+    let (texts, door, position) = (page_context.texts(), selling.door_status(order)?, usize::from(*index));
     let restriction = match (door.is_blocked(order, position), door.is_blocked_by_staff) {
         (true, true) => Some(texts.t("ticket-blocked-by-staff")),
         (true, false) => Some(texts.t("ticket-blocked-by-dispute")),
         (false, _) => door.is_used(position).then(|| texts.t("ticket-was-used")),
     };
     Ok(TicketPage {
-        brand: visit.app.selling.seller_presentation(&details.event).brand,
-        frame: visit.layout(NavItem::Bookings),
+        brand: page_context.app.selling.seller_presentation(&details.event).brand,
+        frame: page_context.layout(NavItem::Bookings),
         id: id.to_string(),
-        shown: loaded.details(visit, &hall),
+        shown: loaded.details(page_context, &hall),
         status: ticket_status_badge(texts, order, position, &door),
         restriction,
         problem: problem.map(ProblemView::new),
@@ -254,9 +260,9 @@ fn build_ticket_page(
             Some(_) => details.performance.schedule.ticket_expiry_ms(),
             None => 0,
         },
-        wallets: wallets::wallet_buttons(visit),
+        wallets: wallets::wallet_buttons(page_context),
         qr: code.map(|code| render_qr_svg(&code)),
-        passing: TransferControls::new(visit, order, (*index, ticket), &door, &here),
+        passing: TransferControls::new(page_context, order, (*index, ticket), &door, &here),
         guest_link: guest.map(|gift| bookings::ticket_link(id, &guest_tokens::encode(gift.secret))),
         here,
     })
@@ -280,15 +286,15 @@ pub(crate) fn ticket_status_badge(
 }
 
 async fn build_accept_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     loaded: &LoadedTicket,
     problem: Option<&Problem>,
     wrote: AcceptTransferForm,
 ) -> Result<AcceptTransferPage, Problem> {
-    let hall = visit.app.selling.seat_map(&loaded.details.performance)?;
-    let account = match visit.caller.caller().account_id() {
+    let hall = page_context.app.selling.seat_map(&loaded.details.performance)?;
+    let account = match page_context.caller.caller().account_id() {
         // This may query another node, because the account and the ticket can be stored on different ones.
-        Some(account) => Some(visit.app.selling.default_buyer(account, None).await?),
+        Some(account) => Some(page_context.app.selling.default_buyer(account, None).await?),
         None => None,
     };
     let to = loaded.ticket().offered.as_ref().map_or("", |to| &to.name);
@@ -296,9 +302,9 @@ async fn build_accept_page(
     let permitted = loaded.order.permits(Action::Transfer, Party::Holder, usize::from(loaded.index), false);
     let prohibited = permitted.err().map(Problem::from);
     Ok(AcceptTransferPage {
-        frame: visit.layout(NavItem::Bookings),
+        frame: page_context.layout(NavItem::Bookings),
         here: format!("/tickets/{}", loaded.order.id.ticket(loaded.index)),
-        shown: loaded.details(visit, &hall),
+        shown: loaded.details(page_context, &hall),
         problem: prohibited.as_ref().or(problem).map(ProblemView::new),
         can_accept: prohibited.is_none(),
         account: account.map(|known| RecipientAccount { name: known.name, email: known.email }),
@@ -319,56 +325,59 @@ pub(crate) struct AcceptTransferForm {
 
 /// Accepts a transfer and redirects to the ticket.
 pub(crate) async fn accept_transfer(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     posted: PostedForm<AcceptTransferForm>,
 ) -> Result<Response, Problem> {
-    let account = visit.caller.caller().account_id();
+    let account = page_context.caller.caller().account_id();
     let secret = posted.derive_token();
     let holder = Contact::from_page(&posted.form.email, &posted.form.name);
-    match use_cases::accept_transfer(&visit.context(), posted.idempotency_key(), secret, id, holder).await {
+    match use_cases::accept_transfer(&page_context.context(), posted.idempotency_key(), secret, id, holder)
+        .await
+    {
         Ok(()) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));
-            let cookie = visit.ticket_cookie(id, secret).filter(|_cookie| account.is_none());
+            let cookie = page_context.ticket_cookie(id, secret).filter(|_cookie| account.is_none());
             response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
             Ok(response)
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => match LoadedTicket::load(&visit, id)? {
+        Err(problem) => match LoadedTicket::load(&page_context, id)? {
             Some(loaded)
-                if loaded.caller_access(&visit, &visit.credentials()) == Some(TicketRole::Invited) =>
+                if loaded.caller_access(&page_context, &page_context.credentials())
+                    == Some(TicketRole::Invited) =>
             {
-                let page = build_accept_page(&visit, &loaded, Some(&problem), posted.form).await?;
-                visit.render_with_status(problem.status(), &page)
+                let page = build_accept_page(&page_context, &loaded, Some(&problem), posted.form).await?;
+                page_context.render_with_status(problem.status(), &page)
             }
-            Some(_) | None => show_expired_link(&visit),
+            Some(_) | None => show_expired_link(&page_context),
         },
     }
 }
 
 /// Transfers a received ticket to another person.
 pub(crate) async fn start_transfer(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     posted: PostedForm<TransferForm>,
 ) -> Result<Response, Problem> {
-    let offered = transfers::offer_ticket(&visit, id, posted).await;
-    redirect_or_show_error(&visit, id, offered)
+    let offered = transfers::offer_ticket(&page_context, id, posted).await;
+    redirect_or_show_error(&page_context, id, offered)
 }
 
 /// Cancels a pending transfer.
 pub(crate) async fn cancel_transfer(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let canceled = use_cases::cancel_transfer(&visit.context(), posted.idempotency_key(), id).await;
-    redirect_or_show_error(&visit, id, canceled)
+    let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
+    redirect_or_show_error(&page_context, id, canceled)
 }
 
 /// Redirects to the ticket page, or shows it with the error.
 fn redirect_or_show_error(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: TicketId,
     done: Result<(), Problem>,
 ) -> Result<Response, Problem> {
@@ -377,9 +386,15 @@ fn redirect_or_show_error(
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => problem,
     };
-    match LoadedTicket::load(visit, id)? {
-        Some(loaded) if loaded.caller_access(visit, &visit.credentials()) == Some(TicketRole::Holder) => {
-            visit.render_with_status(problem.status(), &build_ticket_page(visit, &loaded, Some(&problem))?)
+    match LoadedTicket::load(page_context, id)? {
+        Some(loaded)
+            if loaded.caller_access(page_context, &page_context.credentials())
+                == Some(TicketRole::Holder) =>
+        {
+            page_context.render_with_status(
+                problem.status(),
+                &build_ticket_page(page_context, &loaded, Some(&problem))?,
+            )
         }
         // Once the recipient has accepted, the sender no longer has access to the ticket.
         Some(_) | None => Err(problem),
@@ -388,28 +403,36 @@ fn redirect_or_show_error(
 
 /// Serves the ticket as PDF.
 pub(crate) async fn download_pdf(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<TicketId>,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let credentials = visit.credentials();
-    let (order, index, _role) = use_cases::load_authorized_ticket(&visit.app, id, &credentials)?;
-    ticket_pdf::tickets_pdf_response(&visit.app, &order, Some(index), &credentials, &query, visit.texts())
-        .await
+    let credentials = page_context.credentials();
+    let (order, index, _role) = use_cases::load_authorized_ticket(&page_context.app, id, &credentials)?;
+    ticket_pdf::tickets_pdf_response(
+        &page_context.app,
+        &order,
+        Some(index),
+        &credentials,
+        &query,
+        page_context.texts(),
+    )
+    .await
 }
 
 /// Serves the ticket's calendar entry to its holder.
 pub(crate) async fn download_calendar_entry(
-    visit: PageContext,
+    page_context: PageContext,
     front: StorefrontUrl,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    let (order, index, role) = use_cases::load_authorized_ticket(&visit.app, id, &visit.credentials())?;
+    let (order, index, role) =
+        use_cases::load_authorized_ticket(&page_context.app, id, &page_context.credentials())?;
     if role != TicketRole::Holder {
         return Err(Problem::not_found("ticket"));
     }
     let ticket = (usize::from(index), &order.tickets[usize::from(index)]);
     let valid = Some(ticket).filter(|(_index, ticket)| ticket.status == TicketStatus::Valid);
     let named = (id.to_string(), format!("{}/tickets/{id}", front.0));
-    downloads::calendar_response(&visit.app, &order, valid, named, &front)
+    downloads::calendar_response(&page_context.app, &order, valid, named, &front)
 }

@@ -34,13 +34,13 @@ pub(crate) struct PendingTransferView {
 impl TransferControls {
     /// Returns `None` unless the visitor holds the ticket and it is valid. The form URLs start with `base`.
     pub(crate) fn new(
-        visit: &PageContext,
+        page_context: &PageContext,
         order: &Order,
         (index, ticket): (u8, &Ticket),
         door: &DoorStatus,
         base: &str,
     ) -> Option<Self> {
-        let role = visit.app.selling.ticket_role(order, index, &visit.credentials())?;
+        let role = page_context.app.selling.ticket_role(order, index, &page_context.credentials())?;
         if role != TicketRole::Holder || ticket.status != TicketStatus::Valid {
             return None;
         }
@@ -49,8 +49,8 @@ impl TransferControls {
             Some(PendingTransferView {
                 name: to.name.clone(),
                 email: to.email.clone(),
-                link: visit.absolute_url(&bookings::ticket_link(order.id.ticket(index), &token)),
-                is_written: !to.language.is_empty() && visit.app.settings.cluster.mail.is_enabled(),
+                link: page_context.absolute_url(&bookings::ticket_link(order.id.ticket(index), &token)),
+                is_written: !to.language.is_empty() && page_context.app.settings.cluster.mail.is_enabled(),
                 call_back: format!("{base}/call-back"),
             })
         });
@@ -72,12 +72,12 @@ pub(crate) struct TransferForm {
 
 /// Starts a ticket transfer.
 pub(crate) async fn offer_ticket(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: TicketId,
     posted: PostedForm<TransferForm>,
 ) -> Result<(), Problem> {
     let recipient = Contact::from_page(&posted.form.email, &posted.form.name);
-    use_cases::transfer_ticket(&visit.context(), posted.idempotency_key(), id, recipient).await
+    use_cases::transfer_ticket(&page_context.context(), posted.idempotency_key(), id, recipient).await
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.

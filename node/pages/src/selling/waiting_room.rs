@@ -117,12 +117,12 @@ pub(crate) struct JoinQueueForm {
 
 /// Shows the visitor's place, or continues to the seat map once the visitor is admitted.
 pub(crate) async fn show_queue(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(query): Query<QueueQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (app, context) = (&visit.app, visit.context());
+    let (app, context) = (&page_context.app, page_context.context());
     let status = room_status(app, id, None).await?;
     let code = carried_code(&headers, query.code.as_deref());
     let seats_href = seat_page_path(id, code.as_deref());
@@ -131,7 +131,7 @@ pub(crate) async fn show_queue(
     }
     if let Some(token) = query.token {
         // A link with another person's token must not replace the visitor's place.
-        let owner = CustomerKey::from_holder(visit.hold_owner(Secret(0)));
+        let owner = CustomerKey::from_holder(page_context.hold_owner(Secret(0)));
         let is_own = Token::parse_unverified(&token).is_some_and(|token| token.owner == owner);
         let mut response = redirect_to(&queue_path(id));
         store_code(app, &headers, &mut response, (id, &status), code.as_deref());
@@ -153,12 +153,12 @@ pub(crate) async fn show_queue(
     let mut response = if answer.as_ref().is_some_and(|answer| answer.pass.is_some()) {
         redirect_to(&seats_href)
     } else {
-        let mut page = build_page(&visit, id, &status, answer.as_ref(), problem.as_ref(), seats_href)?;
+        let mut page = build_page(&page_context, id, &status, answer.as_ref(), problem.as_ref(), seats_href)?;
         if query.manual.is_some() {
             page.reload_seconds = 0;
         }
         // Unlike `render`, this adds no `ETag`, so the token is not cached.
-        visit.render_with_status(StatusCode::OK, &page)?
+        page_context.render_with_status(StatusCode::OK, &page)?
     };
     if let Some(answer) = &answer {
         store_place(app, &headers, &mut response, &status, answer);
@@ -169,12 +169,12 @@ pub(crate) async fn show_queue(
 
 /// Joins the queue. A visitor who has a usable token keeps that place.
 pub(crate) async fn join_queue(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     headers: HeaderMap,
     posted: PostedForm<JoinQueueForm>,
 ) -> Result<Response, Problem> {
-    let (app, context) = (&visit.app, visit.context());
+    let (app, context) = (&page_context.app, page_context.context());
     let status = room_status(app, id, None).await?;
     let mut response = redirect_to(&queue_path(id));
     let code = carried_code(&headers, posted.form.code.as_deref());
@@ -188,8 +188,8 @@ pub(crate) async fn join_queue(
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) if problem.code() == kinds::EMAIL_UNCONFIRMED.code => {
             let seats_href = seat_page_path(id, code.as_deref());
-            let page = build_page(&visit, id, &status, None, Some(&problem), seats_href)?;
-            response = visit.render_with_status(problem.status(), &page)?;
+            let page = build_page(&page_context, id, &status, None, Some(&problem), seats_href)?;
+            response = page_context.render_with_status(problem.status(), &page)?;
             set_cookie(app, &mut response, RETURN_COOKIE, &id.to_string(), RETURN_COOKIE_SECONDS);
         }
         // The page asks the visitor to sign in, or shows that the sale has ended.
@@ -298,14 +298,14 @@ fn set_cookie(app: &App, response: &mut Response, name: &str, value: &str, secon
 }
 
 fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: PerformanceId,
     status: &RoomStatus,
     answer: Option<&QueueAnswer>,
     problem: Option<&Problem>,
     seats_href: String,
 ) -> Result<WaitingPage, Problem> {
-    let (app, texts, now_ms) = (&visit.app, visit.texts(), visit.app.now_ms());
+    let (app, texts, now_ms) = (&page_context.app, page_context.texts(), page_context.app.now_ms());
     let showing = app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
     let state = room_state(status, now_ms);
     let states = STATE_MESSAGES.into_iter().map(|(name, key)| StateText {
@@ -318,7 +318,7 @@ fn build_page(
     let poll_seconds = answer.map_or(0, |answer| answer.poll_seconds);
     let drawn = answer.filter(|_answer| !status.awaits_draw());
     Ok(WaitingPage {
-        frame: visit.layout(NavItem::Events),
+        frame: page_context.layout(NavItem::Events),
         id: id.to_string(),
         seats_href,
         title: title_with_formats(texts, &showing),

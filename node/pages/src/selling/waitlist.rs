@@ -79,7 +79,7 @@ pub(crate) fn party_form_limit(
 
 /// Adds the visitor's party to the waitlist, or e-mails a confirmation link.
 pub(crate) async fn join(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
@@ -88,93 +88,104 @@ pub(crate) async fn join(
     request.price_category = Some(form.price_category).filter(|key| !key.is_empty());
     (request.may_sit_apart, request.accessible) =
         (!form.may_sit_apart.is_empty(), !form.accessible.is_empty());
-    match use_cases::add_party(&visit.context(), id, request, secret).await {
+    match use_cases::add_party(&page_context.context(), id, request, secret).await {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_rejected_form(&visit, id, &problem),
+        Err(problem) => show_rejected_form(&page_context, id, &problem),
     }
 }
 
 /// Shows a request to join with a button that confirms it. Without a token, asks the visitor to open the e-mail.
 pub(crate) async fn show_confirmation(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, details) = (visit.texts(), load_performance(&visit, id)?);
+    let (texts, details) = (page_context.texts(), load_performance(&page_context, id)?);
     if token.is_empty() {
-        return visit.render(&build_page(&visit, &details, "waitlist-inbox", "waitlist-inbox-words"));
+        return page_context.render(&build_page(
+            &page_context,
+            &details,
+            "waitlist-inbox",
+            "waitlist-inbox-words",
+        ));
     }
     let (party, _contact) =
-        use_cases::unconfirmed_party(&visit.context(), id, parse_confirmation(&token)?).await?;
-    let mut page = build_page(&visit, &details, "waitlist-confirm", "waitlist-confirm-words");
-    page.facts.extend(describe_party(&visit.app, texts, &details, &party)?);
+        use_cases::unconfirmed_party(&page_context.context(), id, parse_confirmation(&token)?).await?;
+    let mut page = build_page(&page_context, &details, "waitlist-confirm", "waitlist-confirm-words");
+    page.facts.extend(describe_party(&page_context.app, texts, &details, &party)?);
     let (action, label) = (format!("/waitlist/{id}/confirmation"), texts.t("returns-tell").into_owned());
     page.form = Some(TokenForm { action, token, label, is_primary: true });
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 /// Adds the party of a confirmation link to the waitlist.
 pub(crate) async fn confirm(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    match use_cases::confirm_party(&visit.context(), id, parse_confirmation(&posted.form.token)?).await {
+    match use_cases::confirm_party(&page_context.context(), id, parse_confirmation(&posted.form.token)?).await
+    {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
         Err(problem)
             if problem.status().is_server_error() || problem.code() == kinds::WAITLIST_ENTRY_ENDED.code =>
         {
             Err(problem)
         }
-        Err(problem) => show_rejected_form(&visit, id, &problem),
+        Err(problem) => show_rejected_form(&page_context, id, &problem),
     }
 }
 
 /// Shows an entry or its offer, with a button to leave or decline.
 pub(crate) async fn show_entry(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, details) = (visit.texts(), load_performance(&visit, id)?);
+    let (texts, details) = (page_context.texts(), load_performance(&page_context, id)?);
     if token.is_empty() {
-        return visit.render(&build_page(&visit, &details, "waitlist-left", "waitlist-left-words"));
+        return page_context.render(&build_page(
+            &page_context,
+            &details,
+            "waitlist-left",
+            "waitlist-left-words",
+        ));
     }
-    let status = use_cases::load_party(&visit.app, id, decode_token(&token)).await?;
+    let status = use_cases::load_party(&page_context.app, id, decode_token(&token)).await?;
     let (mut page, label) = if let Some(hold) = &status.hold {
-        let mut page = build_page(&visit, &details, "waitlist-offer", "waitlist-offer-words");
-        page.facts.extend(describe_offer(&visit.app, texts, &details, hold)?);
+        let mut page = build_page(&page_context, &details, "waitlist-offer", "waitlist-offer-words");
+        page.facts.extend(describe_offer(&page_context.app, texts, &details, hold)?);
         page.accept_href = Some(acceptance_path(id, status.entry.token()));
         (page, texts.t("waitlist-decline"))
     } else {
-        let mut page = build_page(&visit, &details, "waitlist-joined", "waitlist-joined-words");
-        page.facts.extend(describe_party(&visit.app, texts, &details, &status.entry.party)?);
+        let mut page = build_page(&page_context, &details, "waitlist-joined", "waitlist-joined-words");
+        page.facts.extend(describe_party(&page_context.app, texts, &details, &status.entry.party)?);
         (page, texts.t("waitlist-leave"))
     };
     let (action, label) = (format!("/waitlist/{id}"), label.into_owned());
     page.form = Some(TokenForm { action, token, label, is_primary: false });
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 /// Leaves the waitlist, declining the offer if there is one.
 pub(crate) async fn leave(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    use_cases::remove_party(&visit.app, id, decode_token(&posted.form.token)).await?;
+    use_cases::remove_party(&page_context.app, id, decode_token(&posted.form.token)).await?;
     Ok(redirect_to(&format!("/waitlist/{id}")))
 }
 
 /// Gives this browser access to the offer's hold, and redirects to its checkout.
 pub(crate) async fn accept(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let status = use_cases::load_party(&visit.app, id, decode_token(&token)).await?;
+    let status = use_cases::load_party(&page_context.app, id, decode_token(&token)).await?;
     let (Some(hold), Some(Holder::Guest(guest))) = (status.entry.offer, status.hold.map(|hold| hold.holder))
     else {
         return Ok(redirect_to(&entry_path(id, status.entry.token())));
@@ -183,7 +194,7 @@ pub(crate) async fn accept(
     let mut response = redirect_to(&checkout);
     // After a declined payment, the booking page links back to the checkout only for the hold's owner.
     for path in [checkout.as_str(), "/bookings"] {
-        if let Some(cookie) = visit.offer_cookie(guest, path) {
+        if let Some(cookie) = page_context.offer_cookie(guest, path) {
             response.headers_mut().append(header::SET_COOKIE, cookie);
         }
     }
@@ -243,14 +254,19 @@ fn parse_confirmation(token: &str) -> Result<ConfirmationToken, Problem> {
     decode_confirmation_token(token).ok_or_else(|| Problem::new(kinds::WAITLIST_ENTRY_ENDED))
 }
 
-fn load_performance(visit: &PageContext, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
-    visit.app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))
+fn load_performance(page_context: &PageContext, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
+    page_context.app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))
 }
 
-fn build_page(visit: &PageContext, details: &PerformanceDetails, heading: &str, words: &str) -> WaitlistPage {
-    let texts = visit.texts();
+fn build_page(
+    page_context: &PageContext,
+    details: &PerformanceDetails,
+    heading: &str,
+    words: &str,
+) -> WaitlistPage {
+    let texts = page_context.texts();
     WaitlistPage {
-        frame: visit.layout(NavItem::Events),
+        frame: page_context.layout(NavItem::Events),
         heading: texts.t(heading).into_owned(),
         words: texts.t(words).into_owned(),
         title: details.event.facts.title.clone(),

@@ -22,43 +22,44 @@ pub(crate) struct WalletButton {
 }
 
 /// Returns a button for each available wallet.
-pub(crate) fn wallet_buttons(visit: &PageContext) -> Vec<WalletButton> {
-    let texts = visit.texts();
-    let elsewhere = &visit.app.settings.cluster.wallets.elsewhere;
-    let has_apple = wallets::apple_provider(&visit.app).is_some() || elsewhere.contains(&WalletKind::Apple);
-    let has_google = visit.app.wallets.google.is_some() || elsewhere.contains(&WalletKind::Google);
+pub(crate) fn wallet_buttons(page_context: &PageContext) -> Vec<WalletButton> {
+    let texts = page_context.texts();
+    let elsewhere = &page_context.app.settings.cluster.wallets.elsewhere;
+    let has_apple =
+        wallets::apple_provider(&page_context.app).is_some() || elsewhere.contains(&WalletKind::Apple);
+    let has_google = page_context.app.wallets.google.is_some() || elsewhere.contains(&WalletKind::Google);
     let apple = has_apple.then(|| WalletButton { key: "apple", words: texts.t("wallet-apple") });
     let google = has_google.then(|| WalletButton { key: "google", words: texts.t("wallet-google") });
     apple.into_iter().chain(google).collect()
 }
 
 pub(crate) async fn add_from_ticket_page(
-    visit: PageContext,
+    page_context: PageContext,
     Path((ticket, wallet)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    add_to_wallet(&visit, ticket.parse().ok(), &wallet).await
+    add_to_wallet(&page_context, ticket.parse().ok(), &wallet).await
 }
 
 pub(crate) async fn add_from_booking_page(
-    visit: PageContext,
+    page_context: PageContext,
     Path((order, wallet, ticket)): Path<(String, String, String)>,
 ) -> Result<Response, Problem> {
     let ticket = ticket.parse().ok().filter(|ticket: &TicketId| order.parse().ok() == Some(ticket.order()));
-    add_to_wallet(&visit, ticket, &wallet).await
+    add_to_wallet(&page_context, ticket, &wallet).await
 }
 
 async fn add_to_wallet(
-    visit: &PageContext,
+    page_context: &PageContext,
     ticket: Option<TicketId>,
     wallet: &str,
 ) -> Result<Response, Problem> {
     let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
-    let (credentials, language) = (visit.credentials(), visit.texts().language());
+    let (credentials, language) = (page_context.credentials(), page_context.texts().language());
     match wallet {
-        "apple" => wallets::apple_pass_response(&visit.app, ticket, &credentials, language).await,
-        "google" => {
-            Ok(redirect_to(&use_cases::create_google_link(&visit.app, ticket, &credentials, language).await?))
-        }
+        "apple" => wallets::apple_pass_response(&page_context.app, ticket, &credentials, language).await,
+        "google" => Ok(redirect_to(
+            &use_cases::create_google_link(&page_context.app, ticket, &credentials, language).await?,
+        )),
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }
 }

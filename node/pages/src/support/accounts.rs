@@ -67,28 +67,33 @@ pub(super) struct RolesForm {
 
 /// Shows the search form and the account that it finds.
 pub(super) async fn find_account(
-    visit: PageContext,
+    page_context: PageContext,
     Query(AccountQuery { email }): Query<AccountQuery>,
 ) -> Result<Response, Problem> {
-    let by = visit.caller.caller().account()?;
+    let by = page_context.caller.caller().account()?;
     let forms = EmailAddress::lookup_forms(email.trim()).unwrap_or_default();
-    let account = visit.app.accounts().find_by_email(by, &forms).await?;
+    let account = page_context.app.accounts().find_by_email(by, &forms).await?;
     let found = match account {
-        Some(account) => Some(Box::pin(build_view(&visit, &account)).await),
+        Some(account) => Some(Box::pin(build_view(&page_context, &account)).await),
         None => None,
     };
     let needs_code = by.roles.has_second_factor();
-    visit.render(&AccountsPage { frame: visit.layout(NavItem::Support), search: email, found, needs_code })
+    page_context.render(&AccountsPage {
+        frame: page_context.layout(NavItem::Support),
+        search: email,
+        found,
+        needs_code,
+    })
 }
 
 /// Sets an account's roles, unless the account has changed since the form was shown.
 pub(super) async fn set_roles(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<AccountId>,
     posted: PostedForm<RolesForm>,
 ) -> Result<Response, Problem> {
     let form = &posted.form;
-    let context = visit.context().with_code(form.code.as_deref());
+    let context = page_context.context().with_code(form.code.as_deref());
     let checkboxes = [
         form.organizer.as_ref().and(Some(Role::Organizer)),
         form.box_office.as_ref().and(Some(Role::BoxOffice)),
@@ -101,8 +106,8 @@ pub(super) async fn set_roles(
     Ok(redirect_to(&format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)))
 }
 
-async fn build_view(visit: &PageContext, account: &Account) -> AccountView {
-    let (replica, texts) = (&visit.app.replica, visit.texts());
+async fn build_view(page_context: &PageContext, account: &Account) -> AccountView {
+    let (replica, texts) = (&page_context.app.replica, page_context.texts());
     let orders =
         ok_within_timeout(replica.context().account_orders(replica.id(), account.id, None, BOOKINGS_MAX))
             .await;
@@ -130,7 +135,10 @@ async fn build_view(visit: &PageContext, account: &Account) -> AccountView {
             .collect(),
         organizations,
         bookings: orders.map(|orders| {
-            orders.iter().filter_map(|(order, _link)| OrderRow::new(visit, order, "/support")).collect()
+            orders
+                .iter()
+                .filter_map(|(order, _link)| OrderRow::new(page_context, order, "/support"))
+                .collect()
         }),
     }
 }

@@ -107,14 +107,14 @@ pub(super) struct AgentActionForm {
 
 /// Shows a conversation.
 pub(super) async fn show_conversation(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<ConversationId>,
 ) -> Result<Response, Problem> {
-    if use_cases::read(&visit.context(), id, Side::Requester).await.is_ok() {
+    if use_cases::read(&page_context.context(), id, Side::Requester).await.is_ok() {
         return Ok(redirect_to(&format!("/conversations/{id}")));
     }
-    let page = build_page(&visit, id, ReplyDraft::default(), None).await?;
-    visit.render(&page)
+    let page = build_page(&page_context, id, ReplyDraft::default(), None).await?;
+    page_context.render(&page)
 }
 
 /// Content of the reply field: the typed text, followed by an inserted article.
@@ -125,10 +125,10 @@ struct ReplyDraft {
 }
 
 impl ReplyDraft {
-    fn text(self, visit: &PageContext, theirs: Texts) -> String {
+    fn text(self, page_context: &PageContext, theirs: Texts) -> String {
         let Some(article) = self.article else { return self.typed };
-        let sends_mail = visit.app.settings.cluster.mail.is_enabled();
-        let address = visit.absolute_url(&format!("/help/{}", article.name));
+        let sends_mail = page_context.app.settings.cluster.mail.is_enabled();
+        let address = page_context.absolute_url(&format!("/help/{}", article.name));
         let text = format!("{}\n\n{address}", article.plain_text(theirs, sends_mail));
         match self.typed.trim_end() {
             "" => text,
@@ -138,25 +138,25 @@ impl ReplyDraft {
 }
 
 async fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: ConversationId,
     draft: ReplyDraft,
     problem: Option<&Problem>,
 ) -> Result<AgentConversationPage, Problem> {
-    let by = *visit.caller.caller().account()?;
-    let (thread, _agent) = use_cases::read(&visit.context(), id, Side::Agent).await?;
+    let by = *page_context.caller.caller().account()?;
+    let (thread, _agent) = use_cases::read(&page_context.context(), id, Side::Agent).await?;
     let known = &thread.conversation;
-    let texts = visit.texts();
+    let texts = page_context.texts();
     let accounts = thread.lines.iter().filter_map(|line| match line.by {
         Author::Requester => None,
         Author::Agent(account) | Author::Note(account) => Some(account),
     });
-    let names = load_account_names(visit, accounts.chain(known.assignee)).await;
+    let names = load_account_names(page_context, accounts.chain(known.assignee)).await;
     let name = |account: AccountId| match names.get(&account) {
         Some(name) => name.clone(),
         None => texts.t("conv-support").into_owned(),
     };
-    let identity = RequesterIdentity::load(&visit.app.replica, &known.requester).await;
+    let identity = RequesterIdentity::load(&page_context.app.replica, &known.requester).await;
     let requester = match known.requester.name.as_str() {
         "" => identity.email.to_string(),
         name => name.to_owned(),
@@ -167,24 +167,24 @@ async fn build_page(
             Author::Agent(account) => ("answered", name(account)),
             Author::Note(account) => ("note", name(account)),
         };
-        AgentMessageView { kind, who, text: line.text.clone(), at: format_utc_time(visit, line.at_ms) }
+        AgentMessageView { kind, who, text: line.text.clone(), at: format_utc_time(page_context, line.at_ms) }
     });
     // Reply in the requester's language.
     let theirs =
         Texts::for_language(Language::by_tag(&known.requester.language).unwrap_or(Language::English));
     let seller = known.event.and_then(|event| {
         marquee_state::organizations::Resource::Event(event)
-            .organization(&visit.app.replica.catalog_cache().read())
+            .organization(&page_context.app.replica.catalog_cache().read())
     });
-    let scope = AgentScope::for_selection(&visit.app.replica, &by, seller);
+    let scope = AgentScope::for_selection(&page_context.app.replica, &by, seller);
     let RelatedBookings { order, others, is_partial } =
-        load_related_bookings(visit, known, &identity, by.account, scope).await;
+        load_related_bookings(page_context, known, &identity, by.account, scope).await;
     let email_warning = match identity.account {
         None => Some("support-unproved"),
         Some(_account) => (!identity.is_email_verified).then_some("support-unverified-account"),
     };
     Ok(AgentConversationPage {
-        frame: visit.layout(NavItem::Support),
+        frame: page_context.layout(NavItem::Support),
         problem: problem.map(ProblemView::for_form),
         id: id.to_string(),
         subject: known.subject.clone(),
@@ -201,7 +201,7 @@ async fn build_page(
         others,
         is_partial,
         canned: ARTICLES.iter().map(|article| (article.name, article.title(texts))).collect(),
-        message: draft.text(visit, theirs),
+        message: draft.text(page_context, theirs),
         seen: known.lines,
         request: random_token(),
     })
@@ -210,21 +210,21 @@ async fn build_page(
 /// Loads the conversation's booking and the requester's other bookings, by account and by e-mail address.
 /// Organizers see only the conversation's booking, because the others may be for other organizers' events.
 async fn load_related_bookings(
-    visit: &PageContext,
+    page_context: &PageContext,
     known: &Conversation,
     identity: &RequesterIdentity,
     by: AccountId,
     reach: Option<AgentScope>,
 ) -> RelatedBookings {
     let root = if reach == Some(AgentScope::All) { "/support" } else { "/organizer" };
-    let replica = &visit.app.replica;
+    let replica = &page_context.app.replica;
     let about = replica.context().reachable_orders(replica.id(), known.order.as_slice(), GROUP_TIMEOUT);
     let others = async {
         if reach != Some(AgentScope::All) {
             return (Vec::new(), false);
         }
         // An account holder may also have bought as a guest.
-        let selling = &visit.app.selling;
+        let selling = &page_context.app.selling;
         let own = async {
             let Some(account) = known.requester.account else { return Some(OrderPage::default()) };
             selling.list_account_orders(account, OrderFilter::Bought, None, OTHER_BOOKINGS_MAX + 1).await.ok()
@@ -244,16 +244,21 @@ async fn load_related_bookings(
         order: about
             .orders
             .first()
-            .and_then(|(order, _receipt)| OrderView::new(visit, order, identity, root)),
-        others: others.filter_map(|order| OrderView::new(visit, order, identity, root)).collect(),
+            .and_then(|(order, _receipt)| OrderView::new(page_context, order, identity, root)),
+        others: others.filter_map(|order| OrderView::new(page_context, order, identity, root)).collect(),
         is_partial: is_partial || !about.unavailable.is_empty(),
     }
 }
 
 impl OrderView {
-    fn new(visit: &PageContext, order: &Order, identity: &RequesterIdentity, root: &str) -> Option<Self> {
-        let texts = visit.texts();
-        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
+    fn new(
+        page_context: &PageContext,
+        order: &Order,
+        identity: &RequesterIdentity,
+        root: &str,
+    ) -> Option<Self> {
+        let texts = page_context.texts();
+        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         let warning = match identity.ownership(&order.buyer) {
             BookingOwnership::Verified => {
@@ -265,7 +270,7 @@ impl OrderView {
         Some(Self {
             href: format!("{root}/orders/{}", order.id),
             title: showing.event.facts.title.clone(),
-            when: texts.format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
+            when: texts.format_time(starts_at_ms, &showing.zone, page_context.app.now_ms()),
             venue: format_venue(&showing),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
             total: texts.money(order_view::OrderView::new(order).current_total, order.currency),
@@ -280,16 +285,16 @@ impl OrderView {
 
 /// Handles an agent's action, such as a reply, note, assignment or status change.
 pub(super) async fn submit_agent_action(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<ConversationId>,
     posted: PostedForm<AgentActionForm>,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.caller().account()?;
-    let (context, key) = (visit.context(), posted.idempotency_key());
+    let by = *page_context.caller.caller().account()?;
+    let (context, key) = (page_context.context(), posted.idempotency_key());
     let AgentActionForm { message, seen, canned, what } = posted.form;
     if what == "insert" {
         let draft = ReplyDraft { typed: message, article: HelpArticle::find_by_slug(&canned) };
-        return visit.render(&build_page(&visit, id, draft, None).await?);
+        return page_context.render(&build_page(&page_context, id, draft, None).await?);
     }
     if what == "remove" {
         support::remove(context.replica(), id, &by).await?;
@@ -314,8 +319,9 @@ pub(super) async fn submit_agent_action(
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page =
-                build_page(&visit, id, ReplyDraft { typed: message, article: None }, Some(&problem)).await?;
-            visit.render_with_status(problem.status(), &page)
+                build_page(&page_context, id, ReplyDraft { typed: message, article: None }, Some(&problem))
+                    .await?;
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }

@@ -117,43 +117,50 @@ pub(crate) fn conversation_badge(texts: Texts, state: ConversationStatus) -> Sta
 }
 
 /// Formats a time in UTC, because these pages have no venue time zone.
-pub(crate) fn format_utc_time(visit: &PageContext, at_ms: u64) -> FormattedTime {
-    visit.texts().format_time(at_ms, &jiff::tz::TimeZone::UTC, visit.app.now_ms())
+pub(crate) fn format_utc_time(page_context: &PageContext, at_ms: u64) -> FormattedTime {
+    page_context.texts().format_time(at_ms, &jiff::tz::TimeZone::UTC, page_context.app.now_ms())
 }
 
 /// Lists the signed-in account's conversations.
-pub(crate) async fn list_conversations(visit: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let Some(account) = visit.caller.caller().account_id() else {
+pub(crate) async fn list_conversations(
+    page_context: PageContext,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let Some(account) = page_context.caller.caller().account_id() else {
         return Ok(redirect_to("/conversations/new"));
     };
     let before = page.decode_cursor::<ConversationId>()?;
-    let mut own = support::list_for_requester(&visit.app.replica, account, before, PAGE_SIZE + 1).await?;
+    let mut own =
+        support::list_for_requester(&page_context.app.replica, account, before, PAGE_SIZE + 1).await?;
     let has_more = own.len() > PAGE_SIZE;
     own.truncate(PAGE_SIZE);
     let next = own.last().filter(|_last| has_more).and_then(|last| encode_cursor(last.id));
     let row = |one: &Conversation| ConversationRow {
         id: one.id.to_string(),
         subject: one.subject.clone(),
-        status: conversation_badge(visit.texts(), one.state),
-        at: format_utc_time(&visit, one.since_ms),
+        status: conversation_badge(page_context.texts(), one.state),
+        at: format_utc_time(&page_context, one.since_ms),
     };
     let rows = own.iter().map(row).collect();
     let next = next.map(|cursor| format!("/conversations?cursor={cursor}"));
-    visit.render(&ConversationListPage { frame: visit.layout(NavItem::Elsewhere), rows, next })
+    page_context.render(&ConversationListPage { frame: page_context.layout(NavItem::Elsewhere), rows, next })
 }
 
 /// Shows the form for a new conversation. The query may preselect a booking.
 pub(crate) async fn show_new_conversation(
-    visit: PageContext,
+    page_context: PageContext,
     Query(form): Query<NewConversationForm>,
 ) -> Result<Response, Problem> {
-    let page = build_new_conversation_page(&visit, form, None).await;
-    visit.render(&page)
+    let page = build_new_conversation_page(&page_context, form, None).await;
+    page_context.render(&page)
 }
 
 /// Shows the form for a guest's question about a booking, filled in from the booking.
-pub(crate) async fn ask_about_booking(visit: PageContext, Id(id): Id<OrderId>) -> Result<Response, Problem> {
-    let (found, OrderRole::Buyer) = load_visible_order(&visit, id)? else {
+pub(crate) async fn ask_about_booking(
+    page_context: PageContext,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    let (found, OrderRole::Buyer) = load_visible_order(&page_context, id)? else {
         return Err(Problem::not_found("order"));
     };
     let form = NewConversationForm {
@@ -163,41 +170,46 @@ pub(crate) async fn ask_about_booking(visit: PageContext, Id(id): Id<OrderId>) -
         email: found.order.buyer.email,
         name: found.order.buyer.name,
     };
-    let page = build_new_conversation_page(&visit, form, None).await;
-    visit.render(&page)
+    let page = build_new_conversation_page(&page_context, form, None).await;
+    page_context.render(&page)
 }
 
 async fn build_new_conversation_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     form: NewConversationForm,
     problem: Option<&Problem>,
 ) -> NewConversationPage {
     let (mut bookings, mut is_partial) = (Vec::new(), false);
-    if let Some(account) = visit.caller.caller().account_id() {
-        let listing =
-            visit.app.selling.list_account_orders(account, OrderFilter::Bought, None, BOOKING_OPTIONS_MAX);
+    if let Some(account) = page_context.caller.caller().account_id() {
+        let listing = page_context.app.selling.list_account_orders(
+            account,
+            OrderFilter::Bought,
+            None,
+            BOOKING_OPTIONS_MAX,
+        );
         // An incomplete list may lack the booking in question, so the form then asks for its number instead.
         let complete = listing.await.ok().filter(|page| !page.is_partial());
         is_partial = complete.is_none();
         let orders = complete.unwrap_or_default().orders;
         bookings.extend(orders.iter().filter_map(|booking| {
-            let details = visit.app.selling.performance_details(booking.order.performance)?;
+            let details = page_context.app.selling.performance_details(booking.order.performance)?;
             let starts_at_ms = details.performance.schedule.starts_at_ms;
-            let when = visit.texts().format_time(starts_at_ms, &details.zone, visit.app.now_ms());
+            let when =
+                page_context.texts().format_time(starts_at_ms, &details.zone, page_context.app.now_ms());
             Some((booking.order.id.to_string(), format!("{}, {}", details.event.facts.title, when.text)))
         }));
     }
     NewConversationPage {
-        frame: visit.layout(NavItem::Elsewhere),
+        frame: page_context.layout(NavItem::Elsewhere),
         problem: problem.map(ProblemView::for_form),
         form,
         bookings,
         is_partial,
-        sends_mail: visit.app.settings.cluster.mail.is_enabled(),
+        sends_mail: page_context.app.settings.cluster.mail.is_enabled(),
         // The idempotency key changes only once an hour, so reloading the form and resubmitting the same text
         // creates no duplicate. A rejected form gets a fresh key.
         request: match problem {
-            None => format!("question-{}", visit.app.now_ms() / HOUR_MS),
+            None => format!("question-{}", page_context.app.now_ms() / HOUR_MS),
             Some(_refused) => random_token(),
         },
     }
@@ -205,11 +217,11 @@ async fn build_new_conversation_page(
 
 /// Opens a conversation.
 pub(crate) async fn open_conversation(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<NewConversationForm>,
 ) -> Result<Response, Problem> {
     let (key, secret, form) = (posted.content_idempotency_key(), posted.derive_token(), posted.form);
-    let is_guest = visit.caller.claims().is_none();
+    let is_guest = page_context.caller.claims().is_none();
     let question = SupportRequest {
         subject: form.subject.clone(),
         message: form.message.clone(),
@@ -217,37 +229,39 @@ pub(crate) async fn open_conversation(
         email: is_guest.then(|| form.email.clone()),
         name: is_guest.then(|| form.name.clone()),
     };
-    match use_cases::start_conversation(&visit.context(), key, secret, question).await {
+    match use_cases::start_conversation(&page_context.context(), key, secret, question).await {
         Ok(id) => {
             let mut response = redirect_to(&format!("/conversations/{id}"));
-            let cookie = visit.conversation_cookie(id, secret).filter(|_cookie| is_guest);
+            let cookie = page_context.conversation_cookie(id, secret).filter(|_cookie| is_guest);
             response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
             Ok(response)
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_new_conversation_page(&visit, form, Some(&problem)).await;
-            visit.render_with_status(problem.status(), &page)
+            let page = build_new_conversation_page(&page_context, form, Some(&problem)).await;
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }
 
 /// Shows a conversation. A token in the link is moved to a cookie, so that it does not stay in the URL.
 pub(crate) async fn show_conversation(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<ConversationId>,
     Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
 ) -> Result<Response, Problem> {
     if let Some(secret) = guest_tokens::decode(&key) {
         let mut response = redirect_to(&format!("/conversations/{id}"));
-        let cookie = visit.conversation_cookie(id, secret);
+        let cookie = page_context.conversation_cookie(id, secret);
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         return Ok(response);
     }
-    match build_page(&visit, id, String::new(), None).await {
-        Ok(page) => visit.render(&page),
+    match build_page(&page_context, id, String::new(), None).await {
+        Ok(page) => page_context.render(&page),
         // E-mailed links for account holders have no token, so ask them to sign in and come back.
-        Err(problem) if problem.code() == kinds::UNKNOWN_CONVERSATION.code && !has_credentials(&visit) => {
+        Err(problem)
+            if problem.code() == kinds::UNKNOWN_CONVERSATION.code && !has_credentials(&page_context) =>
+        {
             Err(Problem::new(kinds::UNAUTHENTICATED))
         }
         Err(problem) => Err(problem),
@@ -255,34 +269,34 @@ pub(crate) async fn show_conversation(
 }
 
 /// Returns whether the visitor is signed in or has a guest token.
-fn has_credentials(visit: &PageContext) -> bool {
-    visit.caller.claims().is_some() || visit.credentials().token.is_some()
+fn has_credentials(page_context: &PageContext) -> bool {
+    page_context.caller.claims().is_some() || page_context.credentials().token.is_some()
 }
 
 async fn build_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     id: ConversationId,
     message: String,
     problem: Option<&Problem>,
 ) -> Result<ConversationPage, Problem> {
-    let (thread, _agent) = use_cases::read(&visit.context(), id, Side::Requester).await?;
+    let (thread, _agent) = use_cases::read(&page_context.context(), id, Side::Requester).await?;
     let known = &thread.conversation;
     let is_guest = known.requester.account.is_none();
     let line = |line: &marquee_state::support::SupportMessage| CustomerMessageView {
         is_own: line.by == Author::Requester,
         text: line.text.clone(),
-        at: format_utc_time(visit, line.at_ms),
+        at: format_utc_time(page_context, line.at_ms),
     };
-    let email = match visit.app.settings.cluster.mail.is_enabled() {
-        true => support::requester_email(&visit.app.replica, &known.requester).await?,
+    let email = match page_context.app.settings.cluster.mail.is_enabled() {
+        true => support::requester_email(&page_context.app.replica, &known.requester).await?,
         false => None,
     };
     Ok(ConversationPage {
-        frame: visit.layout(NavItem::Elsewhere),
+        frame: page_context.layout(NavItem::Elsewhere),
         problem: problem.map(ProblemView::for_form),
         id: id.to_string(),
         subject: known.subject.clone(),
-        status: conversation_badge(visit.texts(), known.state),
+        status: conversation_badge(page_context.texts(), known.state),
         lines: thread.lines.iter().map(line).collect(),
         order: known.order.map(|order| BookingNumber::from(order).to_string()),
         email: email.map(|email| email.to_string()),
@@ -297,11 +311,11 @@ async fn build_page(
 
 /// Adds a reply or closes the conversation.
 pub(crate) async fn reply_or_close(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<ConversationId>,
     posted: PostedForm<ReplyForm>,
 ) -> Result<Response, Problem> {
-    let (context, key, side) = (visit.context(), posted.idempotency_key(), Side::Requester);
+    let (context, key, side) = (page_context.context(), posted.idempotency_key(), Side::Requester);
     let ReplyForm { message, closes, seen } = posted.form;
     // If the customer typed a message and then clicked "close", send the message first.
     let last_message = match closes && message.trim().is_empty() {
@@ -318,8 +332,8 @@ pub(crate) async fn reply_or_close(
         Ok(()) => Ok(redirect_to(&format!("/conversations/{id}#last"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_page(&visit, id, message, Some(&problem)).await?;
-            visit.render_with_status(problem.status(), &page)
+            let page = build_page(&page_context, id, message, Some(&problem)).await?;
+            page_context.render_with_status(problem.status(), &page)
         }
     }
 }

@@ -95,10 +95,10 @@ pub(crate) struct ArticlePageQuery {
 
 /// Lists all articles, or those that match a search.
 pub(crate) async fn show_help(
-    visit: PageContext,
+    page_context: PageContext,
     Query(HelpSearchQuery { q }): Query<HelpSearchQuery>,
 ) -> Result<Response, Problem> {
-    let texts = visit.texts();
+    let texts = page_context.texts();
     let is_asked = !q.trim().is_empty();
     let found = if is_asked { search_articles(texts, &q) } else { Vec::new() };
     let is_vain = is_asked && found.is_empty();
@@ -108,23 +108,28 @@ pub(crate) async fn show_help(
     } else {
         found.into_iter().map(link).collect()
     };
-    visit.render(&HelpPage { frame: visit.layout(NavItem::Elsewhere), words: q, articles, is_vain })
+    page_context.render(&HelpPage {
+        frame: page_context.layout(NavItem::Elsewhere),
+        words: q,
+        articles,
+        is_vain,
+    })
 }
 
 /// Shows an article.
 pub(crate) async fn show_article(
-    visit: PageContext,
+    page_context: PageContext,
     Path(name): Path<String>,
     Query(ArticlePageQuery { sent }): Query<ArticlePageQuery>,
 ) -> Result<Response, Problem> {
     let article = HelpArticle::find_by_slug(&name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
-    let (texts, sends_mail) = (visit.texts(), visit.app.settings.cluster.mail.is_enabled());
+    let (texts, sends_mail) = (page_context.texts(), page_context.app.settings.cluster.mail.is_enabled());
     let has_own = article.own != BookingActions::Nothing;
-    let own = if has_own { load_upcoming_bookings(&visit).await } else { None };
+    let own = if has_own { load_upcoming_bookings(&page_context).await } else { None };
     let (own, is_partial) = own.map_or((None, false), |(own, is_partial)| (Some(own), is_partial));
     let others = ARTICLES.iter().filter(|other| other.name != article.name);
     let page = ArticlePage {
-        frame: visit.layout(NavItem::Elsewhere),
+        frame: page_context.layout(NavItem::Elsewhere),
         title: article.title(texts),
         paragraphs: article.paragraphs(texts, sends_mail),
         own,
@@ -135,14 +140,14 @@ pub(crate) async fn show_article(
         is_sent: sent,
         others: others.map(|other| ArticleLink { name: other.name, title: other.title(texts) }).collect(),
     };
-    visit.render(&page)
+    page_context.render(&page)
 }
 
 /// Returns the visitor's upcoming bookings, and whether some could not be read. Returns `None` for guests, or if
 /// the whole list is unavailable.
-async fn load_upcoming_bookings(visit: &PageContext) -> Option<(Vec<BookingSummary>, bool)> {
-    let account = visit.caller.caller().account_id()?;
-    let selling = &visit.app.selling;
+async fn load_upcoming_bookings(page_context: &PageContext) -> Option<(Vec<BookingSummary>, bool)> {
+    let account = page_context.caller.caller().account_id()?;
+    let selling = &page_context.app.selling;
     let asked = selling.list_account_orders_within(
         account,
         OrderFilter::Bought,
@@ -152,7 +157,8 @@ async fn load_upcoming_bookings(visit: &PageContext) -> Option<(Vec<BookingSumma
     );
     match tokio::time::timeout(BOOKINGS_TIMEOUT, asked).await {
         Ok(Ok(page)) => {
-            let own = page.orders.iter().filter_map(|proved| BookingSummary::new(visit, &proved.order));
+            let own =
+                page.orders.iter().filter_map(|proved| BookingSummary::new(page_context, &proved.order));
             Some((own.take(BOOKINGS_SHOWN).collect(), page.is_partial()))
         }
         Ok(Err(failure)) => {
@@ -164,9 +170,9 @@ async fn load_upcoming_bookings(visit: &PageContext) -> Option<(Vec<BookingSumma
 }
 
 impl BookingSummary {
-    fn new(visit: &PageContext, order: &Order) -> Option<Self> {
-        let (texts, now_ms) = (visit.texts(), visit.app.now_ms());
-        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
+    fn new(page_context: &PageContext, order: &Order) -> Option<Self> {
+        let (texts, now_ms) = (page_context.texts(), page_context.app.now_ms());
+        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         if starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
             return None;
@@ -190,10 +196,10 @@ impl BookingSummary {
 
 /// Resends a booking's tickets to its buyer.
 pub(crate) async fn resend_tickets(
-    visit: PageContext,
+    page_context: PageContext,
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    use_cases::resend_tickets(&visit.context(), id).await?;
+    use_cases::resend_tickets(&page_context.context(), id).await?;
     Ok(redirect_to("/help/no-email?sent=true"))
 }

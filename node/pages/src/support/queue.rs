@@ -104,12 +104,13 @@ impl QueueQuery {
 
 /// Lists the conversations that the signed-in agent may handle.
 pub(super) async fn show_queue(
-    visit: PageContext,
+    page_context: PageContext,
     Query(sought): Query<QueueQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let by = *visit.caller.caller().account()?;
-    let Some(reach) = AgentScope::for_selection(&visit.app.replica, &by, visit.organization) else {
+    let by = *page_context.caller.caller().account()?;
+    let Some(reach) = AgentScope::for_selection(&page_context.app.replica, &by, page_context.organization)
+    else {
         if by.roles.staff_restriction().is_some() {
             return Err(Problem::forbidden("the staff policy withholds the support role"));
         }
@@ -118,7 +119,7 @@ pub(super) async fn show_queue(
     // A booking number leads straight to the order, whether or not it has a conversation.
     if reach == AgentScope::All
         && let Ok(number) = sought.q.trim().parse::<BookingNumber>()
-        && let Some(order) = visit.app.selling.find_by_booking_number(number).await?
+        && let Some(order) = page_context.app.selling.find_by_booking_number(number).await?
     {
         return Ok(redirect_to(&format!("/support/orders/{order}")));
     }
@@ -128,7 +129,7 @@ pub(super) async fn show_queue(
         .unwrap_or(ConversationStatus::Open);
     let wish = ConversationSearchQuery {
         state,
-        seller: visit.organization.map(|id| id.owner()),
+        seller: page_context.organization.map(|id| id.owner()),
         assignee: sought.mine.then_some(by.account),
         words: Keywords::new(&sought.q),
         after: page.decode_cursor::<QueueCursor>()?,
@@ -138,24 +139,24 @@ pub(super) async fn show_queue(
         AgentScope::All => (None, "/support"),
         AgentScope::Own(account) => (Some(account), "/organizer"),
     };
-    let listed = list_for_agent(&visit.app.replica, &by, wish);
-    let (listed, found) = tokio::join!(listed, visit.app.selling.search_orders(&sought.q, seller));
+    let listed = list_for_agent(&page_context.app.replica, &by, wish);
+    let (listed, found) = tokio::join!(listed, page_context.app.selling.search_orders(&sought.q, seller));
     let listed = listed?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
-            ok_within_timeout(visit.app.accounts().find_by_email(&by, &forms)).await.flatten()
+            ok_within_timeout(page_context.app.accounts().find_by_email(&by, &forms)).await.flatten()
         }
         Ok(_) | Err(_) => None,
     };
-    let texts = visit.texts();
+    let texts = page_context.texts();
     let row = |one: &Conversation| {
-        let waited_ms = visit.app.now_ms().saturating_sub(one.since_ms);
+        let waited_ms = page_context.app.now_ms().saturating_sub(one.since_ms);
         QueueRow {
             id: one.id.to_string(),
             subject: one.subject.clone(),
             who: one.requester.name.clone(),
             email: one.requester.email.to_string(),
-            since: format_utc_time(&visit, one.since_ms),
+            since: format_utc_time(&page_context, one.since_ms),
             waits: (state == ConversationStatus::Open)
                 .then(|| format_age(texts, Duration::from_millis(waited_ms))),
             is_mine: one.assignee == Some(by.account),
@@ -169,11 +170,11 @@ pub(super) async fn show_queue(
         href: sought.build_url(state.as_str(), None),
     });
     let next = listed.next.and_then(encode_cursor);
-    visit.render(&QueuePage {
-        frame: visit.layout(NavItem::Support),
+    page_context.render(&QueuePage {
+        frame: page_context.layout(NavItem::Support),
         finds_accounts: reach == AgentScope::All,
         account: account.map(|account| (account.name.as_str().to_owned(), account.email.to_string())),
-        orders: found.orders.iter().filter_map(|order| OrderRow::new(&visit, order, root)).collect(),
+        orders: found.orders.iter().filter_map(|order| OrderRow::new(&page_context, order, root)).collect(),
         has_more_orders: found.is_partial,
         states: states.into(),
         state: state.as_str(),
@@ -186,15 +187,15 @@ pub(super) async fn show_queue(
 }
 
 impl OrderRow {
-    pub(super) fn new(visit: &PageContext, order: &Order, root: &str) -> Option<Self> {
-        let showing = visit.app.selling.performance_details_or_draft(order.performance)?;
+    pub(super) fn new(page_context: &PageContext, order: &Order, root: &str) -> Option<Self> {
+        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         Some(Self {
             href: format!("{root}/orders/{}", order.id),
             title: showing.event.facts.title.clone(),
-            when: visit.texts().format_time(starts_at_ms, &showing.zone, visit.app.now_ms()),
+            when: page_context.texts().format_time(starts_at_ms, &showing.zone, page_context.app.now_ms()),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            status: order_status_badge(visit.texts(), order),
+            status: order_status_badge(page_context.texts(), order),
         })
     }
 }

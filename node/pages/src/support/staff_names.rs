@@ -10,11 +10,11 @@ use crate::web::visit::PageContext;
 
 /// Looks up the names of accounts and API keys, omitting accounts that are deleted or unavailable.
 pub(crate) async fn load_account_names(
-    visit: &PageContext,
+    page_context: &PageContext,
     accounts: impl Iterator<Item = AccountId>,
 ) -> BTreeMap<AccountId, String> {
     let accounts: BTreeSet<AccountId> = accounts.collect();
-    let replica = &visit.app.replica;
+    let replica = &page_context.app.replica;
     let read = accounts.into_iter().map(|id| async move {
         let key_name = api_keys::name(&replica.catalog_cache().read(), id);
         if let Some(name) = key_name {

@@ -90,7 +90,7 @@ impl ProblemText {
     }
 
     fn new(texts: Texts, code: &str, title: &str, words: &str) -> Self {
-        let Some(told) = texts.try_translate(&format!("problem-{code}")) else {
+        let Some(translated) = texts.try_translate(&format!("problem-{code}")) else {
             // Problems without a translation are rare. Only operators, and organizers who write catalog
             // files, see them.
             let title = match texts.language() {
@@ -107,7 +107,7 @@ impl ProblemText {
             false if details.is_empty() => texts.t(&format!("problem-{code}-words")).into_owned(),
             false => details.join(" "),
         };
-        Self { title: told, words }
+        Self { title: translated, words }
     }
 }
 
@@ -194,9 +194,9 @@ struct ProblemDocument {
 pub(crate) async fn render_error_pages(State(app): State<App>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let asked = OriginalRequest { method: parts.method.clone(), path: path_with_query(&parts.uri) };
-    let visit = PageContext::from_request_parts(&mut parts, &app).await.ok();
+    let page_context = PageContext::from_request_parts(&mut parts, &app).await.ok();
     let response = next.run(Request::from_parts(parts, body)).await;
-    to_error_page(asked, visit, response).await
+    to_error_page(asked, page_context, response).await
 }
 
 struct OriginalRequest {
@@ -208,13 +208,17 @@ fn path_with_query(uri: &axum::http::Uri) -> String {
     uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string)
 }
 
-async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, response: Response) -> Response {
+async fn to_error_page(
+    asked: OriginalRequest,
+    page_context: Option<PageContext>,
+    response: Response,
+) -> Response {
     if response.headers().get(header::CONTENT_TYPE).is_none_or(|content| content != PROBLEM_JSON) {
         return response;
     }
     let (parts, body) = response.into_parts();
     let Some(document) = read_problem_document(body).await else { return parts.status.into_response() };
-    let claims = visit.as_ref().and_then(|visit| visit.caller.claims());
+    let claims = page_context.as_ref().and_then(|page_context| page_context.caller.claims());
     let is_denied = document.code == kinds::FORBIDDEN.code || document.code.starts_with("staff-");
     let restriction = claims.and_then(|signed| signed.roles.staff_restriction()).filter(|_reason| is_denied);
     if restriction == Some(StaffRestriction::NoSecondFactor) || document.code == "two-factor-required" {
@@ -228,26 +232,28 @@ async fn to_error_page(asked: OriginalRequest, visit: Option<PageContext>, respo
     }
     // An ended session has no page context to render with, so return the problem's detail as plain text. It
     // explains how to sign in again.
-    let Some(visit) = visit else { return (parts.status, document.detail).into_response() };
+    let Some(page_context) = page_context else { return (parts.status, document.detail).into_response() };
     let is_entrance = [routes::ORGANIZER.path, routes::ORGANIZER_SETUP.path].contains(&asked.path.as_str());
-    let is_customer = || visit.caller.claims().is_some_and(|claims| !visit.app.is_seller(claims));
+    let is_customer =
+        || page_context.caller.claims().is_some_and(|claims| !page_context.app.is_seller(claims));
     if is_entrance && document.code == kinds::FORBIDDEN.code && is_customer() {
         return Redirect::to(routes::PAGE_SELL.path).into_response();
     }
-    let told = ProblemText::new(visit.texts(), &document.code, &document.title, &document.detail)
-        .or_restriction(visit.texts(), document.restriction.as_deref());
+    let translated =
+        ProblemText::new(page_context.texts(), &document.code, &document.title, &document.detail)
+            .or_restriction(page_context.texts(), document.restriction.as_deref());
     let is_ours = parts.status.is_server_error();
     let trace = marquee_cluster::trace::current().filter(|_trace| is_ours);
     let page = ErrorPage {
-        frame: visit.layout(NavItem::Elsewhere),
+        frame: page_context.layout(NavItem::Elsewhere),
         status: document.status,
-        title: told.title,
-        words: told.words,
+        title: translated.title,
+        words: translated.words,
         way_on: next_step_link(&document.code),
         code: document.code,
         request: trace.map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
     };
-    let mut page = match visit.render_with_status(parts.status, &page) {
+    let mut page = match page_context.render_with_status(parts.status, &page) {
         Ok(page) => page,
         Err(problem) => return problem.into_response(),
     };
@@ -300,9 +306,9 @@ mod tests {
         for detail in details {
             let problem = Problem::invalid("/somewhere", &detail);
             assert_eq!(field_error_keys(&problem.message()).count(), 1, "{detail}");
-            let told = ProblemView::new(&problem).translate(Texts::for_language(Language::German));
-            assert_eq!(told.title, "Etwas stimmt noch nicht");
-            assert!(!told.words.contains(&detail[1..]), "{}", told.words);
+            let translated = ProblemView::new(&problem).translate(Texts::for_language(Language::German));
+            assert_eq!(translated.title, "Etwas stimmt noch nicht");
+            assert!(!translated.words.contains(&detail[1..]), "{}", translated.words);
         }
         let rare = ProblemView::new(&Problem::invalid("/rows", "row C overlaps row D"));
         assert!(
@@ -313,9 +319,10 @@ mod tests {
     #[test]
     fn search_errors_omit_the_parameter_name() {
         let problem = Problem::new(kinds::INVALID_QUERY).detail("from: write a day, such as 2026-12-05");
-        let told = |language| ProblemView::for_search(&problem).translate(Texts::for_language(language));
-        assert_eq!(told(Language::English).words, "Write a day, such as 2026-12-05.");
-        assert_eq!(told(Language::German).words, "Prüfen Sie die Daten.");
-        assert_eq!(told(Language::German).title, "Danach lässt sich nicht suchen");
+        let translated =
+            |language| ProblemView::for_search(&problem).translate(Texts::for_language(language));
+        assert_eq!(translated(Language::English).words, "Write a day, such as 2026-12-05.");
+        assert_eq!(translated(Language::German).words, "Prüfen Sie die Daten.");
+        assert_eq!(translated(Language::German).title, "Danach lässt sich nicht suchen");
     }
 }

@@ -19,13 +19,13 @@ pub(crate) struct LanguageForm {
 
 /// Stores the language in a cookie and redirects back.
 pub(crate) async fn set_language(
-    visit: PageContext,
+    page_context: PageContext,
     posted: PostedForm<LanguageForm>,
 ) -> Result<Response, Problem> {
     let language = Language::by_tag(&posted.form.lang)
         .ok_or_else(|| Problem::invalid("/lang", "choose one of the languages shown"))?;
     let mut response = redirect_to(safe_redirect_path(&posted.form.back));
-    let cookie = cookies::language_cookie(&visit.app, language.tag());
+    let cookie = cookies::language_cookie(&page_context.app, language.tag());
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
 }

@@ -87,8 +87,8 @@ struct ContrastMeasurement {
 }
 
 /// Shows the style guide.
-pub(crate) async fn show_style_guide(visit: PageContext) -> Result<Response, Problem> {
-    if !visit.app.settings.http.style_guide {
+pub(crate) async fn show_style_guide(page_context: PageContext) -> Result<Response, Problem> {
+    if !page_context.app.settings.http.style_guide {
         return Err(Problem::new(kinds::NOT_FOUND));
     }
     let (light, dark) = parse_color_schemes(&assets::read_source(DESIGN_TOKENS_FILE));
@@ -104,9 +104,9 @@ pub(crate) async fn show_style_guide(visit: PageContext) -> Result<Response, Pro
         let readings = [measure_contrast(&light, front, back)?, measure_contrast(&dark, front, back)?];
         Some(ColorPair { front, back, readings })
     });
-    let dollars = |amount: i64| format_dollars(visit.texts(), amount);
-    visit.render(&StyleGuidePage {
-        frame: visit.layout(NavItem::Elsewhere),
+    let dollars = |amount: i64| format_dollars(page_context.texts(), amount);
+    page_context.render(&StyleGuidePage {
+        frame: page_context.layout(NavItem::Elsewhere),
         swatches,
         pairs: pairs.collect(),
         names: SampleTexts {

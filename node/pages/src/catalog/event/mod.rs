@@ -115,55 +115,58 @@ struct ReviewView {
 
 /// Shows an event and its performances.
 pub(crate) async fn show_event(
-    visit: PageContext,
+    page_context: PageContext,
     front: StorefrontUrl,
     Id(id): Id<EventId>,
     Query(EventPageQuery { at, date, code }): Query<EventPageQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let own = reviews::load_own_review(&visit, id).await;
+    let own = reviews::load_own_review(&page_context, id).await;
     let excerpt =
         ShowtimeFilter { after: page.decode_cursor()?, venue: at.parse().ok(), date: date.parse().ok() };
-    let mut shown = build_event_page(&visit, &front, id, excerpt, ReviewFormView::from_review(own)).await?;
+    let mut shown =
+        build_event_page(&page_context, &front, id, excerpt, ReviewFormView::from_review(own)).await?;
     shown.showtimes.pass_on_code(&code);
-    visit.render(&shown)
+    page_context.render(&shown)
 }
 
 /// Builds the event page with the given state of the review form.
 pub(crate) async fn build_event_page(
-    visit: &PageContext,
+    page_context: &PageContext,
     front: &StorefrontUrl,
     id: EventId,
     excerpt: ShowtimeFilter,
     reviewing: ReviewFormView,
 ) -> Result<EventPage, Problem> {
-    let now_ms = visit.app.now_ms();
-    let texts = visit.texts();
-    let reviews = load_latest_reviews(visit, id, now_ms)?;
-    let (followed, listing) = tokio::join!(load_follows(visit), ListMembership::load(visit, id));
-    let copy = visit.app.replica.catalog_cache();
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
+    let reviews = load_latest_reviews(page_context, id, now_ms)?;
+    let (followed, listing) =
+        tokio::join!(load_follows(page_context), ListMembership::load(page_context, id));
+    let copy = page_context.app.replica.catalog_cache();
     let dates = PerformanceBatch::select(&copy.read(), id, excerpt, now_ms);
     let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
-    let free = visit.app.selling.availability(&ids)?;
+    let free = page_context.app.selling.availability(&ids)?;
     let full = ids.iter().zip(&free).filter(|(_id, free)| free.is_some_and(|free| free.free == 0));
     let full = full.map(|(id, _free)| *id).collect();
     let described = &dates.shown[..dates.shown.len().min(JSON_LD_PERFORMANCES_MAX)];
-    let frame = visit.layout(NavItem::Events);
+    let frame = page_context.layout(NavItem::Events);
 
     let catalog = copy.read();
-    let event =
-        catalog.event_or_preview(id, visit.preview_key()).ok_or_else(|| Problem::not_found("event"))?;
+    let event = catalog
+        .event_or_preview(id, page_context.preview_key())
+        .ok_or_else(|| Problem::not_found("event"))?;
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
     let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
     let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
     let showtimes = Showtimes::new(&catalog, texts, &dates, &free, now_ms);
-    let can_remind = visit.app.settings.cluster.mail.is_enabled() && !event.is_draft();
+    let can_remind = page_context.app.settings.cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
         frame,
         id,
         kind: texts.word("kind", event.facts.kind.word()),
         title: event.facts.title.clone(),
-        shared_picture: brought.map(|figure| visit.absolute_url(&figure.src)),
+        shared_picture: brought.map(|figure| page_context.absolute_url(&figure.src)),
         poster,
         backdrop,
         gallery: ImageView::gallery(&event.showcase.pictures),
@@ -185,7 +188,7 @@ pub(crate) async fn build_event_page(
         remind: showtimes.waitlist_href().filter(|_href| can_remind),
         has_waitlist: can_remind,
         showtimes,
-        preview_key: visit.preview_key().to_owned(),
+        preview_key: page_context.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
         structured: json_ld::event_json_ld(&catalog, event, described, &full, now_ms, &front.0),
         rating: rating_view(&catalog, texts, id),
@@ -209,9 +212,15 @@ fn rating_view(catalog: &CatalogIndex, texts: Texts, event: EventId) -> Option<R
 
 /// Returns the latest reviews if this node has a replica of them. Review texts are stored in the same group
 /// as the events.
-fn load_latest_reviews(visit: &PageContext, event: EventId, now_ms: u64) -> Result<Vec<ReviewView>, Problem> {
-    let Some(replica) = visit.app.replica.replica_for(Partition::Venue(0)) else { return Ok(Vec::new()) };
-    let texts = visit.texts();
+fn load_latest_reviews(
+    page_context: &PageContext,
+    event: EventId,
+    now_ms: u64,
+) -> Result<Vec<ReviewView>, Problem> {
+    let Some(replica) = page_context.app.replica.replica_for(Partition::Venue(0)) else {
+        return Ok(Vec::new());
+    };
+    let texts = page_context.texts();
     let found =
         replica.snapshot()?.reviews().list(event, None, REVIEWS_SHOWN_MAX, false).map_err(Failure::from)?;
     let shown = |review: Review| ReviewView {

@@ -45,7 +45,7 @@ pub(super) struct SalesBar {
 impl SalesChart {
     /// Builds a chart that covers `span` and every day with sales. Returns `None` if nothing was sold.
     pub(super) fn new(
-        say: &Localizer,
+        localizer: &Localizer,
         days: &BTreeMap<Day, DaySales>,
         span: Option<(Day, Day)>,
         currency: Currency,
@@ -54,9 +54,9 @@ impl SalesChart {
         let (first, last) = span.map_or((first, last), |(from, until)| (first.min(from), last.max(until)));
         let span = last - first + 1;
         let (step, title) = match span {
-            ..=DAILY_BARS_MAX => (1, say.t("sales-by-day")),
-            _ if span <= 7 * WEEKLY_BARS_MAX => (7, say.t("sales-by-week")),
-            _ => (30, say.t("sales-by-month")),
+            ..=DAILY_BARS_MAX => (1, localizer.t("sales-by-day")),
+            _ if span <= 7 * WEEKLY_BARS_MAX => (7, localizer.t("sales-by-week")),
+            _ => (30, localizer.t("sales-by-month")),
         };
         let mut sums = vec![DaySales::default(); (span.div_ceil(step)) as usize];
         for (day, sold) in days {
@@ -68,13 +68,13 @@ impl SalesChart {
         let most = sums.iter().map(measure).max().unwrap_or(0);
         let top = round_up_axis_max(most);
         let tell = |amount: i64| match is_free {
-            true => say.format_number(amount.unsigned_abs()),
-            false => say.format_money(amount, currency),
+            true => localizer.format_number(amount.unsigned_abs()),
+            false => localizer.format_money(amount, currency),
         };
-        let when = |nth: usize| format_day(say, first + nth as u32 * step);
+        let when = |nth: usize| format_day(localizer, first + nth as u32 * step);
         let best =
             sums.iter().enumerate().max_by_key(|(nth, sum)| (measure(sum), std::cmp::Reverse(*nth)))?;
-        let words = say.with2("sales-best", "when", &when(best.0), "amount", &tell(most));
+        let words = localizer.with2("sales-best", "when", &when(best.0), "amount", &tell(most));
         let bars = sums.iter().enumerate().map(|(nth, sum)| {
             // Keep every non-zero bar visible, however small.
             let height = (measure(sum) * HEIGHT / top).max(i64::from(measure(sum) > 0));
@@ -83,9 +83,9 @@ impl SalesChart {
                 y: HEIGHT - height,
                 height,
                 when: when(nth),
-                tickets: say.format_number(sum.tickets.unsigned_abs()),
-                sold: say.format_money(sum.sold, currency),
-                refunded: say.format_money(sum.refunded, currency),
+                tickets: localizer.format_number(sum.tickets.unsigned_abs()),
+                sold: localizer.format_money(sum.sold, currency),
+                refunded: localizer.format_money(sum.refunded, currency),
             }
         });
         Some(Self {
@@ -110,8 +110,8 @@ impl SalesChart {
 }
 
 /// Formats a day.
-pub(super) fn format_day(say: &Localizer, day: Day) -> String {
-    say.format_time(u64::from(day) * DAY_MS, &TimeZone::UTC).date
+pub(super) fn format_day(localizer: &Localizer, day: Day) -> String {
+    localizer.format_time(u64::from(day) * DAY_MS, &TimeZone::UTC).date
 }
 
 /// Rounds up to the next value in the series 1, 2, 4, 5, 10, 20, 40 and so on.

@@ -62,21 +62,23 @@ impl CsvDialect {
 
 /// Downloads the daily figures for all currencies.
 pub(in super::super) async fn export_sales_csv(
-    visit: PageContext,
+    page_context: PageContext,
     Query(wish): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let asked = ReportRequest::from_query(&desk, &wish)?;
-    let analysis = desk.visit.app.selling.analyze_sales(&asked.performances, asked.period).await?;
-    let (say, habits) = (&desk.say, CsvDialect::for_language(desk.visit.texts().language()));
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let asked = ReportRequest::from_query(&organizer, &wish)?;
+    let analysis =
+        organizer.page_context.app.selling.analyze_sales(&asked.performances, asked.period).await?;
+    let (localizer, habits) =
+        (&organizer.localizer, CsvDialect::for_language(organizer.page_context.texts().language()));
     let columns = [
-        say.t("sales-day"),
-        say.t("sales-currency"),
-        say.t("sales-tickets"),
-        say.t("sales-cancelled"),
-        say.t("sales-sold"),
-        say.t("org-refunded"),
-        say.t("sales-net"),
+        localizer.t("sales-day"),
+        localizer.t("sales-currency"),
+        localizer.t("sales-tickets"),
+        localizer.t("sales-cancelled"),
+        localizer.t("sales-sold"),
+        localizer.t("org-refunded"),
+        localizer.t("sales-net"),
     ];
     let mut text = spreadsheet::with_byte_order_mark(&habits.format_row(&columns));
     for (currency, sales) in &analysis.total.sales {

@@ -54,22 +54,27 @@ pub(super) struct SectionOccupancy {
 
 /// Builds the heat map for the most recently used hall that has sales. Returns `None` if nothing was sold.
 pub(super) async fn build_heat_map(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     event: EventId,
     hall: Option<HallId>,
 ) -> Result<Option<HeatMap>, Problem> {
-    let app = &desk.visit.app;
-    let visible = reported_performances(&desk.visit.context(), desk.grant.organization, None, Some(event))?;
+    let app = &organizer.page_context.app;
+    let visible = reported_performances(
+        &organizer.page_context.context(),
+        organizer.grant.organization,
+        None,
+        Some(event),
+    )?;
     let dates: Vec<Arc<Performance>> = {
         let all = visible.iter().filter(|date| date.status == PerformanceStatus::Scheduled);
         // Performances that are not on sale yet have no data.
-        let begun = all.filter(|date| date.schedule.on_sale_from_ms <= desk.say.now_ms());
+        let begun = all.filter(|date| date.schedule.on_sale_from_ms <= organizer.localizer.now_ms());
         begun.filter(|date| hall.is_none_or(|hall| hall == date.hall)).cloned().collect()
     };
     // Each seat map version counts as a separate hall, because its seats are numbered differently.
     let mut halls: Vec<Vec<&Arc<Performance>>> = Vec::new();
     // Past performances are the most informative, so they come first, most recent first.
-    let coming = dates.partition_point(|date| date.schedule.starts_at_ms <= desk.say.now_ms());
+    let coming = dates.partition_point(|date| date.schedule.starts_at_ms <= organizer.localizer.now_ms());
     for date in dates[..coming].iter().rev().chain(&dates[coming..]) {
         let is_there = |hall: &&mut Vec<&Arc<Performance>>| {
             (hall[0].hall, hall[0].seat_map_version) == (date.hall, date.seat_map_version)
@@ -86,19 +91,19 @@ pub(super) async fn build_heat_map(
             app.selling.seat_sales_counts(dates.iter().take(read_max).map(|date| date.id).collect()).await?;
         if sold.performances > 0 {
             let name = app.replica.catalog_cache().read().hall(dates[0].hall).map(|hall| hall.name.clone());
-            return Ok(Some(HeatMap::new(&desk.say, name.unwrap_or_default(), &map, &sold)));
+            return Ok(Some(HeatMap::new(&organizer.localizer, name.unwrap_or_default(), &map, &sold)));
         }
     }
     Ok(None)
 }
 
 impl HeatMap {
-    fn new(say: &Localizer, hall: String, map: &HallMap, sold: &SeatSalesCounts) -> Self {
+    fn new(localizer: &Localizer, hall: String, map: &HallMap, sold: &SeatSalesCounts) -> Self {
         Self {
             hall,
-            dates: say.count("sales-heat-dates", u64::from(sold.performances)),
+            dates: localizer.count("sales-heat-dates", u64::from(sold.performances)),
             picture: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold)),
-            sections: section_occupancy(say, map, sold),
+            sections: section_occupancy(localizer, map, sold),
         }
     }
 }
@@ -140,7 +145,7 @@ fn svg_points(points: &[(u32, u32)]) -> String {
 }
 
 /// Returns the share of seats sold per section, in hall order.
-fn section_occupancy(say: &Localizer, map: &HallMap, sold: &SeatSalesCounts) -> Vec<SectionOccupancy> {
+fn section_occupancy(localizer: &Localizer, map: &HallMap, sold: &SeatSalesCounts) -> Vec<SectionOccupancy> {
     let (map, performances) = (&map.map, u64::from(sold.performances));
     let mut sums: BTreeMap<u16, (u64, u64)> = BTreeMap::new();
     let mut seats = sold.seats.iter();
@@ -164,7 +169,7 @@ fn section_occupancy(say: &Localizer, map: &HallMap, sold: &SeatSalesCounts) -> 
                 .get(usize::from(section))
                 .map(|section| section.name.clone())
                 .unwrap_or_default(),
-            share: say.format_permille(permille),
+            share: localizer.format_permille(permille),
             permille,
         }
     });

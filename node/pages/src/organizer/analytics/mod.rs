@@ -135,32 +135,33 @@ struct ReportRequest {
 
 /// Shows the sales report.
 pub(super) async fn show_sales_report(
-    visit: PageContext,
+    page_context: PageContext,
     Query(wish): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
-    let desk = OrganizerContext::authorize(visit)?;
-    let request = ReportRequest::from_query(&desk, &wish)?;
-    let analysis = desk.visit.app.selling.analyze_sales(&request.performances, request.period).await?;
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let request = ReportRequest::from_query(&organizer, &wish)?;
+    let analysis =
+        organizer.page_context.app.selling.analyze_sales(&request.performances, request.period).await?;
     let currency = select_currency(&analysis, &wish.currency, &request.performances);
     let (pace, heat) = match &request.subject {
         ReportScope::All => (None, None),
         // Omit the heat map if a hall's home node does not respond.
         ReportScope::Event(event) => {
-            (None, heat_map::build_heat_map(&desk, event.id, None).await.unwrap_or_default())
+            (None, heat_map::build_heat_map(&organizer, event.id, None).await.unwrap_or_default())
         }
         ReportScope::Performance(details) => {
             let hall = Some(details.hall.id);
             (
-                sales_pace::build_pace_chart(&desk, details).await?,
-                heat_map::build_heat_map(&desk, details.event.id, hall).await?,
+                sales_pace::build_pace_chart(&organizer, details).await?,
+                heat_map::build_heat_map(&organizer, details.event.id, hall).await?,
             )
         }
     };
-    let say = &desk.say;
-    let ReportHeader { here, title, about, trail } = ReportHeader::new(say, &request.subject);
+    let localizer = &organizer.localizer;
+    let ReportHeader { here, title, about, trail } = ReportHeader::new(localizer, &request.subject);
     let currencies = analysis.total.sales.keys().filter(|_| analysis.total.sales.len() > 1);
     let page = AnalyticsPage {
-        frame: desk.visit.layout(NavItem::Organize),
+        frame: organizer.page_context.layout(NavItem::Organize),
         trail,
         here,
         title,
@@ -169,7 +170,11 @@ pub(super) async fn show_sales_report(
         periods: PRESET_PERIOD_DAYS
             .map(|days| FilterLink {
                 href: wish.build_url("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
-                name: if days == 0 { say.t("sales-always") } else { say.count("sales-days", days.into()) },
+                name: if days == 0 {
+                    localizer.t("sales-always")
+                } else {
+                    localizer.count("sales-days", days.into())
+                },
                 is_chosen: request.days == Some(days),
             })
             .into(),
@@ -185,32 +190,40 @@ pub(super) async fn show_sales_report(
         to: wish.to.clone(),
         fault: request.fault,
         uncounted: (analysis.total.uncounted > 0)
-            .then(|| say.count("sales-uncounted", analysis.total.uncounted)),
-        figures: currency.map(|currency| PeriodTotals::new(say, &analysis, currency)),
+            .then(|| localizer.count("sales-uncounted", analysis.total.uncounted)),
+        figures: currency.map(|currency| PeriodTotals::new(localizer, &analysis, currency)),
         chart: currency.and_then(|currency| {
-            SalesChart::new(say, &analysis.total.sales.get(&currency)?.days, request.span, currency)
+            SalesChart::new(localizer, &analysis.total.sales.get(&currency)?.days, request.span, currency)
         }),
         events: match (&request.subject, currency) {
-            (ReportScope::All, Some(currency)) => rows_by_event(&desk, &analysis, currency),
+            (ReportScope::All, Some(currency)) => rows_by_event(&organizer, &analysis, currency),
             _one => Vec::new(),
         },
-        types: currency.map(|currency| rows_by_ticket_type(say, &analysis, currency)).unwrap_or_default(),
+        types: currency
+            .map(|currency| rows_by_ticket_type(localizer, &analysis, currency))
+            .unwrap_or_default(),
         pace,
         heat,
         table_href: wish.build_url(".csv", &[]),
     };
-    desk.visit.render(&page)
+    organizer.page_context.render(&page)
 }
 
 impl ReportRequest {
-    fn from_query(desk: &OrganizerContext, wish: &ReportQuery) -> Result<Self, Problem> {
+    fn from_query(organizer: &OrganizerContext, wish: &ReportQuery) -> Result<Self, Problem> {
         let no_id = |_wrong| Problem::not_found("page");
-        let catalog = || desk.visit.app.replica.catalog_cache().read();
-        let reported =
-            |event| reported_performances(&desk.visit.context(), desk.grant.organization, None, event);
+        let catalog = || organizer.page_context.app.replica.catalog_cache().read();
+        let reported = |event| {
+            reported_performances(
+                &organizer.page_context.context(),
+                organizer.grant.organization,
+                None,
+                event,
+            )
+        };
         let (subject, performances) = if !wish.performance.is_empty() {
             let id = wish.performance.parse::<PerformanceId>().map_err(no_id)?;
-            let details = desk.load_performance(id)?;
+            let details = organizer.load_performance(id)?;
             let performances = vec![Arc::clone(&details.performance)];
             (ReportScope::Performance(Box::new(details)), performances)
         } else if !wish.event.is_empty() {
@@ -223,7 +236,7 @@ impl ReportRequest {
         };
         let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
         let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
-        let today = current_day(desk.say.now_ms(), &zone);
+        let today = current_day(organizer.localizer.now_ms(), &zone);
         let (mut days, mut fault) = (None, None);
         let period = match (parse_date_field("from", wish), parse_date_field("to", wish)) {
             (Ok(None), Ok(None)) => {
@@ -239,12 +252,12 @@ impl ReportRequest {
                 let period =
                     DayRange { from: from.map_or(0, date_to_day), until: to.map_or(Day::MAX, date_to_day) };
                 if period.from > period.until {
-                    fault = Some(desk.say.t("sales-fault-order"));
+                    fault = Some(organizer.localizer.t("sales-fault-order"));
                 }
                 period
             }
             (Err(()), _) | (_, Err(())) => {
-                fault = Some(desk.say.t("org-filter-from-fault"));
+                fault = Some(organizer.localizer.t("org-filter-from-fault"));
                 DayRange::ALL_TIME
             }
         };
@@ -327,24 +340,27 @@ struct ReportHeader {
 }
 
 impl ReportHeader {
-    fn new(say: &Localizer, subject: &ReportScope) -> Self {
-        let (desk, all) =
-            (Breadcrumb::dashboard(say), Breadcrumb::new("/organizer/analytics", say.t("sales-title")));
+    fn new(localizer: &Localizer, subject: &ReportScope) -> Self {
+        let (organizer, all) = (
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new("/organizer/analytics", localizer.t("sales-title")),
+        );
         match subject {
             ReportScope::All => {
-                let title = say.t("sales-title");
-                Self { here: title.clone(), title, about: say.t("sales-about"), trail: vec![desk] }
+                let title = localizer.t("sales-title");
+                Self { here: title.clone(), title, about: localizer.t("sales-about"), trail: vec![organizer] }
             }
             ReportScope::Event(event) => {
                 let title = event.facts.title.clone();
-                Self { here: title.clone(), title, about: String::new(), trail: vec![desk, all] }
+                Self { here: title.clone(), title, about: String::new(), trail: vec![organizer, all] }
             }
             ReportScope::Performance(details) => {
                 let title = details.event.facts.title.clone();
                 let of_event = format!("/organizer/analytics?event={}", details.event.id);
-                let when = say.format_time(details.performance.schedule.starts_at_ms, &details.zone).text;
+                let when =
+                    localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone).text;
                 let about = format!("{when} · {}", details.venue.facts.name);
-                let trail = vec![desk, all, Breadcrumb::new(of_event, title.clone())];
+                let trail = vec![organizer, all, Breadcrumb::new(of_event, title.clone())];
                 Self { here: when, title, about, trail }
             }
         }
@@ -352,67 +368,75 @@ impl ReportHeader {
 }
 
 impl PeriodTotals {
-    fn new(say: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Self {
+    fn new(localizer: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Self {
         let mut all = DaySales::default();
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
         add_daily_sales(&mut all, days);
         let (holds, bought) = (analysis.total.holds, analysis.total.holds_bought);
         let views = (analysis.total.views > 0).then(|| {
-            let words = say.with2(
+            let words = localizer.with2(
                 "sales-views-words",
                 "holds",
-                &say.format_number(holds),
+                &localizer.format_number(holds),
                 "bought",
-                &say.format_number(bought),
+                &localizer.format_number(bought),
             );
-            (say.format_number(analysis.total.views), words)
+            (localizer.format_number(analysis.total.views), words)
         });
         let conversion = (holds > 0).then(|| {
-            let words = say.with2(
+            let words = localizer.with2(
                 "sales-conversion-words",
                 "bought",
-                &say.format_number(bought),
+                &localizer.format_number(bought),
                 "holds",
-                &say.format_number(holds),
+                &localizer.format_number(holds),
             );
             // The value is at most 1,000, so the cast is lossless.
-            (say.format_permille((bought * 1_000 / holds).min(1_000) as u32), words)
+            (localizer.format_permille((bought * 1_000 / holds).min(1_000) as u32), words)
         });
         Self {
-            sold: say.format_money(all.sold, currency),
-            refunded: say.format_money(all.refunded, currency),
-            net: say.format_money(all.sold - all.refunded, currency),
-            tickets: say.format_number(all.tickets.unsigned_abs()),
-            cancelled: say.format_number(all.cancelled.unsigned_abs()),
+            sold: localizer.format_money(all.sold, currency),
+            refunded: localizer.format_money(all.refunded, currency),
+            net: localizer.format_money(all.sold - all.refunded, currency),
+            tickets: localizer.format_number(all.tickets.unsigned_abs()),
+            cancelled: localizer.format_number(all.cancelled.unsigned_abs()),
             views,
             conversion,
         }
     }
 }
 
-fn rows_by_event(desk: &OrganizerContext, analysis: &SalesAnalysis, currency: Currency) -> Vec<BreakdownRow> {
-    let say = &desk.say;
+fn rows_by_event(
+    organizer: &OrganizerContext,
+    analysis: &SalesAnalysis,
+    currency: Currency,
+) -> Vec<BreakdownRow> {
+    let localizer = &organizer.localizer;
     let events = analysis.events.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = events.iter().map(|(_event, sold)| sold.sold).max().unwrap_or(0).max(1);
-    let catalog = desk.visit.app.replica.catalog_cache().read();
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let lines = events.iter().take(EVENTS_MAX).map(|(event, sold)| BreakdownRow {
         href: format!("/organizer/analytics?event={event}"),
         name: catalog.event_or_draft(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),
-        tickets: say.format_number(sold.tickets.unsigned_abs()),
-        amount: say.format_money(sold.sold, currency),
+        tickets: localizer.format_number(sold.tickets.unsigned_abs()),
+        amount: localizer.format_money(sold.sold, currency),
         permille: sold.sold * 1_000 / most,
     });
     lines.collect()
 }
 
-fn rows_by_ticket_type(say: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Vec<BreakdownRow> {
+fn rows_by_ticket_type(
+    localizer: &Localizer,
+    analysis: &SalesAnalysis,
+    currency: Currency,
+) -> Vec<BreakdownRow> {
     let types = analysis.types.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = types.iter().map(|(_kind, sold)| sold.amount).max().unwrap_or(0).max(1);
     let lines = types.iter().map(|(kind, sold)| BreakdownRow {
         href: String::new(),
-        name: format!("{}, {}", kind.category, say.concession_label(&kind.concession)),
-        tickets: say.format_number(sold.tickets.unsigned_abs()),
-        amount: say.format_money(sold.amount, currency),
+        name: format!("{}, {}", kind.category, localizer.concession_label(&kind.concession)),
+        tickets: localizer.format_number(sold.tickets.unsigned_abs()),
+        amount: localizer.format_money(sold.amount, currency),
         permille: sold.amount * 1_000 / most,
     });
     lines.collect()

@@ -54,12 +54,12 @@ struct SalesCurve {
 /// Builds the pace chart. Returns `None` if there is no earlier performance, or while sales are still being
 /// counted.
 pub(super) async fn build_pace_chart(
-    desk: &OrganizerContext,
+    organizer: &OrganizerContext,
     showing: &PerformanceDetails,
 ) -> Result<Option<PaceChart>, Problem> {
     let own = &showing.performance;
     let dates: Vec<Arc<Performance>> = {
-        let catalog = desk.visit.app.replica.catalog_cache().read();
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let earlier = catalog.performances_of(own.event).filter(|other| {
             let is_before = other.schedule.starts_at_ms < own.schedule.starts_at_ms;
             is_before && other.hall == own.hall && other.status == PerformanceStatus::Scheduled
@@ -71,7 +71,7 @@ pub(super) async fn build_pace_chart(
     if dates.len() < 2 {
         return Ok(None);
     }
-    let sales = desk.visit.app.selling.sales_per_performance(&dates).await?;
+    let sales = organizer.page_context.app.selling.sales_per_performance(&dates).await?;
     let mut counted = dates.iter().zip(&sales).filter(|(_date, sold)| sold.uncounted == 0).peekable();
     if counted.peek().is_none_or(|(date, _sold)| date.id != own.id) {
         return Ok(None);
@@ -80,10 +80,10 @@ pub(super) async fn build_pace_chart(
         let at = i64::try_from(at_ms).ok().and_then(|at| jiff::Timestamp::from_millisecond(at).ok());
         date_to_day(showing.zone.to_datetime(at.unwrap_or(jiff::Timestamp::MAX)).date())
     };
-    let today = day(desk.say.now_ms());
+    let today = day(organizer.localizer.now_ms());
     let curves: Vec<SalesCurve> =
         counted.map(|(date, sold)| SalesCurve::new(sold, day(date.schedule.starts_at_ms), today)).collect();
-    Ok((curves.len() > 1).then(|| PaceChart::new(desk, &curves)))
+    Ok((curves.len() > 1).then(|| PaceChart::new(organizer, &curves)))
 }
 
 impl SalesCurve {
@@ -114,8 +114,8 @@ fn mean_tickets_sold(curves: &[SalesCurve], before: usize) -> Option<i64> {
 
 impl PaceChart {
     /// Builds the chart. The first curve belongs to the reported performance, and the rest to earlier ones.
-    fn new(desk: &OrganizerContext, curves: &[SalesCurve]) -> Self {
-        let say = &desk.say;
+    fn new(organizer: &OrganizerContext, curves: &[SalesCurve]) -> Self {
+        let localizer = &organizer.localizer;
         let (own, earlier) = (&curves[0], &curves[1..]);
         let mean = |before: usize| mean_tickets_sold(earlier, before);
         // Start the chart at the first sale.
@@ -134,11 +134,11 @@ impl PaceChart {
             };
             (0..=first).rev().filter_map(point).collect::<Vec<_>>().join(" ")
         };
-        let tell = |count: i64| say.format_number(count.unsigned_abs());
+        let tell = |count: i64| localizer.format_number(count.unsigned_abs());
         let told: BTreeSet<usize> =
             TABLE_ROW_DAYS.into_iter().chain([own.left]).filter(|before| *before <= first).collect();
         let rows = told.into_iter().map(|before| PaceRow {
-            before: say.count("sales-days-before", before as u64),
+            before: localizer.count("sales-days-before", before as u64),
             own: own.tickets_sold_by(before).map(tell),
             earlier: mean(before).map(tell),
         });
@@ -148,8 +148,8 @@ impl PaceChart {
             own: points(&|before| own.tickets_sold_by(before)),
             earlier: points(&mean),
             top: tell(top),
-            first: say.count("sales-days-before", first as u64),
-            words: say.with2("sales-pace-words", "own", &now, "earlier", &then),
+            first: localizer.count("sales-days-before", first as u64),
+            words: localizer.with2("sales-pace-words", "own", &now, "earlier", &then),
             rows: rows.collect(),
         }
     }
