@@ -58,7 +58,9 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
     let open = host.get(&format!("/v1/venues/{}/open-balances", made.venue)).await.json();
     assert_eq!((&open["items"][0]["amount_due"], &open["items"][1]), (&first["total"], &Value::Null));
     let export = format!("/organizer/performances/{}/orders.csv?per=order", made.performance);
-    let export = signed_in_browser(&show.house, ORGANIZER, &[Role::Organizer]).get(&export).await;
+    let venue = made.venue.parse().unwrap();
+    let owner = app.replica.catalog_cache().read().venue(venue).unwrap().stamp.owner;
+    let export = signed_in_browser(&show.house, owner, &[Role::Organizer]).get(&export).await;
     let total = first["total"]["amount"].as_i64().unwrap();
     let refunded_due_total = format!(",0.00,{0}.{1:02},{0}.{1:02},", total / 100, total % 100);
     assert!(body_text(&export).contains(&refunded_due_total), "{}", body_text(&export));
