@@ -121,9 +121,10 @@ async fn is_listed(show: &SalesFixture, path: &str, id: &str) -> bool {
     body_text(&response).contains(id)
 }
 
-async fn wait_for_search(show: &SalesFixture, words: &str, id: &str) {
+/// Search follows the catalog with the next commit of its index.
+async fn wait_for_search(show: &SalesFixture, words: &str, id: &str, is_expected: bool) {
     let found = async {
-        while !body_text(&show.house.get(&format!("/v1/search?q={words}")).await).contains(id) {
+        while is_listed(show, &format!("/v1/search?q={words}"), id).await != is_expected {
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
     };
@@ -181,7 +182,7 @@ async fn an_applicant_prepares_within_a_quota_and_nothing_is_public_before_appro
         }
         assert_eq!(is_listed(&show, "/v1/venues", &venue).await, expected == 200);
     }
-    wait_for_search(&show, "quayside", &venue).await;
+    wait_for_search(&show, "quayside", &venue, true).await;
     assert_eq!(
         seller.ok("GET", "~/invitations", Value::Null).await["items"],
         json!([]),
@@ -332,10 +333,11 @@ async fn a_takedown_lasts_until_an_operator_ends_it() {
     let mut operator = signed_in_browser(&show.house, STRANGER, &[Role::Operator]);
     let form = operator.get(&page).await;
     operator.submit(&form, "/operator/organizations", &[("id", &event), ("action", "restore")]).await;
-    wait_for_search(&show, "hamlet", &event).await;
+    wait_for_search(&show, "hamlet", &event, true).await;
     assert_eq!(show.book(&held, "card_ok").await.json()["status"], "booked");
     seller.operator().ok("DELETE", &format!("events/{event}/publication"), Value::Null).await;
-    assert!(!is_listed(&show, "/v1/search?q=hamlet", &event).await);
+    assert!(!is_listed(&show, "/v1/events", &event).await);
+    wait_for_search(&show, "hamlet", &event, false).await;
     seller.operator().ok("DELETE", &takedown, Value::Null).await;
     assert!(is_listed(&show, "/v1/events", &event).await);
     show.close().await;

@@ -6,7 +6,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::BranchCommand;
 use marquee_ledger::office::till::{DeskCommand, Operation, TillCommand};
-use marquee_ledger::{PerformanceId, RequestKey};
+use marquee_ledger::{Order, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Capability, Resource};
 
@@ -28,10 +28,13 @@ pub(crate) fn is_frozen_return(replica: &Replica, command: &OfficeCommand) -> Re
         return Ok(false);
     };
     let Some(returned) = &trade.back else { return Ok(false) };
-    Ok(replica.snapshot()?.ledger()?.order(returned.order)?.is_some_and(|order| {
+    let is_frozen = |order: &Order| {
         !order.is_paid_without_gateway()
-            && !replica.catalog_cache().read().allows(Capability::Refund, Resource::sale(&order))
-    }))
+            && !replica.catalog_cache().read().allows(Capability::Refund, Resource::sale(order))
+    };
+    // After an exchange, a refund can draw on any payment of the purchase.
+    let purchase = replica.snapshot()?.ledger()?.purchase(returned.order)?;
+    Ok(purchase.is_some_and(|purchase| purchase.orders.iter().any(is_frozen)))
 }
 
 /// Returns the performance whose seats an office command sells or reserves.

@@ -8,6 +8,7 @@ use marquee_state::organizations::{Command, Edit, Organizations, VenueShare, sha
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::organizations::call_ok;
 use crate::organizer::signed_in_browser;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::unpaid_seat_limits::SellingFixture;
@@ -135,4 +136,20 @@ async fn a_share_from_before_terms_existed_has_all_rights() {
         let terms = share_terms(&catalog.read(), share);
         assert_eq!([terms.allows_overlap, terms.consent.refunds, terms.consent.comps], [has_rights; 3]);
     }
+}
+
+#[tokio::test]
+async fn a_till_returns_only_counter_sales_while_the_sellers_refunds_are_frozen() {
+    let (show, office, _host, clerk) = set_up_box_office(Settings::default()).await;
+    let (trades, operator) = (till_path(office, "/trades"), show.bearer(STRANGER, &[Role::Operator]));
+    let refund =
+        |order: &Value| json!({"return": {"booking_id": order["id"], "reason": "Ill"}, "tender": "cash"});
+    let online = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let controls = format!("organizations/{}/controls", OrganizationId::from_owner(ORGANIZER));
+    call_ok(&show, &operator, "PUT", &controls, json!({"refunds_frozen": true})).await;
+    clerk.send("POST", &trades, refund(&online)).await.assert_problem(409, "sales-suspended");
+    clerk.post(&trades, refund(&clerk.sell(office, show.performance, 1).await)).await;
+    call_ok(&show, &operator, "PUT", &controls, json!({})).await;
+    clerk.post(&trades, refund(&online)).await;
+    show.close().await;
 }
