@@ -51,10 +51,10 @@ async fn imports_stop_at_the_first_exceeded_limit() {
     let path =
         format!("/v1/imports?dry_run=true&event={}&hall={}", defaults.event.unwrap(), defaults.hall.unwrap());
     let table = |columns: usize| format!("date,time{0}\n2198-05-07,19:30{0}\n", ",".repeat(columns - 2));
+    // A private-use character counts as ten bytes, so a short series reaches the size limit long before the time limit.
     let series = |name_chars: usize| {
-        let offer = |nth: u32| json!({"category": format!("best/{nth}{}", "🎭".repeat(name_chars)), "price": 5, "priceCurrency": "USD"});
-        let schedule =
-            json!({"startDate": "2190-01-01T19:30", "repeatFrequency": "P1D", "repeatCount": 1_000});
+        let offer = |nth: u32| json!({"category": format!("best/{nth}{}", "\u{100000}".repeat(name_chars)), "price": 5, "priceCurrency": "USD"});
+        let schedule = json!({"startDate": "2190-01-01T19:30", "repeatFrequency": "P1D", "repeatCount": 90});
         let offers: Vec<Value> = (0..20).map(offer).collect();
         json!({"@type": "Event", "name": "Run", "eventSchedule": schedule, "offers": offers}).to_string()
     };
