@@ -280,9 +280,11 @@ async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
     let session = show.sign_up("agent@example.com", "Agent").await;
     let agent = expect_ok(&show.get("/v1/accounts/me", &[("authorization", &session)]).await);
     let agent = agent["id"].as_str().unwrap().parse().unwrap();
-    for (seat, account, role, expected) in
-        [(0, ORGANIZER, Role::Organizer, "no-debt"), (1, agent, Role::Support, "forbidden")]
-    {
+    for (seat, account, role, expected) in [
+        (0, ORGANIZER, Role::Organizer, "no-debt"),
+        (1, agent, Role::Support, "forbidden"),
+        (2, agent, Role::Operator, "no-debt"),
+    ] {
         let bearer = show.bearer(account, &[role]);
         let headers = [("authorization", bearer.as_str())];
         let purchase = json!({
@@ -300,7 +302,7 @@ async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
         let mut browser = signed_in_browser(&show.house, account, &[role]);
         for (page, method, rest, body) in [
             ("refund", "POST", "/refunds", json!({"amount": 100, "reason": "Mine"})),
-            ("buyer", "PATCH", "", json!({"name": "Grace", "reason": "Mine"})),
+            ("buyer", "PATCH", "", json!({"email": "grace@example.com", "reason": "Mine"})),
             ("refund", "POST", "/cancellation", json!({"free_used_seats": true})),
         ] {
             assert_eq!(browser.get(&format!("/{area}/orders/{id}/{page}")).await.status, status, "{page}");
