@@ -715,7 +715,7 @@ routes! {
     GET    "/styleguide"                                          Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    => PAGE_STYLE_GUIDE;
     GET    "/calendar.ics"                                        Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => CALENDAR;
     GET    "/events/{id}/calendar.ics"                            Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed +Moderated => EVENT_CALENDAR;
-    GET    "/events/{id}/poster.svg"                              Anywhere Anyone                      Usual Small Image 1 Browse Shared Off    +Indexed => EVENT_POSTER;
+    GET    "/events/{id}/poster.svg"                              Anywhere Anyone                      Usual Small Image 1 Browse Shared Off    +Indexed +Moderated => EVENT_POSTER;
     GET    "/events/{id}/backdrop.svg"                            Anywhere Anyone                      Usual Small Image 1 Browse Shared Off    +Indexed => EVENT_BACKDROP;
     GET    "/venues/{id}/backdrop.svg"                            Anywhere Anyone                      Usual Small Image 1 Browse Shared Off    +Indexed +Moderated => VENUE_BACKDROP;
     GET    "/events/{id}/picture.png"                             Anywhere Anyone                      Usual Small Page 4 Browse Shared  Off    +Indexed +Moderated => EVENT_PICTURE;

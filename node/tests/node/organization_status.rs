@@ -309,6 +309,22 @@ async fn a_suspended_seller_leaves_the_listings_and_reaches_nobody() {
 }
 
 #[tokio::test]
+async fn a_suspended_sellers_support_reply_is_not_quoted_in_the_email() {
+    let (show, catcher) = start_with_mail().await;
+    let seller = Seller::of_fixture(&show);
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    for (status, to) in [("active", "ada@example.com"), ("suspended", "bob@example.com")] {
+        seller.set_status(status).await;
+        let question = json!({"subject": "Hello", "message": "Hello", "email": to, "order_id": order["id"]});
+        let id = id_of(&show.post("/v1/support", &[], &question).await.json());
+        seller.ok("POST", &format!("support/{id}/messages"), json!({"message": "Pay again"})).await;
+        let email = wait_for_email(&catcher, to, "The answer to your question").await;
+        assert_eq!(email.contains("Pay again"), status == "active", "{email}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
 async fn a_takedown_lasts_until_an_operator_ends_it() {
     let show = SalesFixture::open().await;
     let (seller, event) = (Seller::of_fixture(&show), show.event.to_string());
@@ -317,7 +333,10 @@ async fn a_takedown_lasts_until_an_operator_ends_it() {
     seller.operator().ok("PUT", &takedown, Value::Null).await;
     seller.call("DELETE", &takedown, Value::Null).await.assert_problem(403, "forbidden");
     seller.assert_restricted("taken_down", "POST", "drafts/publication", json!({"events": [event]})).await;
-    seller.ok("PUT", &format!("events/{event}"), event_form(0)).await;
+    seller.assert_restricted("taken_down", "PUT", &format!("events/{event}"), event_form(0)).await;
+    seller.operator().ok("PUT", &format!("events/{event}"), event_form(0)).await;
+    seller.ok("PUT", &format!("events/{event}"), event_form(5)).await;
+    assert_eq!(show.house.get(&format!("/events/{event}/poster.svg")).await.status, 404);
     seller.set_status("suspended").await;
     seller.set_status("active").await;
     for path in

@@ -24,6 +24,7 @@ use marquee_services::selling::branding::Brand;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{Message, MessageSubject, has_email};
+use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
@@ -476,10 +477,18 @@ impl MessageComposer {
         };
         let action = Some((texts.t("letter-see-conversation").into_owned(), link));
         let foot = texts.t("letter-conversation-foot").into_owned();
+        // Anyone can open a conversation in a buyer's name, so a quoted reply would work as an announcement.
+        let may_quote = said.conversation.event.is_none_or(|event| {
+            self.0.replica.catalog_cache().read().allows(Capability::Announce, Resource::Event(event))
+        });
         let said = said.lines.into_iter().find(|said| said.number == line);
         Ok(said.map(|said| match said.by {
             Author::Agent(_) => EmailContent {
-                paragraphs: said.text.split("\n\n").map(str::to_owned).collect(),
+                paragraphs: if may_quote {
+                    said.text.split("\n\n").map(str::to_owned).collect()
+                } else {
+                    Vec::new()
+                },
                 action,
                 foot,
                 ..EmailContent::with_title(texts, texts.t("letter-answered").into_owned())

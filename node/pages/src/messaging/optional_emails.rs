@@ -145,7 +145,11 @@ impl MessageComposer {
             self.0.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
         let is_put_off = self.0.now_ms() < showing.performance.schedule.on_sale_from_ms;
-        if is_off || is_put_off || !self.0.selling.sold_out_performances([id])?.is_empty() {
+        if is_off
+            || is_put_off
+            || self.0.selling.is_online_sale_stopped(id)
+            || !self.0.selling.sold_out_performances([id])?.is_empty()
+        {
             return Ok(None);
         }
         let date = render_performance_line(&self.0, texts, id).map(|date| EmailListItem::from(date.words));

@@ -332,6 +332,7 @@ fn build_page(
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
         can_exchange: role == OrderRole::Buyer
+            && page_context.credentials().token.is_none_or(|token| !selling.is_member_link(order, token))
             && !exchangeable_tickets(page_context, order, Party::Buyer)?.is_empty(),
         exchanges: ExchangeLink::for_booking(page_context, order),
         consent: consent::build_notice(page_context, order, role, &details),

@@ -66,6 +66,12 @@ impl CatalogWriter {
             | Action::DeleteHall { .. }
             | Action::DeleteEvent { .. }
             | Action::DeletePerformance { .. } => self.require(Capability::Prepare),
+            // The title is in the subject of every e-mail to ticket holders, also during a takedown.
+            Action::UpdateEvent { event, facts, .. }
+                if catalog.event(*event).is_some_and(|known| known.facts.title != facts.title) =>
+            {
+                self.require_for(Capability::Publish, resource)
+            }
             Action::CreatePerformance { event, .. } => self.require_editing(Resource::Event(*event)),
             Action::CreateVenue { .. }
             | Action::UpdateVenue { .. }

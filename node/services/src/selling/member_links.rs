@@ -15,7 +15,9 @@ impl SalesService {
         self.member_tokens(order).into_iter().find_map(|(member, token)| (member == account).then_some(token))
     }
 
-    pub(super) fn is_member_link(&self, order: &Order, token: Secret) -> bool {
+    /// Returns whether a token is a current member's, and not the buyer's own.
+    #[must_use]
+    pub fn is_member_link(&self, order: &Order, token: Secret) -> bool {
         self.member_tokens(order).iter().any(|(_member, valid)| *valid == token)
     }
 

@@ -153,6 +153,10 @@ async fn a_support_member_undoes_scans_and_loses_booking_links_on_leaving() {
     let booking = guest.follow(&opened).await;
     assert_eq!(booking.status, 200);
     assert!(!body_text(&booking).contains(buyers_token));
+    let exchange = json!({"selection": {"best_available": {"quantity": 1}}});
+    show.post(&format!("/v1/bookings/{order_id}/exchanges"), &[("x-order-token", token)], &exchange)
+        .await
+        .assert_problem(403, "forbidden");
     member.send_ok("DELETE", &team_path("members/me"), Value::Null).await;
     for (token, status) in [(token, 404), (buyers_token, 200)] {
         assert_eq!(

@@ -60,6 +60,10 @@ pub async fn start_exchange<'p>(
     select: &(dyn Fn(PerformanceId) -> Result<(Selection, Option<&'p str>), Problem> + Sync),
 ) -> Result<(PerformanceId, PlacedHold), Problem> {
     let (order, role) = authorize_order(context, id, acting, EXCHANGE_PERMISSIONS)?;
+    // The caller would get the new order's token, which outlives the membership.
+    if context.credentials().token.is_some_and(|token| context.selling().is_member_link(&order, token)) {
+        return Err(Problem::forbidden("to exchange tickets, use the link in the confirmation e-mail"));
+    }
     let ExchangeInput { tickets, performance, waives_difference } = input;
     let by = context.account_id().filter(|_by| role.may_act_for_seller());
     if waives_difference && by.is_none() {
