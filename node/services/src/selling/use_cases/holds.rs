@@ -59,6 +59,8 @@ pub async fn start_exchange<'p>(
     input: ExchangeInput,
     select: &(dyn Fn(PerformanceId) -> Result<(Selection, Option<&'p str>), Problem> + Sync),
 ) -> Result<(PerformanceId, PlacedHold), Problem> {
+    let acting =
+        if input.waives_difference && acting == ActingAs::Either { ActingAs::Seller } else { acting };
     let (order, role) = authorize_order(context, id, acting, EXCHANGE_PERMISSIONS)?;
     // The caller would get the new order's token, which outlives the membership.
     if context.credentials().token.is_some_and(|token| context.selling().is_member_link(&order, token)) {
