@@ -91,8 +91,6 @@ pub struct RequestContext {
     pub network: Option<ClientNetwork>,
     /// The caller's language.
     pub language: Language,
-    /// The organization that the client has selected. It is not authorized.
-    pub selected_organization: Option<OrganizationId>,
     /// A guest's access token for an order or a conversation. It is not verified.
     pub token: Option<Secret>,
     /// The access token for a ticket or its transfer. It is not verified.
@@ -120,7 +118,6 @@ impl RequestContext {
             ip: Ipv4Addr::UNSPECIFIED.into(),
             network: None,
             language: Language::English,
-            selected_organization: None,
             token: None,
             ticket_token: None,
             code: None,

@@ -19,7 +19,7 @@ use marquee_services::{NodeServices, RequestContext};
 use marquee_state::keys::SecretKey;
 use marquee_texts::Language;
 
-use super::{Caller, ClientIp, selected_organization};
+use super::{Caller, ClientIp};
 use crate::accounts::second_factor::code_from;
 use crate::selling::guest_tokens::{self, X_ORDER_TOKEN, X_TICKET_TOKEN};
 use crate::{App, Problem};
@@ -33,7 +33,6 @@ impl FromRequestParts<App> for RequestContext {
         let headers = &parts.headers;
         let mut context = app.context(&caller).with_ip(ip).with_code(code_from(headers));
         context.language = Language::negotiate(headers, None);
-        context.selected_organization = selected_organization(headers);
         context.token = guest_tokens::from_header(headers, X_ORDER_TOKEN);
         context.ticket_token = guest_tokens::from_header(headers, X_TICKET_TOKEN);
         Ok(context)

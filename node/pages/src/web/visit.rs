@@ -221,7 +221,6 @@ impl PageContext {
     pub(crate) fn context(&self) -> RequestContext {
         let mut context = self.app.context(self.caller.caller()).with_ip(self.ip);
         context.language = self.texts.language();
-        context.selected_organization = self.organization;
         (context.token, context.ticket_token) = (self.order_token, self.ticket_token);
         context
     }
