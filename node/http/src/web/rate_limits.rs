@@ -176,7 +176,7 @@ impl RateLimiter {
             return Ok(attempt);
         }
         let network = ClientNetwork::from_ip(address);
-        // A previous holder of the account can empty this bucket, so the other limits apply after it.
+        // A previous holder of the account can empty this bucket, so fall back to the other limits.
         if is_known
             && attempt.take_token(self.buckets(SharedLimit::SignIn), (who, None::<ClientNetwork>)).is_ok()
         {

@@ -14,7 +14,7 @@ use crate::{NodeServices, Problem, RequestContext};
 pub enum ActingAs {
     /// Only the buyer may act.
     Buyer,
-    /// Only staff may act. A member may also on an order that they bought, but a support agent may not.
+    /// Only staff may act. Members may act on orders that they bought, but support agents may not.
     Seller,
     /// The buyer acts as the buyer, and anybody else for the seller.
     Either,
