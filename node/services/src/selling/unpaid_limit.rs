@@ -37,6 +37,8 @@ const COOLDOWN_MULTIPLIER: u64 = 2;
 const CHANGES_PER_HOLD_MAX: u8 = 50;
 /// The time after which a request to join a waitlist is assumed to have failed if it has no entry.
 const JOIN_TIMEOUT_MS: u64 = 60_000;
+/// The suggested wait for the seats of a waitlist entry, which can end at any time.
+const PARTY_RETRY_MS: u64 = 10 * 60_000;
 /// The maximum number of tracked holds and orders, at about 300 bytes each.
 const GRANTS_MAX: usize = 1 << 16;
 /// The table size at which expired entries are first removed. The removal is repeated whenever the table has
@@ -78,7 +80,7 @@ impl ClientNetwork {
 pub struct UnpaidLimitExceeded {
     /// The limit, in seats.
     pub max: u32,
-    /// The longest wait until enough seats stop counting.
+    /// The longest wait until enough seats stop counting, or an estimate if waitlist entries must end first.
     pub wait: Duration,
 }
 
@@ -342,7 +344,10 @@ impl GrantTable {
         if kept == 0 || kept.saturating_add(places) <= max {
             return Ok(());
         }
-        let mut ends: Vec<_> = counted().map(|(at, grant)| (at.counts_until_ms, grant.places)).collect();
+        let retry_at_ms = now_ms.saturating_add(PARTY_RETRY_MS);
+        let mut ends: Vec<_> = counted()
+            .map(|(at, grant)| (grant.party.map_or(at.counts_until_ms, |_key| retry_at_ms), grant.places))
+            .collect();
         ends.sort_unstable();
         let mut left = kept;
         let enough = ends.iter().find(|(_end, places_then)| {
@@ -518,6 +523,19 @@ mod tests {
         assert_eq!(hall.hold_until_rejected("192.0.2.1", 0), 10, "others in the network use up the limit");
         assert!(hall.unpaid.try_acquire(wish, key, MINUTE).is_ok());
         assert!(hall.unpaid.try_acquire(wish, None, MINUTE).is_err());
+    }
+
+    #[test]
+    fn waiting_party_does_not_postpone_retries_until_after_the_performance() {
+        let hall = LimiterFixture::with_capacity(20);
+        let (network, until_ms) = (ClientNetwork::from_ip("192.0.2.1".parse().unwrap()), 100_000 * MINUTE);
+        let request = SeatRequest { network, performance: PERFORMANCE, capacity: 20, places: 10, until_ms };
+        let counted = hall.unpaid.try_acquire(request, None, 0).unwrap().unwrap();
+        hall.unpaid.expect_party(&counted, CustomerKey(1));
+        assert_eq!(
+            hall.hold("192.0.2.1", 1, MINUTE).unwrap_err().wait,
+            Duration::from_millis(PARTY_RETRY_MS)
+        );
     }
 
     #[test]
