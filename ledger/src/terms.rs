@@ -54,7 +54,7 @@ pub struct Terms {
     /// - Sales end when the performance ends.
     /// - Refunds round half a minor unit up.
     /// - After a rescheduling, earlier buyers can get a full refund for a limited time.
-    /// - Other buyers cannot use up an account's ticket limit by entering its e-mail address.
+    /// - Below feature level 13, other buyers cannot use up an account's ticket limit by entering its e-mail address.
     #[stored(since = 2)]
     #[serde(default)]
     pub occupancy: Option<HallOccupancy>,

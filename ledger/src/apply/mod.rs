@@ -5,7 +5,8 @@
 //! [`finish`](LedgerEntry::finish). Each command sees the effects of earlier commands in the same entry.
 //!
 //! Every command handler validates first and writes afterwards. The comment "All checks passed" marks the
-//! boundary. A rejected command therefore leaves no partial changes and needs no rollback.
+//! boundary. A rejected command therefore leaves no partial changes and needs no rollback. The one earlier write
+//! is `count_by_mailbox`, which upgrades a performance's ticket counts and is valid whatever the command's result.
 //!
 //! | module | responsibility |
 //! |---|---|

@@ -125,8 +125,12 @@ impl LedgerEntry<'_> {
         }
         let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
         let mut ids = Vec::new();
-        for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
-            ids.push(OrderId(split_pair(row?.0.value()).1));
+        // Without a limit, the first party to join would read every order of a sold-out hall for nothing.
+        let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
+        if inventory.is_some_and(|inventory| inventory.offer.terms.ticket_limit > 0) {
+            for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
+                ids.push(OrderId(split_pair(row?.0.value()).1));
+            }
         }
         for id in ids {
             let Some(mut order) = tables::read_order(&*self.tables.orders, id)? else { continue };
