@@ -36,7 +36,8 @@ fn privileged_changes_and_support_reads_are_audited() {
         let fits = match route.policy().auditing {
             Auditing::Off => route.who != AccessRule::Support && (is_read || !is_privileged),
             Auditing::Change | Auditing::Import => !is_read,
-            _read => is_read,
+            Auditing::Read | Auditing::List | Auditing::Export => is_read,
+            _new => false,
         };
         assert!(fits, "{route:?}");
     }
@@ -50,7 +51,8 @@ fn buyers_tills_and_doors_are_never_shed() {
             Shedding::Report => {
                 route.method.is_safe() && !matches!(route.who, AccessRule::Holder | AccessRule::Staff)
             }
-            _public => route.who == AccessRule::Anyone,
+            Shedding::Browse | Shedding::SignUp | Shedding::Hold => route.who == AccessRule::Anyone,
+            _new => false,
         };
         assert!(fits, "{route:?}");
     }

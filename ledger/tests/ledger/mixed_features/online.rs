@@ -149,7 +149,7 @@ impl World {
                 || before.has_pending_gateway_work();
             if is_needed {
                 assert_eq!(before, after);
-            } else if !before.is_blocked() && !(keeps_invoiced && before.choice.method == "invoice") {
+            } else if !(before.is_blocked() || keeps_invoiced && before.choice.method == "invoice") {
                 assert!(after.people().all(|who| *who == Buyer::default()), "{after:?}");
             }
             assert!(before == after || after.people().all(|who| *who == Buyer::default()), "{after:?}");
