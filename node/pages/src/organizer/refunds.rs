@@ -173,10 +173,8 @@ fn parse_refund_form(
     filled: &mut FormState,
 ) -> Option<RefundSelection> {
     let FormState { fields, faulty, .. } = filled;
-    match use_cases::validate_reason(&fields.get("reason")) {
-        Ok(reason) if reason.is_empty() => faulty.add("reason", "is required: the buyer will see it"),
-        Ok(_reason) => {}
-        Err(problem) => _ = faulty.add_from_problem(problem, first_pointer_segment),
+    if let Err(problem) = use_cases::validate_reason(&fields.get("reason")) {
+        _ = faulty.add_from_problem(problem, first_pointer_segment);
     }
     let valid = cancellable_tickets(order);
     let selection = match fields.get("what").as_str() {

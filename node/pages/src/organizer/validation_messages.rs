@@ -87,7 +87,6 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("is not in the selected currency", "org-fault-other-currency", &[]),
     ("must be greater than zero", "org-fault-nothing", &[]),
     ("is required: the buyers will see it", "org-fault-reason", &[]),
-    ("is required: the buyer will see it", "org-fault-reason", &[]),
     ("must be one line of at most * characters", "org-fault-characters", &["most"]),
     ("must be a day such as 2026-12-01", "org-fault-day", &[]),
     ("* is not a day: write days such as 2026-12-24", "org-fault-no-day", &["word"]),

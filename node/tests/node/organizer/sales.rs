@@ -108,8 +108,9 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
             browser.get(&format!("{refund}?review=yes&what=amount&amount={amount}&reason=Late")).await;
         assert!(wrong.status == 422 && body_text(&wrong).contains(words), "{amount}: {}", body_text(&wrong));
     }
-    let silent = browser.get(&format!("{refund}?review=yes&what=amount&amount=10&reason=")).await;
-    assert!(silent.status == 422 && body_text(&silent).contains("fault-reason"));
+    let reason = "x".repeat(501);
+    let too_long = browser.get(&format!("{refund}?review=yes&what=amount&amount=10&reason={reason}")).await;
+    assert!(too_long.status == 422 && body_text(&too_long).contains("fault-reason"));
     let review = browser.get(&format!("{refund}?review=yes&what=amount&amount=10&reason=Late+start")).await;
     assert_eq!(element_text(&review, "refund-total"), "$10.00");
     let goodwill = [
