@@ -36,7 +36,7 @@ impl Secrets {
         let (lifetime, revocations) =
             (settings.cluster.accounts.access_token_lifetime, Arc::clone(revocations));
         let (request_secret, tickets) = (keys.secret("requests")?, TicketKeys::open(keys)?);
-        Ok(match belonging.and_then(ClusterMembership::cluster_keys) {
+        Ok(match belonging.and_then(|member| Some((member.node(), member.cluster_keys()?))) {
             None => Self {
                 tokens: AccessTokens::open(keys, lifetime, revocations)?.with_directory(Arc::clone(views)),
                 form_secret: form_key(&request_secret),
@@ -44,8 +44,9 @@ impl Secrets {
                 ticket_keys: Arc::new(tickets.with_cluster_keys(Arc::clone(views), &PublicKeys::new())),
                 office_key: None,
             },
-            Some(public) => Self {
+            Some((node, public)) => Self {
                 tokens: AccessTokens::verify_only(&public.access, lifetime, revocations)
+                    .with_audience(node)
                     .with_directory(Arc::clone(views)),
                 form_secret: keys.secret(FORM_KEY_NAME)?,
                 request_secret,

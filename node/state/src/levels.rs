@@ -191,6 +191,8 @@ pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
 /// Limits count people instead of e-mail addresses, and an erasure is per person and field.
 pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
+/// A confined box office receives access tokens that only it accepts. Nothing is stored, but older nodes reject them.
+pub const SCOPED_TOKENS: Level = Level(13);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -5,10 +5,11 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Response};
 use http_body_util::Full;
 use marquee_ledger::{HoldId, OrderId};
-use marquee_node::directory;
 use marquee_node::http::App;
 use marquee_node::http::web::group_servers::GroupServer;
+use marquee_node::{directory, levels};
 use marquee_replication::NodeId;
+use marquee_state::accounts::tokens::{Claims, TokenError};
 
 use crate::test_cluster::with_timeout;
 use crate::test_node::{TestResponse, build_request, try_send_unlogged};
@@ -166,6 +167,53 @@ async fn office_sets_only_the_cookies_of_its_venue() {
     let expected = format!("marquee_order=a; Path={own}; HttpOnly; SameSite=Lax; Max-Age=9");
     assert_eq!(set_cookies(&response), [expected]);
     assert!(text(&response).contains("marquee_guest=ann") && !text(&response).contains("secret"));
+
+    for kind in ["queue", "pass"] {
+        let rooms = order_ids(&cluster).map(|id| format!("marquee_{kind}_{:x}=a", id.0));
+        let cookies =
+            rooms.each_ref().map(|room| format!("{room}; Path=/; HttpOnly; SameSite=Lax; Max-Age=9"));
+        mock_office(&cluster, 200, &cookies.each_ref().map(|cookie| ("set-cookie", cookie.as_str())));
+        let response = browse(&cluster, &own, &[("cookie", &rooms.join("; "))], "").await;
+        assert_eq!(set_cookies(&response), [cookies[0].as_str()]);
+        assert_eq!(rooms.map(|room| text(&response).contains(&room)), [true, false]);
+    }
+    cluster.trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn office_receives_tokens_that_no_other_node_accepts() {
+    let cluster = BoxOfficeCluster::open_confined().await;
+    let town = &cluster.trio.town;
+    let is_raised = |app: &App| app.replica.group().level() >= levels::SCOPED_TOKENS;
+    town.wait_until("the feature level is raised", 1, is_raised).await;
+    let (full, office) = (&town.app(1).tokens, &town.app(BOX_OFFICE_NODE).tokens);
+    let (original, now_ms) = (town.operator_token(), town.app(1).now_ms());
+    let claims = full.check(original, now_ms).unwrap();
+    let api_key = Claims::for_api_key(claims.account, claims.expires_ms);
+    let path = format!("/v1/bookings/{}", cluster.buy(1, 0).await.id);
+    let booking = browse(&cluster, &path, &[("authorization", &format!("Bearer {original}"))], "").await;
+    assert_eq!(booking.status, 200, "{booking:?}");
+
+    mock_office(&cluster, 200, &[]);
+    for (token, expected) in [
+        (original.to_owned(), Ok(claims)),
+        (full.sign(&api_key), Ok(api_key)),
+        (full.sign(&Claims { expires_ms: 1, ..claims }), Err(TokenError::Expired)),
+        (format!("{original}!"), Err(TokenError::Invalid)),
+    ] {
+        for (name, prefix) in [("authorization", "Bearer "), ("cookie", "marquee_access=")] {
+            let value = format!("{prefix}{token}");
+            let echo = browse(&cluster, &path, &[(name, value.as_str()); 2], "").await;
+            assert!(!text(&echo).contains(&token), "{echo:?}");
+            let received = text(&echo).split_once(prefix).unwrap().1.split('"').next().unwrap();
+            assert_eq!(office.check(received, now_ms), expected, "{name}");
+            let replayed = format!("{prefix}{received}");
+            assert_eq!(browse(&cluster, "/v1/accounts/me", &[(name, &replayed)], "").await.status, 401);
+        }
+    }
+    let foreign = full.scope_to(NodeId(BOX_OFFICE_NODE + 1), original, now_ms).unwrap();
+    assert_eq!(office.check(&foreign, now_ms), Err(TokenError::Invalid));
+    assert_eq!(office.check(original, now_ms), Ok(claims), "staff also connect directly");
     cluster.trio.close().await;
 }
 

@@ -11,8 +11,10 @@
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_ledger::{Money, OrderId};
+use marquee_ledger::{Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
+use marquee_replication::{Level, NodeId};
+use marquee_state::levels;
 use marquee_state::partition::Partition;
 
 use super::bookings_cookie::{self, BOOKINGS_COOKIE, BOOKINGS_PATH, WithheldBookings};
@@ -39,7 +41,7 @@ const CACHE_SECONDS_MAX: u32 = 60;
 /// Targets of the forms in every page's header and footer.
 static LAYOUT_FORMS: [&Route; 4] =
     [&routes::PAGE_SEARCH, &routes::PAGE_LANGUAGE, &routes::PAGE_SIGN_OUT, &routes::ORGANIZER_SWITCH];
-/// Paths that every page's scripts may request. The API accepts only cookies that the box office receives anyway.
+/// Paths that every page's scripts may request. The API accepts no cookie of a booking, ticket or conversation.
 const SCRIPT_PATHS: [&str; 3] = ["/v1/", "/session", "/health"];
 /// Routes that can render the checkout with the payment gateway's form.
 static CHECKOUT_ROUTES: [&Route; 5] = [
@@ -72,6 +74,7 @@ impl<'r> ConfinedRelay<'r> {
         let headers = &mut forwarded.headers;
         cookies::remove(headers, cookies::REFRESH_TOKEN_COOKIE);
         cookies::remove(headers, cookies::KNOWN_BROWSER_COOKIE);
+        cookies::retain(headers, |name| venue_of_room_cookie(name).is_none_or(|owner| owner == venue));
         if request.method.is_safe() {
             // The previous page's URL can contain a token.
             headers.remove(header::REFERER);
@@ -82,6 +85,27 @@ impl<'r> ConfinedRelay<'r> {
             headers.remove(header::IF_NONE_MATCH);
         }
         (relay, forwarded)
+    }
+
+    /// Replaces the access tokens in `headers` with tokens that only `office` accepts. They keep the session id, on
+    /// which CSRF tokens and revocation depend. `level` must not come from the box office, which could understate it.
+    pub(super) fn scope_tokens(&self, headers: &mut HeaderMap, office: NodeId, level: Level) {
+        // A confined box office cannot sign tokens.
+        if level < levels::SCOPED_TOKENS || self.app.is_confined_box_office() {
+            return;
+        }
+        let scope = |token: &str| self.app.tokens.scope_to(office, token.trim(), self.app.now_ms());
+        if let Some(original) = headers.remove(header::AUTHORIZATION) {
+            let scoped = original.to_str().ok().and_then(|value| {
+                let (scheme, token) = value.split_at(value.find(' ').map_or(0, |space| space + 1));
+                HeaderValue::try_from(format!("{scheme}{}", scope(token)?)).ok()
+            });
+            headers.insert(header::AUTHORIZATION, scoped.unwrap_or(original));
+        }
+        if let Some(original) = cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE) {
+            let token = scope(original).unwrap_or_else(|| original.to_owned());
+            cookies::replace(headers, cookies::ACCESS_TOKEN_COOKIE, &token);
+        }
     }
 
     /// Returns the response with rebuilt headers, or an error if the route never sends such a response.
@@ -215,7 +239,7 @@ impl<'r> ConfinedRelay<'r> {
             "marquee_buyer" | "marquee_checkout" | "marquee_code" | "marquee_held" | "marquee_order"
             | "marquee_paid" | "marquee_ticket" => is_own_path,
             "marquee_return" => path == "/",
-            _ => path == "/" && (name.starts_with("marquee_queue_") || name.starts_with("marquee_pass_")),
+            _ => path == "/" && venue_of_room_cookie(name) == Some(self.venue),
         };
         if !is_allowed {
             return None;
@@ -238,6 +262,13 @@ impl<'r> ConfinedRelay<'r> {
     fn is_page(&self) -> bool {
         self.found.is_some_and(|found| !found.route.is_api())
     }
+}
+
+/// Returns the venue of a waiting room's token or pass cookie, or `None` for other cookies.
+fn venue_of_room_cookie(name: &str) -> Option<u32> {
+    let room = name.strip_prefix("marquee_queue_").or_else(|| name.strip_prefix("marquee_pass_"))?;
+    // A room's id has the same layout as a performance's.
+    Some(PerformanceId(u128::from_str_radix(room, 16).ok()?).partition())
 }
 
 /// Returns a space and the policy source for a path on any origin. In a policy, `http` also matches `https`.

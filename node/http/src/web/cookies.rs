@@ -204,12 +204,25 @@ fn build_header(
 
 /// Removes a cookie from a request.
 pub(crate) fn remove(headers: &mut HeaderMap, name: &str) {
-    let others = parse(headers).filter(|cookie| cookie.0 != name);
+    retain(headers, |other| other != name);
+}
+
+/// Removes the request cookies whose names fail `keep`.
+pub(super) fn retain(headers: &mut HeaderMap, keep: impl Fn(&str) -> bool) {
+    let others = parse(headers).filter(|cookie| keep(cookie.0));
     let others: Vec<_> = others.map(|(name, value)| format!("{name}={value}")).collect();
     match HeaderValue::try_from(others.join("; ")) {
         Ok(others) if !others.is_empty() => headers.insert(header::COOKIE, others),
         Ok(_) | Err(_) => headers.remove(header::COOKIE),
     };
+}
+
+/// Replaces all request cookies of this name with one.
+pub(super) fn replace(headers: &mut HeaderMap, name: &str, value: &str) {
+    remove(headers, name);
+    if let Ok(cookie) = HeaderValue::try_from(format!("{name}={value}")) {
+        headers.append(header::COOKIE, cookie);
+    }
 }
 
 #[cfg(test)]

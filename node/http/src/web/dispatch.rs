@@ -24,7 +24,7 @@ use marquee_cluster::move_retry::{self, AttemptOutcome, retry_while_moving};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::rpc::{HttpRequest, Reply, RpcRequest};
 use marquee_cluster::trace;
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
@@ -320,7 +320,8 @@ impl ForwardedRequest<'_> {
             }
         }
         let (relay, request) = if self.front.app.is_remote_box_office(group) {
-            let (relay, parts) = ConfinedRelay::new(&self.front.app, &self.parts, self.owner.venue());
+            let (relay, mut parts) = ConfinedRelay::new(&self.front.app, &self.parts, self.owner.venue());
+            relay.scope_tokens(&mut parts.headers, NodeId(group.0), self.servers.trusted_level());
             (Some(relay), to_rpc_request(&parts, &self.body))
         } else {
             (None, to_rpc_request(&self.parts, &self.body))

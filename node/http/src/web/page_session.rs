@@ -61,11 +61,8 @@ pub(crate) async fn refresh_before_forwarding(
     let mut changed = Vec::new();
     if let Some(claims) = authenticate_cookies(app, headers, &mut changed).await?
         && !changed.is_empty()
-        && let Ok(cookie) =
-            HeaderValue::try_from(format!("{}={}", cookies::ACCESS_TOKEN_COOKIE, app.tokens.sign(&claims)))
     {
-        cookies::remove(headers, cookies::ACCESS_TOKEN_COOKIE);
-        headers.append(header::COOKIE, cookie);
+        cookies::replace(headers, cookies::ACCESS_TOKEN_COOKIE, &app.tokens.sign(&claims));
     }
     Ok(changed)
 }

@@ -4,6 +4,9 @@
 //! in Unix milliseconds (8), roles (1), and an Ed25519 signature over a fixed prefix and all of the above
 //! (64). Verified tokens are cached by hash, so later requests skip the signature check. The expiry, the key's
 //! validity and [`Revocations`] are checked every time.
+//!
+//! A *scoped* token has the same layout, but its signature has another prefix and also covers the id of a confined box
+//! office. Only that node accepts it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +14,7 @@ use std::time::Duration;
 use data_encoding::BASE64URL_NOPAD;
 use ed25519_dalek::{Signature, Signer};
 use marquee_ledger::AccountId;
+use marquee_replication::NodeId;
 use marquee_schema::Stored;
 use moka::sync::Cache;
 use serde::Deserialize;
@@ -25,6 +29,7 @@ use crate::keys::{KeyError, KeyFolder, PublicKeys};
 
 /// The domain separation prefix, which keeps other signatures from being accepted as tokens.
 const SIGNATURE_DOMAIN: &[u8] = b"marquee access token v1\0";
+const SCOPED_SIGNATURE_DOMAIN: &[u8] = b"marquee scoped access token v1\0";
 const VERSION_PREFIX: &str = "v1.";
 const CLAIMS_BYTES: usize = 4 + 16 + 16 + 8 + 1;
 const SIGNATURE_BYTES: usize = 64;
@@ -129,6 +134,8 @@ pub struct AccessTokens {
     /// The key number and the claims of verified tokens.
     verified: Cache<[u8; 16], (u32, Claims)>,
     revocations: Arc<Revocations>,
+    /// This node's id, if it accepts scoped tokens.
+    audience: Option<NodeId>,
 }
 
 impl AccessTokens {
@@ -152,7 +159,14 @@ impl AccessTokens {
     }
 
     fn new(keys: KeyRing, lifetime: Duration, revocations: Arc<Revocations>) -> Self {
-        Self { keys, lifetime, verified: Cache::new(VERIFIED_CACHE_CAPACITY), revocations }
+        Self { keys, lifetime, verified: Cache::new(VERIFIED_CACHE_CAPACITY), revocations, audience: None }
+    }
+
+    /// Also accepts the tokens that are [scoped](Self::scope_to) to `node`.
+    #[must_use]
+    pub const fn with_audience(mut self, node: NodeId) -> Self {
+        self.audience = Some(node);
+        self
     }
 
     /// Follows the key rotations in the cluster directory.
@@ -191,9 +205,28 @@ impl AccessTokens {
     /// Returns a signed token with these claims.
     #[must_use]
     pub fn sign(&self, claims: &Claims) -> String {
+        self.sign_for(None, claims)
+    }
+
+    /// Returns a token with the same claims that only `node` accepts, or `None` if `token` is another kind of
+    /// credential. An invalid, expired or revoked token stays so, and `node` rejects it with the usual error.
+    #[must_use]
+    pub fn scope_to(&self, node: NodeId, token: &str, now_ms: u64) -> Option<String> {
+        token.starts_with(VERSION_PREFIX).then(|| match self.verify_cached(token) {
+            // The new signature must not revive a token whose key has expired.
+            Some((key, claims)) if self.keys.has_expired(key, now_ms) => {
+                self.sign_for(Some(node), &Claims { expires_ms: 0, ..claims })
+            }
+            Some((_key, claims)) => self.sign_for(Some(node), &claims),
+            // It may be a valid token with a typo, or with a key that this node does not know yet.
+            None => VERSION_PREFIX.to_owned(),
+        })
+    }
+
+    fn sign_for(&self, audience: Option<NodeId>, claims: &Claims) -> String {
         let signer = self.keys.signer(u64::MAX);
         let mut bytes = encode_claims(signer.0, claims).to_vec();
-        let signature = signer.1.sign(&signing_input(&bytes));
+        let signature = signer.1.sign(&signing_input(audience, &bytes));
         bytes.extend_from_slice(&signature.to_bytes());
         format!("{VERSION_PREFIX}{}", BASE64URL_NOPAD.encode(&bytes))
     }
@@ -203,15 +236,7 @@ impl AccessTokens {
     /// # Errors
     /// A [`TokenError`] if the token is invalid, expired or revoked.
     pub fn check(&self, token: &str, now_ms: u64) -> Result<Claims, TokenError> {
-        let hash = short_hash(token);
-        let (key, claims) = match self.verified.get(&hash) {
-            Some(verified) => verified,
-            None => {
-                let verified = self.verify_signature(token).ok_or(TokenError::Invalid)?;
-                self.verified.insert(hash, verified);
-                verified
-            }
-        };
+        let (key, claims) = self.verify_cached(token).ok_or(TokenError::Invalid)?;
         // A token expires with its key, so that the client refreshes it instead of signing in again.
         if claims.expires_ms <= now_ms || self.keys.has_expired(key, now_ms) {
             return Err(TokenError::Expired);
@@ -228,19 +253,30 @@ impl AccessTokens {
         Some(claims.account)
     }
 
+    fn verify_cached(&self, token: &str) -> Option<(u32, Claims)> {
+        let hash = short_hash(token);
+        self.verified.get(&hash).or_else(|| {
+            self.verify_signature(token).inspect(|verified| self.verified.insert(hash, *verified))
+        })
+    }
+
     fn verify_signature(&self, token: &str) -> Option<(u32, Claims)> {
         let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION_PREFIX)?.as_bytes()).ok()?;
         let (said, signature) = bytes.split_at_checked(CLAIMS_BYTES)?;
         let signature: [u8; SIGNATURE_BYTES] = signature.try_into().ok()?;
         let (key, claims) = decode_claims(said.try_into().ok()?);
         let public_key = self.keys.verifying_key(&self.keys.known_key(key)?)?;
-        public_key.verify_strict(&signing_input(said), &Signature::from_bytes(&signature)).ok()?;
-        Some((key, claims))
+        let signature = Signature::from_bytes(&signature);
+        let is_for = |audience| public_key.verify_strict(&signing_input(audience, said), &signature).is_ok();
+        (is_for(self.audience) || (self.audience.is_some() && is_for(None))).then_some((key, claims))
     }
 }
 
-fn signing_input(said: &[u8]) -> Vec<u8> {
-    [SIGNATURE_DOMAIN, said].concat()
+fn signing_input(audience: Option<NodeId>, claims: &[u8]) -> Vec<u8> {
+    match audience {
+        None => [SIGNATURE_DOMAIN, claims].concat(),
+        Some(node) => [SCOPED_SIGNATURE_DOMAIN, &node.0.to_be_bytes(), claims].concat(),
+    }
 }
 
 fn short_hash(token: &str) -> [u8; 16] {
