@@ -67,6 +67,7 @@ scripts! {
     a_venue_does_not_sell_the_seats_of_a_disconnected_branch: "unanswered-recall" =>
         [" 1 sales, 1 at branches"],
     double_sales_after_a_promotion_are_listed_as_conflicts: "promotion" => [" 1 double sales, 1 conflicts"],
+    office_members_keep_their_creators_through_a_move: "member-creators",
     buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,
     no_document_number_is_reused_after_a_restore: "restore" =>
         [" 1 lost bookings", "documents after a rollback"],

@@ -3,9 +3,13 @@
 
 use std::time::Duration;
 
+use marquee_ledger::office::member::MemberCommand;
 use marquee_ledger::office::till::Receipt;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{OfficeId, Outcome, Refusal, Request, RequestKey, record};
+use marquee_ledger::{
+    AccountId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OfficeId, Outcome, Refusal, Request,
+    RequestKey, record,
+};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
 use marquee_node::cluster::rpc_handlers;
@@ -22,6 +26,8 @@ use crate::cluster::trace::note;
 
 /// Timeout for a forwarded request.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
+/// The creator of every office member, and the team version that authorized it.
+pub(super) const MEMBER_CREATOR: (AccountId, u64) = (AccountId(9), 3);
 
 /// An office's response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,6 +106,9 @@ async fn apply_action(home: &Replica, body: &[u8]) -> Result<OfficeResponse, Fai
     if office_group(home, office) != group {
         return Err(Failure::Moved { group });
     }
+    if let OfficeCommand::Member(command @ MemberCommand::Enrol { .. }) = act {
+        return Box::pin(enroll(home, RequestKey { id, body: id }, office, command)).await;
+    }
     let till = if let OfficeCommand::Till(number, _) = act { Some(office.till(number)) } else { None };
     let command = marquee_ledger::Command::Office(office, Box::new(act));
     let command =
@@ -118,6 +127,24 @@ async fn apply_action(home: &Replica, body: &[u8]) -> Result<OfficeResponse, Fai
         );
     }
     Ok(OfficeResponse { by: LogPosition { group, index: answer.index }, result, receipt })
+}
+
+/// Enrolls a member with its creator, as the office service does.
+async fn enroll(
+    leader: &Replica,
+    key: RequestKey,
+    office: OfficeId,
+    command: MemberCommand,
+) -> Result<OfficeResponse, Failure> {
+    let (creator, team_version) = MEMBER_CREATOR;
+    let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
+    let answer = leader.submit_extended(Some(key), command).await?;
+    let result = match answer.result {
+        Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) => Ok(Some(*outcome)),
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal),
+        Ok(_) | Err(_) => return Err(Failure::OutcomeUnknown),
+    };
+    Ok(OfficeResponse { by: LogPosition { group: leader.id(), index: answer.index }, result, receipt: None })
 }
 
 fn office_group(replica: &Replica, office: OfficeId) -> GroupId {

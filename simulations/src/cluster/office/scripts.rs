@@ -2,12 +2,16 @@
 
 use marquee_ledger::command::{SeatOrArea, Selection};
 use marquee_ledger::office::allotment::AllotmentCommand;
-use marquee_ledger::{AllotmentId, TillId};
+use marquee_ledger::office::member::{ClerkPermissions, MemberCommand, OfficeRole};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::{AllotmentId, OfficeId, TillId};
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
 
+use super::routing::MEMBER_CREATOR;
 use super::staff::{Staff, best_seats};
 use super::{BOX_OFFICE, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBranch};
+use crate::cluster::admin::OperatorAction;
 use crate::cluster::convergence;
 use crate::cluster::waits::STEP_TIMEOUT_MS;
 use crate::cluster::world::World;
@@ -69,7 +73,51 @@ pub(in crate::cluster) fn sell_on_both_sides_of_promotion(world: &mut World) -> 
     Some(())
 }
 
+/// Clerks are enrolled at a branch, and at its venue before and during a move. Each must keep its creator.
+pub(in crate::cluster) fn enroll_during_move(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let (venue, target) = (run.houses[1], GroupId(1));
+    let office = venue.performance.office();
+    run.wait_until("all groups reach the latest feature level", convergence::is_at_latest_level)?;
+    let (at_branch, before) = (run.enroll(venue.branch, "Ann")?, run.enroll(office, "Ben")?);
+    run.world.spawn_operator_action(OperatorAction::Move { venue: venue.venue(), to: target });
+    let during = run.enroll(office, "Kim")?;
+    run.wait_until("the venue has moved", |world| {
+        world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == target)
+    })?;
+    run.finish();
+    for (group, office, number) in
+        [(venue.branch_group(), venue.branch, at_branch), (target, office, before), (target, office, during)]
+    {
+        let leader = world.leaders().remove(&group)?.replica;
+        let creator = read_ledger(&leader, |ledger| ledger.member_creator(office, number)).ok()?;
+        if creator != Some(MEMBER_CREATOR) {
+            world
+                .auditor
+                .record_violation(format!("member {number} of {office} has the wrong creator: {creator:?}"));
+        }
+    }
+    Some(())
+}
+
 impl ScenarioRun<'_> {
+    /// Enrolls a clerk and returns its member number.
+    fn enroll(&mut self, office: OfficeId, name: &str) -> Option<u64> {
+        let command = OfficeCommand::Member(MemberCommand::Enrol {
+            name: name.to_owned(),
+            duty: OfficeRole::Clerk { account: None, password: None },
+            invitation: None,
+            permissions: ClerkPermissions::default(),
+        });
+        let mut client = self.world.new_admin_client().visitor;
+        self.world.wait_for(async move {
+            let response = client.send_office_action(office, command).await?;
+            client.public.stage.mark_idle(&client.name);
+            let Ok(Some(OfficeOutcome::Member(number))) = response.result else { return None };
+            Some(number)
+        })
+    }
+
     /// Allots seats and waits until the branch has accepted them.
     fn allot(&mut self, venue: VenueWithBranch) -> Option<AllotmentId> {
         self.manage(venue, venue.allot_command(5))?;

@@ -70,6 +70,7 @@ impl Script {
         "allotment-crashes": office::scripts::crash_at_every_step => [],
         "unanswered-recall": office::scripts::recall_during_partition => [],
         "promotion": office::scripts::sell_on_both_sides_of_promotion => [],
+        "member-creators": office::scripts::enroll_during_move => [],
         "commerce": commerce::reach_every_outcome => [],
         "restore": recovery::scripts::restore_after_move => [],
         "recover-leader": recovery::scripts::recover_deposed_leader => [],
