@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::documents::read_order_documents;
+use crate::documents::{read_document, read_order_documents};
 use crate::error::FatalError;
 use crate::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId, PerformanceId, TillId};
@@ -122,6 +122,30 @@ pub(crate) struct DeferredErasures(pub(crate) Vec<DeferredErasure>);
 #[derive(Stored, Deserialize)]
 #[stored(since = 10)]
 pub(crate) struct RetentionCursor(pub(crate) OrderId);
+
+impl DeferredErasure {
+    /// Erases the data that is retained of a buyer whom the order no longer has. It selects no current buyer.
+    pub(crate) const FORMER_BUYER: Self =
+        Self { account: None, scope: ErasureScope::Buyer { changes: u32::MAX } };
+}
+
+/// Returns whether a document that names a former buyer of the order is within its legal period.
+pub(crate) fn must_keep_former_recipient(
+    rows: &impl OfficeRows,
+    order: OrderId,
+    invoices_before_ms: u64,
+) -> Result<bool, FatalError> {
+    for number in read_order_documents(rows, order)?.into_iter().flat_map(|known| known.numbers) {
+        let document = read_document(rows, number)?;
+        if document.names_former_buyer
+            && !document.recipient.is_empty()
+            && document.issued_at_ms >= invoices_before_ms
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
 
 impl RetainedData {
     /// Returns the stable names of the retained parts, as used in the API.
@@ -316,6 +340,18 @@ impl Reader<'_> {
     ) -> Result<bool, FatalError> {
         let retained = self.retained_data(order, invoices_before_ms, now_ms)?;
         let has_expired_count = !retained.ticket_count && !order.customers.is_empty();
+        let requests: Option<DeferredErasures> =
+            self.read_office_record(order.performance.office().0, order.id.0)?;
+        let requests = requests.unwrap_or_default().0;
+        if requests.contains(&DeferredErasure::FORMER_BUYER) {
+            let is_named = self
+                .with_office_table(|rows| must_keep_former_recipient(rows, order.id, invoices_before_ms))?;
+            let former = RetainedData::of(order, is_named, None, invoices_before_ms, now_ms);
+            let is_due = has_expired_count || !(retained.ticket_count || former.invoice_recipient);
+            if is_due || requests.len() == 1 {
+                return Ok(is_due);
+            }
+        }
         Ok(retained == RetainedData::default()
             || order.details.is_some()
             || (!retained.contact && (order.buyer.is_identified() || has_expired_count)))

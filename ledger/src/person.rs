@@ -36,6 +36,11 @@ impl CustomerKey {
     pub fn from_mailbox(email: &str) -> Self {
         Self::from_email(&mailbox(email))
     }
+
+    /// Returns the key that counts the part of this mailbox's tickets that unpaid orders claim.
+    pub(crate) const fn claim_key(self) -> Self {
+        Self(self.0.wrapping_add(u128::from_be_bytes(*b"unpaid, unproved")))
+    }
 }
 
 impl Buyer {

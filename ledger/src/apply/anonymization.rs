@@ -9,7 +9,7 @@ use crate::change::OutboxTask;
 use crate::command::Outcome;
 use crate::erasure::{
     DeferredErasure, DeferredErasures, Erasure, ErasureScope, ExchangeOrders, RETENTION_MIN_MS, RetainedData,
-    RetentionCursor,
+    RetentionCursor, must_keep_former_recipient,
 };
 use crate::error::FatalError;
 use crate::gateway_calls::GatewayCall;
@@ -92,7 +92,48 @@ impl LedgerEntry<'_> {
         let is_requested = requests.iter().any(|request| selects_buyer(old, request.account, request.scope));
         let has_only_count = !new.buyer.is_identified() && !new.customers.is_empty();
         let request = DeferredErasure { account: None, scope: new.buyer_erasure_scope() };
-        self.set_deferred(new, request, is_requested || has_only_count)
+        self.set_deferred(new, request, is_requested || has_only_count)?;
+        self.set_deferred(
+            new,
+            DeferredErasure::FORMER_BUYER,
+            requests.contains(&DeferredErasure::FORMER_BUYER),
+        )
+    }
+
+    /// Keeps the deferred erasure of a buyer whom another person is about to replace.
+    pub(super) fn keep_erasure_of_buyer(&mut self, order: &Order) -> Result<(), FatalError> {
+        let requests =
+            self.tables.offices.one::<DeferredErasures>(order.performance.office().0, order.id.0)?;
+        if requests
+            .unwrap_or_default()
+            .0
+            .iter()
+            .any(|request| selects_buyer(order, request.account, request.scope))
+        {
+            self.mark_former_buyers_documents(order.id)?;
+            self.set_deferred(order, DeferredErasure::FORMER_BUYER, true)?;
+        }
+        Ok(())
+    }
+
+    /// Applies [`DeferredErasure::FORMER_BUYER`]. Returns whether it is complete.
+    fn erase_former_buyer(&mut self, mut order: Order, invoices_before_ms: u64) -> Result<bool, FatalError> {
+        let is_named = must_keep_former_recipient(&*self.tables.offices, order.id, invoices_before_ms)?;
+        let sale: Option<tables::PerformanceRecord> =
+            tables::read_record(&*self.tables.offers, order.performance.0)?;
+        let retained = RetainedData::of(&order, is_named, sale.as_ref(), invoices_before_ms, self.at.now_ms);
+        if !retained.ticket_count && !order.customers.is_empty() {
+            self.unlink_pass_hold(&order)?;
+            self.clear_customers(&mut order)?;
+            self.save_order(&mut order)?;
+        }
+        if !retained.invoice_recipient {
+            self.redact_invoice_receipts(&order)?;
+            self.redact_documents(order.id, true)?;
+        }
+        let waits = retained.ticket_count || retained.invoice_recipient;
+        self.set_deferred(&order, DeferredErasure::FORMER_BUYER, waits)?;
+        Ok(!waits)
     }
 
     /// Applies a request to an order, and a buyer's request also to the other orders of its purchase.
@@ -103,6 +144,9 @@ impl LedgerEntry<'_> {
         erasure: Option<Erasure>,
     ) -> Result<bool, FatalError> {
         let Erasure { scope, invoices_before_ms } = erasure.unwrap_or(ACCOUNT_ERASURE);
+        if self.counts_people() && scope == DeferredErasure::FORMER_BUYER.scope {
+            return self.erase_former_buyer(order, invoices_before_ms);
+        }
         // Retention ends with each order's own performance.
         let is_personal = account.is_some() || matches!(scope, ErasureScope::Buyer { .. });
         if self.counts_people()
@@ -200,7 +244,7 @@ impl LedgerEntry<'_> {
         }
         if erases_buyer && !retained.invoice_recipient {
             self.redact_invoice_receipts(&order)?;
-            self.redact_documents(order.id)?;
+            self.redact_documents(order.id, false)?;
         }
         // Anonymizing never adds or removes a person, so the two lists are parallel.
         let pairs = before.people().zip(order.people());
@@ -327,18 +371,22 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
+    /// Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
+    fn clear_customers(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        let customers = std::mem::take(&mut order.customers);
+        if order.occupies_seats() {
+            self.subtract_live_tickets(order.performance, &customers, counted_tickets(order))?;
+        }
+        self.clear_hold_customers(order)
+    }
+
     fn anonymize_buyer(&mut self, order: &mut Order, keeps_count: bool) -> Result<(), FatalError> {
         self.unlink_pass_hold(order)?;
         if keeps_count {
             // An order from below feature level 13 may lack the key of its mailbox, which is unknown afterwards.
             self.count_for_buyer(order)?;
         } else {
-            // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
-            let customers = std::mem::take(&mut order.customers);
-            if order.occupies_seats() {
-                self.subtract_live_tickets(order.performance, &customers, counted_tickets(order))?;
-            }
-            self.clear_hold_customers(order)?;
+            self.clear_customers(order)?;
         }
         order.buyer = anonymous_buyer();
         order.choice.marketing = None;

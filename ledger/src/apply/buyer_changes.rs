@@ -41,6 +41,10 @@ impl LedgerEntry<'_> {
             )?;
         }
         // All checks passed; no rejection past this point.
+        let is_handed_over = by.is_some() && !order.buyer.email.eq_ignore_ascii_case(&buyer.email);
+        if self.counts_people() && (is_handed_over || !order.buyer.is_identified()) {
+            self.keep_erasure_of_buyer(&order)?;
+        }
         self.move_ticket_counts(&mut order, buyer, is_limited)?;
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;

@@ -71,17 +71,23 @@ impl LedgerEntry<'_> {
         Ok(known.is_some_and(|known| known.must_keep_recipient(invoices_before_ms)))
     }
 
-    /// Removes the recipient from all of an order's documents.
-    pub(super) fn redact_documents(&mut self, order: OrderId) -> Result<(), FatalError> {
+    /// Removes the recipient from all of an order's documents, or only from those of its former buyers.
+    pub(super) fn redact_documents(&mut self, order: OrderId, only_former: bool) -> Result<(), FatalError> {
         let known = read_order_documents(&*self.tables.offices, order)?;
         let Some(known) = known.filter(|known| known.named_at_ms.is_some()) else { return Ok(()) };
+        let mut named_at_ms = None;
         for number in &known.numbers {
             let document = read_document(&*self.tables.offices, *number)?;
-            if !document.recipient.is_empty() {
+            if document.recipient.is_empty() {
+                continue;
+            }
+            if only_former && !document.names_former_buyer {
+                named_at_ms = known.named_at_ms;
+            } else {
                 self.save_document(&Document { recipient: String::new(), is_redacted: true, ..document })?;
             }
         }
-        self.save_order_documents(order, &OrderDocuments { named_at_ms: None, ..known })
+        self.save_order_documents(order, &OrderDocuments { named_at_ms, ..known })
     }
 
     /// Hides the documents that name a recipient from the order's next buyer. Later amendments inherit the mark.

@@ -353,7 +353,8 @@ impl LedgerEntry<'_> {
                 if self.counts_people() { index == 0 || !is_counted } else { index == 0 && has_buyer };
             if is_checked {
                 let added = if is_counted { 0 } else { source.tickets.len() };
-                self.check_ticket_limit(performance, limit, *customer, added)?;
+                let claimed = self.claims_against(performance, *customer, &old.buyer)?;
+                self.check_ticket_limit(performance, limit, *customer, claimed + added)?;
             }
         }
         Ok(customers)

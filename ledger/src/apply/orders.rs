@@ -146,6 +146,7 @@ impl LedgerEntry<'_> {
             hold.order = Some(id);
             self.save_hold(hold_id, &hold)?;
         } else {
+            self.add_claim(&mut order, &hold)?;
             let (choice, email) = (order.choice.clone(), buyer.email.clone());
             let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));
             let total = Money { amount: order.amount_due(), ..total };

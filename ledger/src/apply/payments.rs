@@ -25,6 +25,7 @@ use crate::terms::PerformanceStatus;
 /// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a
 /// notification.
 const LATE_DECLINE_THRESHOLD_MS: u64 = 60_000;
+const LIMIT_REASON: &str = "the ticket limit was reached when the payment arrived";
 
 /// Timing of a reported capture.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -160,7 +161,9 @@ impl LedgerEntry<'_> {
         }
         let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
         let whereabouts = self.seat_availability(order, &places, came)?;
-        let obstacle = if amount == order.amount_due() {
+        let obstacle = if came == CaptureTiming::Now && self.is_claim_displaced(order)? {
+            Some(LIMIT_REASON)
+        } else if amount == order.amount_due() {
             self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?
         } else {
             Some("another amount was paid than the order costs")
@@ -234,6 +237,7 @@ impl LedgerEntry<'_> {
         self.inventory_mut(order.performance)?.transition_seats(without_prices(places), from, to)?;
         self.add_live_tickets(order.performance, customers, places.len())?;
         self.consume_code(order.performance, order.pricing.as_deref())?;
+        self.settle_claim(order)?;
         set_booked(order);
         self.drop_party_of_buyer(order)?;
         let (total, due) = (order.total, order.amount_due());
@@ -262,7 +266,7 @@ impl LedgerEntry<'_> {
             return Ok(SeatAvailability::Gone("the promo code was used up when the payment arrived"));
         }
         if came == CaptureTiming::Now && self.exceeds_limit_by_now(order, hold.as_ref())? {
-            return Ok(SeatAvailability::Gone("the ticket limit was reached when the payment arrived"));
+            return Ok(SeatAvailability::Gone(LIMIT_REASON));
         }
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {

@@ -2,6 +2,9 @@
 //!
 //! Tickets count for everyone who took part in their purchase, until they are canceled. No command of a buyer
 //! removes a person from that list while the performance is on sale.
+//!
+//! Anyone can enter any e-mail address at checkout, so an order that awaits the gateway only *claims* its tickets for
+//! the mailbox. Claims limit guests but not signed-in buyers, and are checked again when their payment arrives.
 
 use redb::ReadableTable;
 
@@ -29,6 +32,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects the request if `tickets` more would exceed the customer's limit. A limit of 0 means unlimited.
+    /// Claims do not count.
     pub(super) fn check_ticket_limit(
         &self,
         performance: PerformanceId,
@@ -36,11 +40,63 @@ impl LedgerEntry<'_> {
         customer: CustomerKey,
         tickets: usize,
     ) -> Result<(), ApplyError> {
-        let live = self.live_ticket_count(performance, customer)?;
-        if limit > 0 && live as usize + tickets > usize::from(limit) {
+        if limit > 0 && self.count_without_claims(performance, customer)? + tickets > usize::from(limit) {
             return Err(Refusal::TicketLimit { limit }.into());
         }
         Ok(())
+    }
+
+    fn count_without_claims(
+        &self,
+        performance: PerformanceId,
+        customer: CustomerKey,
+    ) -> Result<usize, FatalError> {
+        let live = self.live_ticket_count(performance, customer)?;
+        let claimed = if live == 0 { 0 } else { self.live_ticket_count(performance, customer.claim_key())? };
+        Ok(live.saturating_sub(claimed) as usize)
+    }
+
+    /// Returns the number of tickets claimed for `customer` that limit this buyer.
+    pub(super) fn claims_against(
+        &self,
+        performance: PerformanceId,
+        customer: CustomerKey,
+        buyer: &Buyer,
+    ) -> Result<usize, FatalError> {
+        if buyer.account.is_some() {
+            return Ok(0);
+        }
+        Ok(self.live_ticket_count(performance, customer.claim_key())? as usize)
+    }
+
+    /// Marks a new unpaid order as a claim, unless its hold already counts for the mailbox. The caller must save it.
+    pub(super) fn add_claim(&mut self, order: &mut Order, hold: &Hold) -> Result<(), FatalError> {
+        if !self.counts_people() || hold.exchange.is_some() {
+            return Ok(());
+        }
+        let mailbox = CustomerKey::from_mailbox(&order.buyer.email);
+        if order.customers.contains(&mailbox) && !hold.customers.contains(&mailbox) {
+            order.customers.push(mailbox.claim_key());
+            self.add_live_tickets(order.performance, &[mailbox.claim_key()], order.tickets.len())?;
+        }
+        Ok(())
+    }
+
+    /// Makes the tickets of a newly booked order count in full. The caller must save it.
+    pub(super) fn settle_claim(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        let Some(claim) = claimed_mailbox(order).map(CustomerKey::claim_key) else { return Ok(()) };
+        order.customers.retain(|key| *key != claim);
+        self.subtract_live_tickets(order.performance, &[claim], order.tickets.len())
+    }
+
+    /// Returns whether the mailbox's other tickets leave no room for the claim of an order that awaits payment.
+    pub(super) fn is_claim_displaced(&mut self, order: &Order) -> Result<bool, ApplyError> {
+        let Some(mailbox) = claimed_mailbox(order).filter(|_key| order.occupies_seats()) else {
+            return Ok(false);
+        };
+        let limit = usize::from(self.inventory(order.performance)?.offer.terms.ticket_limit);
+        let others = self.count_without_claims(order.performance, mailbox)?;
+        Ok(limit > 0 && others > 0 && others + order.tickets.len() > limit)
     }
 
     /// Returns the buyer's keys that are not in `counted`, or none if there is no limit. Rejects the request if one of
@@ -62,7 +118,8 @@ impl LedgerEntry<'_> {
         let only = account.map(|account| CustomerKey::from_holder(Holder::Account(account)));
         let uncounted = key_difference(&self.customer_keys(buyer), counted);
         for customer in uncounted.iter().filter(|key| only.is_none_or(|only| only == **key)) {
-            self.check_ticket_limit(performance, limit, *customer, tickets)?;
+            let claimed = self.claims_against(performance, *customer, buyer)?;
+            self.check_ticket_limit(performance, limit, *customer, claimed + tickets)?;
         }
         Ok(uncounted)
     }
@@ -80,8 +137,10 @@ impl LedgerEntry<'_> {
         let limit = usize::from(self.inventory(order.performance)?.offer.terms.ticket_limit);
         let mut counted = self.reseated_order(order)?.map(|old| old.customers).unwrap_or_default();
         counted.extend(hold.iter().flat_map(|hold| &hold.customers));
+        counted.extend(claimed_mailbox(order).map(CustomerKey::claim_key));
         for customer in key_difference(&order.customers, &counted) {
-            let live = self.live_ticket_count(order.performance, customer)? as usize;
+            let live = self.count_without_claims(order.performance, customer)?
+                + self.claims_against(order.performance, customer, &order.buyer)?;
             if limit > 0 && live + order.tickets.len() > limit {
                 return Ok(true);
             }
@@ -143,6 +202,11 @@ impl LedgerEntry<'_> {
         }
         self.tables.offices.put_record(performance.0, 0, &CountedByMailbox)
     }
+}
+
+/// Returns the mailbox for which an order claims tickets. This also works after the buyer was erased.
+fn claimed_mailbox(order: &Order) -> Option<CustomerKey> {
+    order.customers.iter().copied().find(|key| order.customers.contains(&key.claim_key()))
 }
 
 /// Returns the number of tickets that an order adds to the count of each of its customers.

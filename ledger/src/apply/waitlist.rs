@@ -325,11 +325,18 @@ impl LedgerEntry<'_> {
             *steps = left;
             match self.offer_seats(performance, &entry, seats) {
                 Ok(()) => {}
-                // The party has reached the ticket limit since it joined, or its seats cannot be priced.
+                // The party keeps its place, because its other holds and orders may end. Skipping it takes no step,
+                // or enough such parties would keep the list behind forever.
+                Err(ApplyError::Refused(Refusal::TicketLimit { limit }))
+                    if self.counts_people() && u16::from(entry.party.size) <= limit =>
+                {
+                    *steps += 1
+                }
+                // The party exceeds the ticket limit, or its seats cannot be priced.
                 Err(ApplyError::Refused(_)) => self.remove_party(performance, &entry)?,
                 Err(ApplyError::Broken(error)) => return Err(error),
             }
-            let follower = self.queued_from(performance, entry.party.queue_item(place))?;
+            let follower = self.queued_from(performance, entry.party.queue_item(place + 1))?;
             heads.extend(
                 follower.map(|(_item, it)| (it.place, it)).filter(|(_place, it)| it.party == entry.party),
             );

@@ -303,3 +303,39 @@ fn the_invoice_of_an_unpaid_transfer_is_credited_once_when_the_order_ends() {
         assert_eq!(totals, [2_000, -2_000]);
     }
 }
+
+#[test]
+fn an_erased_buyers_invoice_is_redacted_even_if_the_order_has_a_new_buyer() {
+    let mut ledger = open_ledger();
+    ledger.level = levels::PEOPLE;
+    let order = buy(&mut ledger, 0);
+    issue(&mut ledger, 1, order, "Example School").unwrap();
+    let erase = |scope, invoices_before_ms| Command::Anonymise {
+        orders: vec![order],
+        account: None,
+        erasure: Some(Erasure { scope, invoices_before_ms }),
+    };
+    ledger.apply_command(erase(ErasureScope::Buyer { changes: 0 }, 0)).unwrap();
+    let (buyer, secret) = (fixture::guest_buyer("bob"), fixture::secret_for("bob"));
+    let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
+    ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
+    issue(&mut ledger, 2, order, "Bob's Bakery").unwrap();
+    let deferred =
+        |ledger: &TestLedger| ledger.read(|reader| reader.deferred_erasures(VENUE, None, 9)).unwrap();
+    for (before_ms, is_due, recipient) in
+        [(0, true, "Example School"), (START_MS, false, "Example School"), (START_MS + 1, true, "")]
+    {
+        let stored = ledger.read(|reader| reader.order(order)).unwrap().unwrap();
+        assert_eq!(
+            ledger.read(|reader| reader.is_erasure_due(&stored, before_ms, START_MS)).unwrap(),
+            is_due
+        );
+        for request in deferred(&ledger).remove(0).1 {
+            ledger.apply_command(erase(request.scope, before_ms)).unwrap();
+        }
+        let recipients =
+            Vec::from_iter(documents(&ledger, order).into_iter().map(|document| document.recipient));
+        assert_eq!(recipients, [recipient, recipient, "Bob's Bakery"]);
+    }
+    assert_eq!(deferred(&ledger), []);
+}

@@ -6,10 +6,12 @@ use marquee_ledger::bank_transfer::BankTransferRefusal;
 use marquee_ledger::command::{BuyerChange, OrderRequest, PaymentChoice, PaymentResult};
 use marquee_ledger::erasure::Erasure;
 use marquee_ledger::exchange::ExchangeRequest;
-use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
+use marquee_ledger::hold::CustomerKey;
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus};
 use marquee_ledger::person::mailbox;
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::terms::Terms;
+use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, SHOW_START_MS, TestLedger, VENUE, guest_buyer, secret_for};
@@ -160,4 +162,52 @@ fn the_accounts_of_one_mailbox_share_the_cap_on_open_bank_transfers() {
         assert_eq!(result.err(), (who == "ann+4").then(|| BankTransferRefusal::TooManyOpenOrders.into()));
     }
     ledger.audit();
+}
+
+#[test]
+fn a_strangers_unpaid_order_does_not_block_an_account_and_is_refunded_above_the_limit() {
+    let owner = Buyer { account: Some(ACCOUNT), ..guest_buyer("ann") };
+    let pass = RoomPass { room: 1, owner: CustomerKey::from_mailbox(&owner.email), place: 0 };
+    let purchase = |buyer: Buyer, seats: &[u32]| Command::Buy {
+        hold: fixture::hold_seats(&buyer.name, seats),
+        buyer,
+        payment: fixture::sandbox_payment(),
+    };
+    for (account, pass) in [(None, None), (None, Some(pass)), (Some(AccountId::from_parts(1, 0, 2)), None)] {
+        let mut ledger = open_ledger(2);
+        let unpaid =
+            order(&mut ledger, purchase(Buyer { account, ..guest_buyer("ann+x") }, &[0, 1])).unwrap();
+        assert_eq!(buy(&mut ledger, guest_buyer("ann+y"), &[4]), Err(Refusal::TicketLimit { limit: 2 }));
+        let own = order(&mut ledger, purchase(owner.clone(), &[2, 3]).with_pass(pass)).unwrap();
+        for (id, status) in [(own, OrderStatus::Booked), (unpaid, OrderStatus::Unfulfilled)] {
+            ledger.audit();
+            let capture = fixture::capture_command(id, read(&ledger, id).total);
+            assert_eq!(ledger.apply_command(capture), Ok(Outcome::Settled { status }));
+        }
+        assert_eq!(read(&ledger, unpaid).refunds.len(), 1);
+        buy(&mut ledger, guest_buyer("bob"), &[0, 1]).unwrap();
+        ledger.audit();
+    }
+}
+
+#[test]
+fn an_erased_buyers_count_ends_with_the_sale_even_if_the_order_has_a_new_buyer() {
+    for by in [None, Some(ACCOUNT)] {
+        let mut ledger = open_ledger(2);
+        let first = buy(&mut ledger, guest_buyer("ann"), &[0, 1]).unwrap();
+        let erasure =
+            Some(Erasure { scope: read(&ledger, first).buyer_erasure_scope(), invoices_before_ms: 0 });
+        ledger.apply_command(Command::Anonymise { orders: vec![first], account: None, erasure }).unwrap();
+        let (buyer, secret) = (guest_buyer("bob"), secret_for("bob"));
+        let change = BuyerChange { order: first, buyer, secret, reason: String::new(), by };
+        ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
+        let second = exchange(&mut ledger, first, 0, 2);
+        assert_eq!(complete_deferred(&mut ledger), 2);
+        ledger.now_ms = SHOW_START_MS;
+        assert_eq!(complete_deferred(&mut ledger), 0);
+        for order in [first, second].map(|id| read(&ledger, id)) {
+            assert_eq!((order.buyer, order.customers), (guest_buyer("bob"), Vec::new()));
+        }
+        ledger.audit();
+    }
 }

@@ -336,3 +336,24 @@ fn no_earlier_fitting_party_is_passed_over() {
 pub(crate) fn seat_statuses(stage: &TestLedger) -> Vec<SeatStatus> {
     stage.read(|ledger| ledger.availability(PERFORMANCE).unwrap().unwrap().statuses)
 }
+
+#[test]
+fn parties_at_their_limit_keep_their_places_without_delaying_others() {
+    let (count, terms) = (OFFER_STEPS_MAX + 1, Terms { ticket_limit: 2, ..fixture::default_terms() });
+    let mut stage = sold_out(&".".repeat(count as usize + 2), terms.clone());
+    stage.level = levels::PEOPLE;
+    for seat in 0..count {
+        let who = format!("p{seat}");
+        join(&mut stage, &who, together(2)).unwrap();
+        revive(&mut stage, [seat]);
+        let (hold, buyer) = (fixture::hold_seats(&who, &[seat]), guest_buyer(&format!("{who}+x")));
+        stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }).unwrap();
+    }
+    join(&mut stage, "last", together(2)).unwrap();
+    revive(&mut stage, count..count + 2);
+    assert!(offer(&stage, "last").is_some() && offer(&stage, "p0").is_none());
+    stage.now_ms += terms.hold_ms + terms.payment_ms;
+    stage.apply_command(Command::ExpireHolds { limit: 99 }).unwrap();
+    assert!(offer(&stage, "p0").is_some());
+    stage.audit();
+}
