@@ -123,14 +123,28 @@ async fn erasure_and_opting_out_delete_entries() {
 
 /// Returns the `Authorization` header of a new account whose e-mail address is confirmed.
 async fn verified_account(show: &SalesFixture, email: &str) -> String {
-    let (bearer, app) = (show.sign_up(email, "Kim").await, &show.house.app);
-    let account = show.get("/v1/accounts/me", &[("authorization", &bearer)]).await.json();
+    let bearer = show.sign_up(email, "Kim").await;
+    Box::pin(prove_email(show, &bearer, email, email)).await;
+    bearer
+}
+
+async fn change_email(show: &SalesFixture, bearer: &str, current: &str, email: &str) {
+    let headers = [("authorization", bearer), ("if-match", "*")];
+    let change = json!({"email": email, "current_password": sales_fixture::PASSWORD});
+    assert_eq!(show.send("PATCH", "/v1/accounts/me", &headers, &change).await.status, 200);
+    Box::pin(prove_email(show, bearer, current, email)).await;
+    assert_eq!(show.get("/v1/accounts/me", &headers[..1]).await.json()["email"], email);
+}
+
+/// Confirms `email` for the account that signs in as `current`.
+async fn prove_email(show: &SalesFixture, bearer: &str, current: &str, email: &str) {
+    let app = &show.house.app;
+    let account = show.get("/v1/accounts/me", &[("authorization", bearer)]).await.json();
     let id = account["id"].as_str().unwrap().parse().unwrap();
     let link = AccountLink::new(id, LinkAction::ProveAddress, &email.parse().unwrap(), app.now_ms());
     let proof = format!("/account/address/proof?token={}", link.token(&app.request_secret));
-    let mut browser = Box::pin(sign_in_browser(show, email)).await;
+    let mut browser = Box::pin(sign_in_browser(show, current)).await;
     assert_eq!(Box::pin(verify_email(&mut browser, &proof)).await.status, 303);
-    bearer
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -150,6 +164,9 @@ async fn parties_bypass_neither_the_unpaid_seat_limit_nor_the_waiting_room() {
         show.post(&list, &[NETWORK, ("authorization", bearer)], &json!({"quantity": quantity})).await
     };
 
+    for quantity in [6, 5] {
+        assert_eq!(join(&ann, quantity).await.status, 201, "a changed party counts once");
+    }
     let joined = join(&ann, 8).await.json();
     assert_eq!(join(&ann, 8).await.json()["token"], joined["token"], "a repeated request counts once");
     join(&alias, 2).await.assert_problem(409, "waitlist-duplicate");
@@ -166,6 +183,8 @@ async fn parties_bypass_neither_the_unpaid_seat_limit_nor_the_waiting_room() {
     let place = enter(&ann).await;
     assert_eq!(place["status"], "waiting");
     assert_eq!(enter(&alias).await["token"], place["token"], "a mailbox has one place");
+    Box::pin(change_email(&show, &alias, "ann+2@example.com", "kim@example.org")).await;
+    assert_eq!(enter(&alias).await["token"], place["token"], "an account has one place");
     let counted = async {
         while show.get(&queue, &[]).await.json()["waiting"] == 0 {
             tokio::time::sleep(std::time::Duration::from_millis(50)).await;

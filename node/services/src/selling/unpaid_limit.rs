@@ -228,6 +228,18 @@ impl UnpaidSeatLimiter {
         }
     }
 
+    /// Returns the seats that the entry `key` already counts for in this network.
+    pub(super) fn party_seats(
+        &self,
+        network: ClientNetwork,
+        performance: PerformanceId,
+        key: CustomerKey,
+    ) -> u32 {
+        let book = self.book.lock();
+        let entry = book.names.get(&(key.0 ^ performance.0)).filter(|entry| entry.network == network);
+        entry.and_then(|entry| book.grants.get(entry)).map_or(0, |grant| grant.places)
+    }
+
     /// Records that the entry `key` waits for `seats` seats. This replaces the entry's earlier count.
     pub(super) fn record_party(&self, request: &CountedRequest, key: CustomerKey, seats: u32) {
         let (mut book, name) = (self.book.lock(), key.0 ^ request.wish.performance.0);
@@ -341,7 +353,7 @@ impl GrantTable {
         let range = entry(first, now_ms + 1, 0)..=entry(last, u64::MAX, u64::MAX);
         let counted = || self.grants.range(range.clone()).filter(|(at, _grant)| at.counts_until_ms > now_ms);
         let kept = counted().fold(0u32, |sum, (_at, grant)| sum.saturating_add(grant.places));
-        if kept == 0 || kept.saturating_add(places) <= max {
+        if kept == 0 || places == 0 || kept.saturating_add(places) <= max {
             return Ok(());
         }
         let retry_at_ms = now_ms.saturating_add(PARTY_RETRY_MS);

@@ -96,12 +96,16 @@ impl SalesService {
         }
         self.check_on_sale(None, performance).await?;
         let (replica, key) = (&self.0.replica, CustomerKey::from_email(&contact.email));
-        let mut counted = None;
+        let (previous, mut counted) = (self.live_party(performance, key)?.map(|entry| entry.party), None);
         if let (Some(network), Some(known)) = (network, self.performance(performance))
-            && self.live_party(performance, key)?.is_none_or(|entry| entry.party != party)
+            && previous.as_ref() != Some(&party)
         {
             let (capacity, until_ms) = (self.capacity(performance), known.schedule.starts_at_ms);
-            let request = SeatRequest { network, performance, capacity, places: party.size.into(), until_ms };
+            // A changed party replaces the previous one, so only its additional seats need room.
+            let replaced =
+                if previous.is_some() { self.0.unpaid.party_seats(network, performance, key) } else { 0 };
+            let places = u32::from(party.size).saturating_sub(replaced);
+            let request = SeatRequest { network, performance, capacity, places, until_ms };
             counted =
                 self.acquire_unpaid_seats(request, None)?.inspect(|it| self.0.unpaid.expect_party(it, key));
         }

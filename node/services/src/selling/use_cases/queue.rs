@@ -37,9 +37,11 @@ pub async fn enter_queue(
     if token.is_none() && status.settings.require_account {
         let account = cluster.account(context.replica().id(), context.account()?.account).await?;
         let account = account.filter(|account| account.address.is_proved);
-        let email = account.ok_or_else(|| Problem::new(kinds::EMAIL_UNCONFIRMED))?.email;
+        let account = account.ok_or_else(|| Problem::new(kinds::EMAIL_UNCONFIRMED))?;
         if context.replica().group().level() >= levels::PEOPLE {
-            // The accounts of one mailbox share one place in the draw.
+            // The accounts of one mailbox share one place in the draw. An account keeps its previous mailbox's place
+            // for as long as it can revert to it, so confirming further mailboxes gains nothing.
+            let email = account.address.revertible_email(context.now_ms()).unwrap_or(&account.email);
             owner = CustomerKey::from_mailbox(email.as_str());
         }
     }
