@@ -520,10 +520,10 @@ routes! {
     GET    "/organizer/events/{id}/promo-codes.csv"               Events   Organizer(EditCatalog)      Usual Small Page 4 Report NoStore Off    => ORGANIZER_PROMO_CODES_CSV;
     GET    "/organizer/events/{id}/promo-codes.xlsx"              Events   Organizer(EditCatalog)      Usual Small Page 4 Report NoStore Off    => ORGANIZER_PROMO_CODES_XLSX;
     GET    "/organizer/events/{id}/orders"                        Events   Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read   => ORGANIZER_EVENT_ORDERS;
-    GET    "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    +Scheduling => ORGANIZER_PERFORMANCE_NEW;
-    POST   "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change +Scheduling => ORGANIZER_PERFORMANCE_NEW_POST;
-    GET    "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    +Scheduling => ORGANIZER_SERIES;
-    POST   "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change +Scheduling => ORGANIZER_SERIES_POST;
+    GET    "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_NEW;
+    POST   "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change => ORGANIZER_PERFORMANCE_NEW_POST;
+    GET    "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SERIES;
+    POST   "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change => ORGANIZER_SERIES_POST;
     GET    "/organizer/performances/{id}"                         Id       Organizer(ViewSales)        Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE;
     GET    "/organizer/performances/{id}/edit"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_EDIT;
     POST   "/organizer/performances/{id}/edit"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change => ORGANIZER_PERFORMANCE_EDIT_POST;

@@ -31,7 +31,7 @@ pub fn authorize(
 /// Returns the problem for a denial by [`authorize`]. Unlike `Problem::from`, it names the organization's restriction.
 #[must_use]
 pub fn explain(replica: &Replica, denial: Denial, permission: Permission, resource: Resource) -> Problem {
-    let restriction = replica.catalog_cache().read().restriction(permission.capability(resource), resource);
+    let restriction = replica.catalog_cache().read().restriction(permission.capability(), resource);
     restriction.filter(|_restriction| denial == Denial::Pending).map_or_else(|| denial.into(), Problem::from)
 }
 
@@ -45,7 +45,17 @@ pub fn require_capability(
     capability: Capability,
     organization: OrganizationId,
 ) -> Result<(), Problem> {
-    match replica.catalog_cache().read().restriction(capability, Resource::Organization(organization)) {
+    require_capability_for(replica, claims, capability, Resource::Organization(organization))
+}
+
+/// Like [`require_capability`], but also considers a takedown of the resource's event.
+pub(crate) fn require_capability_for(
+    replica: &Replica,
+    claims: &Claims,
+    capability: Capability,
+    resource: Resource,
+) -> Result<(), Problem> {
+    match replica.catalog_cache().read().restriction(capability, resource) {
         Some(restriction) if !claims.roles.contains(Role::Operator) => Err(restriction.into()),
         Some(_) | None => Ok(()),
     }

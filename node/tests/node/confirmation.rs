@@ -119,3 +119,23 @@ async fn the_email_is_a_receipt_and_the_pages_explain_cancellations() {
     assert!(!body_text(&page).contains("data-testid=\"doors\""));
     show.close().await;
 }
+
+#[tokio::test]
+async fn the_use_case_refuses_a_correction_by_a_stranger() {
+    let (show, _catcher) = start_with_mail().await;
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let (id, secret) = (order["id"].as_str().unwrap().parse().unwrap(), marquee_ledger::command::Secret(1));
+    let context = marquee_services::RequestContext::new(show.house.app.clone(), None);
+    let result = marquee_services::selling::use_cases::correct_email(
+        &context,
+        None,
+        secret,
+        id,
+        None,
+        "eve@example.org",
+    )
+    .await;
+    assert_eq!(result.unwrap_err().status(), 404);
+    drop(context);
+    show.close().await;
+}

@@ -11,7 +11,7 @@ use marquee_services::catalog::publishing::publish_due;
 use marquee_services::organizations::applications::end_abandoned;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::organizations::{Edit, PayoutAccount};
+use marquee_state::organizations::{Edit, ExtendedCommand, PayoutAccount};
 use serde_json::{Value, json};
 
 use crate::email_verification::{sign_in_browser, verify_email};
@@ -230,6 +230,20 @@ async fn an_abandoned_application_is_declined_and_then_deleted_with_its_catalog(
 }
 
 #[tokio::test]
+async fn a_venue_that_outlasts_its_deleted_application_stays_hidden() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let seller = Seller::apply(&show).await;
+    let (venue, _hall) = seller.add_venue().await;
+    seller.set_status("declined").await;
+    let deletion = ExtendedCommand::DeleteApplication(seller.id);
+    show.house.app.replica.submit_extended(None, deletion).await.unwrap().unwrap();
+    assert_eq!(seller.operator().call("PUT", "~/status", json!({"status": "active"})).await.status, 404);
+    assert_eq!(show.house.get(&format!("/venues/{venue}")).await.status, 404);
+    assert!(!is_listed(&show, "/v1/venues", &venue).await);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn deleting_the_applicants_account_declines_the_application() {
     let show = SalesFixture::with_fast_hashing().await;
     let seller = Seller::apply(&show).await;
@@ -260,7 +274,14 @@ async fn a_suspended_seller_leaves_the_listings_and_reaches_nobody() {
     let (seller, event, replica) =
         (Seller::of_fixture(&show), show.event.to_string(), &show.house.app.replica);
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let messages = format!("events/{event}/messages");
+    let message = json!({"text": "Welcome", "reply_to": "ann@example.com", "days": -1, "time": "10:00"});
+    let scheduled = format!("{messages}/{}", id_of(&seller.ok("POST", &messages, message.clone()).await));
     seller.set_status("suspended").await;
+    seller.assert_restricted("suspended", "PUT", &scheduled, message).await;
+    seller.ok("GET", &format!("performances/{}/announcements", show.performance), Value::Null).await;
+    seller.ok("DELETE", &scheduled, Value::Null).await;
+    assert_eq!(seller.ok("GET", &messages, Value::Null).await["items"], json!([]));
     let draft = id_of(&seller.ok("POST", "drafts", event_form(0)).await);
     let announcement = json!({"text": "Pay again", "reply_to": "ann@example.com"});
     for (method, path, body) in [
@@ -383,6 +404,11 @@ async fn a_freeze_stops_the_sellers_refunds_and_exports_but_not_the_buyers() {
     }
     seller.assert_restricted("exports_frozen", "GET", "customers", Value::Null).await;
     let mut browser = signed_in_browser(&show.house, ORGANIZER, &[Role::Organizer]);
+    let page = browser.get(&format!("/organizer/orders/{}", id_of(&order))).await;
+    let link =
+        [("x-order-token", body_text(&page).split_once("?key=").unwrap().1.split('"').next().unwrap())];
+    let refused = show.post(&format!("/v1/{booking}/cancellation"), &link, &json!({})).await;
+    assert_eq!(refused.assert_problem(403, "forbidden")["restriction"], "refunds_frozen");
     let export = browser.get(&format!("/organizer/events/{}/orders.csv", show.event)).await;
     assert!(export.status == 403 && body_text(&export).contains("exports are frozen"));
     seller.call("PUT", "~/controls", json!({})).await.assert_problem(403, "forbidden");
@@ -471,12 +497,19 @@ async fn a_venue_limited_member_changes_nothing_for_other_venues() {
     let invited = owner.ok("POST", "~/invitations", form).await;
     let token = json!({"token": invited["url"].as_str().unwrap().rsplit('/').next()});
     member.ok("POST", "invitations/acceptance", token).await;
-    let event = id_of(&owner.ok("POST", "events", event_form(0)).await);
+    let event = id_of(&member.ok("POST", "events", event_form(0)).await);
     let (codes, code) = (format!("events/{event}/promo-codes"), json!({"code": "FREE", "percent_off": 100}));
     member.call("POST", &codes, code.clone()).await.assert_problem(403, "forbidden");
-    member.call("PUT", &format!("events/{event}"), event_form(5)).await.assert_problem(403, "forbidden");
+    member.ok("PUT", &format!("events/{event}"), event_form(5)).await;
+    let upload = build_request("POST", &format!("/v1/events/{event}/pictures"));
+    let upload = upload.header("authorization", &member.bearer).body(Full::from(generate_gif(600, 400)));
+    assert!(show.house.send(upload.unwrap()).await.status.is_success());
     let mut browser = sign_in_browser(&show, "bob@example.com").await;
-    assert_eq!(browser.get(&format!("/organizer/events/{event}/performances/new")).await.status, 200);
+    for (page, status) in
+        [("", 200), ("/edit", 200), ("/pictures", 200), ("/performances/new", 200), ("/promo-codes", 403)]
+    {
+        assert_eq!(browser.get(&format!("/organizer/events/{event}{page}")).await.status, status, "{page}");
+    }
     let own = member.schedule(&event, &hall, 10, 900).await;
     member.ok("POST", &codes, code).await;
     let other = owner.schedule(&event, &owner.add_venue().await.1, 10, 900).await;
@@ -496,4 +529,39 @@ fn extended_settings_are_validated_like_the_others() {
     assert_eq!((invalid.key.as_str(), invalid.line, invalid.column), ("cluster.catalog.size", 2, 8));
     let unknown = Settings::parse("[cluster.catalog]\nsise = 1", "x").unwrap_err();
     assert!(unknown.line == 2 && unknown.detail.contains("images, size"), "{unknown}");
+}
+
+#[tokio::test]
+async fn withdrawing_the_organizer_role_ends_clerk_passwords_and_booking_links() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let account = id_of(&call_ok(&show, &ann, "GET", "accounts/me", Value::Null).await).parse().unwrap();
+    let seller = Seller {
+        show: &show,
+        bearer: show.bearer(account, &[Role::Organizer]),
+        id: OrganizationId::from_owner(account),
+    };
+    let roles = format!("accounts/{account}/roles");
+    seller.operator().ok("PUT", &roles, json!({"roles": ["organizer"]})).await;
+    let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
+    let performance = seller.schedule(&event, &seller.add_venue().await.1, 10, 900).await;
+    let seats = json!({"best_available": {"quantity": 1}});
+    let hold = show.post(&format!("/v1/performances/{performance}/holds"), &[], &seats).await.json();
+    let order = id_of(&show.book(&hold, "card_ok").await.json());
+    let page = signed_in_browser(&show.house, account, &[Role::Organizer])
+        .get(&format!("/organizer/orders/{order}"))
+        .await;
+    let link =
+        [("x-order-token", body_text(&page).split_once("?key=").unwrap().1.split('"').next().unwrap())];
+    let office = performance.parse::<marquee_ledger::PerformanceId>().unwrap().office();
+    let clerk = json!({"name": "Till", "duty": "clerk", "password": PASSWORD});
+    seller.ok("POST", &format!("offices/{office}/members"), clerk).await;
+    for (role, works) in [("organizer", true), ("customer", false), ("organizer", false)] {
+        seller.operator().ok("PUT", &roles, json!({"roles": [role]})).await;
+        let sign_in = json!({"name": "Till", "password": PASSWORD});
+        let shift = show.post(&format!("/v1/offices/{office}/shifts"), &[], &sign_in).await;
+        let booking = show.get(&format!("/v1/bookings/{order}"), &link).await;
+        assert_eq!([shift.status.is_success(), booking.status.is_success()], [works; 2], "{role}");
+    }
+    show.close().await;
 }

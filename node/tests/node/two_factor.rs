@@ -248,3 +248,50 @@ fn known_browser_of_a_previous_holder_does_not_lock_out_the_owner() {
     assert_eq!((0..99).filter(|_guess| may_try(1)).count(), 4);
     assert!(may_try(2));
 }
+
+#[tokio::test]
+async fn second_factor_survives_a_reset_after_an_operator_changes_the_email_address() {
+    let (show, catcher) = start_with_mail().await;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    confirm_email(&show, &catcher, "ann@example.com").await;
+    let account = show.get("/v1/accounts/me", &[("authorization", &ann)]).await.json();
+    enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
+    let operator = show.bearer(crate::sales_fixture::STRANGER, &[Role::Operator]);
+    let path = format!("/v1/accounts/{}", account["id"].as_str().unwrap());
+    for email in ["ann@example.net", "ann@example.org"] {
+        let headers = [("authorization", operator.as_str()), ("if-match", "*")];
+        assert_eq!(
+            show.send("PATCH", &path, &headers, &json!({"email": email})).await.json()["email_proved"],
+            false
+        );
+    }
+    let link = request_reset_link(&show, &catcher, "ann@example.org").await;
+    assert!(body_text(&choose_password(&show, &link).await).contains("action=\"/sign-in/code\""));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn unconfirmed_member_of_an_approved_organization_keeps_the_second_factor() {
+    use marquee_state::organizations::{Command, OrganizationStatus, Organizations};
+    let (show, catcher) = start_with_mail().await;
+    let (app, ann) = (&show.house.app, show.sign_up("ann@example.com", "Ann").await);
+    let owner = app.tokens.check(ann.trim_start_matches("Bearer "), app.now_ms()).unwrap().account;
+    let create = Command::Create { owner, status: OrganizationStatus::Active, profile: Vec::new() };
+    app.replica.submit::<Organizations>(None, create).await.unwrap().unwrap();
+    enroll(show.house.address, &ann, PASSWORD, app.now_ms()).await;
+    let link = request_reset_link(&show, &catcher, "ann@example.com").await;
+    assert!(body_text(&choose_password(&show, &link).await).contains("action=\"/sign-in/code\""));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn only_one_of_two_simultaneous_claims_succeeds() {
+    let (show, catcher) = start_with_mail().await;
+    show.sign_up("ann@example.com", "Eve").await;
+    let link = request_reset_link(&show, &catcher, "ann@example.com").await;
+    let (first, second) = tokio::join!(choose_password(&show, &link), choose_password(&show, &link));
+    let mut statuses = [first.status.as_u16(), second.status.as_u16()];
+    statuses.sort_unstable();
+    assert_eq!(statuses, [303, 410]);
+    show.close().await;
+}

@@ -54,10 +54,7 @@ impl Access {
         // Handlers get the percent-decoded id, so the guard must check that one.
         let id = form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default();
         let id: &str = &id;
-        if let Some(mut resource) = resource_in_path(app, permission, id) {
-            if route.has(RouteFlag::Scheduling) {
-                resource = resource.for_scheduling(&app.replica.catalog_cache().read());
-            }
+        if let Some(resource) = resource_in_path(app, permission, id) {
             match access::authorize(&app.replica, claims, permission, resource) {
                 Err(Denial::UnknownResource) => {}
                 Err(Denial::NotAMember)

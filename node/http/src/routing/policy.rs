@@ -102,8 +102,6 @@ pub enum RouteFlag {
     /// The route displays the venue, hall, event or performance in its path. Before approval and during a takedown,
     /// only members and operators get it.
     Moderated,
-    /// The page adds performances to the event in its path, so members who are limited to venues may add the first.
-    Scheduling,
 }
 
 impl Caching {

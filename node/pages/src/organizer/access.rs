@@ -143,14 +143,6 @@ impl OrganizerContext {
         Ok(event)
     }
 
-    /// Loads an event or draft to add performances to it. The catalog writer checks their halls.
-    pub(super) fn load_event_to_schedule(&self, id: EventId) -> Result<Arc<Event>, Problem> {
-        let catalog = self.page_context.app.replica.catalog_cache().read();
-        let event = catalog.event_or_draft(id).ok_or_else(|| Problem::not_found("event"))?;
-        self.check_permission(Resource::Event(id).for_scheduling(&catalog))?;
-        Ok(Arc::clone(event))
-    }
-
     /// Loads a performance, checking the route's permission.
     pub(super) fn load_performance(&self, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
         let showing = self

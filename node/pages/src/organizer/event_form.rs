@@ -10,7 +10,6 @@ use marquee_state::catalog::EventKind;
 use marquee_state::catalog::command::{Action, CreatedEntity};
 use marquee_state::catalog::entity::{Event, EventDetails};
 use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, FieldFaults, TRAILER_CHARS_MAX};
-use marquee_state::organizations::{Permission, Resource};
 
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -156,9 +155,6 @@ fn deletable_performances(
     organizer: &OrganizerContext,
     event: EventId,
 ) -> Result<Vec<PerformanceId>, Problem> {
-    // A member who is limited to venues loses access to the event together with its last performance.
-    let organization = Resource::Organization(organizer.grant.organization);
-    organizer.page_context.context().authorize(Permission::EditCatalog, organization)?;
     let all: Vec<PerformanceId> = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
         catalog.performances_of(event).map(|performance| performance.id).collect()

@@ -107,7 +107,7 @@ impl OrganizerNavigation {
     pub(crate) fn permits(&self, permission: Permission) -> bool {
         let Authority::Member(membership) = &self.grant.authority else { return self.grant.has(permission) };
         self.grant.has(permission)
-            && self.status.allows(permission.capability(Resource::AnyVenueOf(self.grant.organization)))
+            && self.status.allows(permission.capability())
             && (membership.venues.is_empty() || !permission.is_organization_wide())
     }
 }

@@ -52,7 +52,7 @@ pub(super) async fn show_new_performance(
     Query(wanted): Query<HallQuery>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let event = organizer.load_event_to_schedule(id)?;
+    let event = organizer.load_event(id)?;
     let (stage, filled) = initial_form_state(&organizer, id, &wanted);
     organizer.page_context.render(&build_new_page(&organizer, &event, stage.as_ref(), &filled))
 }
@@ -64,7 +64,7 @@ pub(super) async fn create_performance(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let event = organizer.load_event_to_schedule(id)?;
+    let event = organizer.load_event(id)?;
     let stage = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
     organizer.localizer.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);

@@ -61,7 +61,7 @@ pub(super) async fn show_series_form(
     Query(wanted): Query<HallQuery>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let event = organizer.load_event_to_schedule(id)?;
+    let event = organizer.load_event(id)?;
     let (stage, mut filled) = initial_form_state(&organizer, id, &wanted);
     for (name, value) in [("doors_before", "60"), ("sale_ends_before", "0")] {
         filled.fields.push(name, value);
@@ -82,7 +82,7 @@ pub(super) async fn preview_or_create_series(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let event = organizer.load_event_to_schedule(id)?;
+    let event = organizer.load_event(id)?;
     let stage = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut filled = FormState::from_submission(&posted);
     organizer.localizer.normalize_time_fields(&stage.venue.facts.country, &mut filled.fields);

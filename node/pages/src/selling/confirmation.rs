@@ -5,19 +5,18 @@
 
 use axum::http::header;
 use axum::response::Response;
+use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_http::{App, Problem};
 use marquee_ledger::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::permissions::OrderRole;
 use marquee_services::selling::use_cases;
-use marquee_state::levels;
 use serde::Deserialize;
 
 use crate::selling::booking::show_booking_with_problem;
-use crate::web::visit::{PageContext, PostedForm, hash_parts, random_token, redirect_to, truncate_hash};
+use crate::web::visit::{PageContext, PostedForm, random_token, redirect_to};
 
 /// The data of the thank-you notice.
 pub(crate) struct Confirmation {
@@ -43,11 +42,9 @@ impl Confirmation {
             return None;
         }
         let is_mailed = page_context.app.settings.cluster.mail.is_enabled() && !order.buyer.email.is_empty();
-        let can_correct =
-            may_request_correction(page_context, order) && order.check_buyer_correction(now_ms).is_ok();
         Some(Self {
             email: is_mailed.then(|| order.buyer.email.clone()),
-            request: can_correct.then(random_token),
+            request: can_correct(page_context, order).then(random_token),
         })
     }
 }
@@ -59,24 +56,16 @@ pub(crate) fn mark_buying_browser(
     secret: Secret,
     response: &mut Response,
 ) {
-    if let Some(cookie) = page_context.buyer_cookie(order, buyer_proof(&page_context.app, order, secret)) {
+    if let Some(cookie) =
+        page_context.buyer_cookie(order, use_cases::buyer_proof(&page_context.app, order, secret))
+    {
         response.headers_mut().append(header::SET_COOKIE, cookie);
     }
 }
 
-fn buyer_proof(app: &App, order: OrderId, secret: Secret) -> Secret {
-    let hash = hash_parts(app, &[b"buying browser", &order.0.to_be_bytes(), &secret.0.to_be_bytes()]);
-    Secret(truncate_hash(&hash))
-}
-
-/// Returns whether this browser placed the order and has not forgotten it, and the site supports corrections.
-fn may_request_correction(page_context: &PageContext, order: &Order) -> bool {
-    let app = &page_context.app;
-    app.settings.cluster.mail.is_enabled()
-        && app.replica.group().level() >= levels::ORDER_LINES
-        && page_context.buyer_proof.is_some_and(|proof| proof == buyer_proof(app, order.id, order.original_secret()))
-        // A browser that missed the response to a correction resubmits the form with the previous token.
-        && page_context.credentials().token.is_some_and(|token| order.has_or_had_secret(token))
+fn can_correct(page_context: &PageContext, order: &Order) -> bool {
+    use_cases::may_correct_email(&page_context.context(), order, page_context.buyer_proof)
+        && order.check_buyer_correction(page_context.app.now_ms()).is_ok()
 }
 
 /// Sends the tickets to another e-mail address with a new link and new codes, and gives this browser the new token.
@@ -86,25 +75,25 @@ pub(crate) async fn correct_email(
     posted: PostedForm<EmailCorrectionForm>,
 ) -> Result<Response, Problem> {
     let app = &page_context.app;
-    let found = app
-        .selling
-        .order_with_receipt(id)?
-        .filter(|found| may_request_correction(&page_context, &found.order));
-    let Some(order) = found.map(|found| found.order) else {
-        // The proof's cookie expires after an hour, so the buyer can get here, too. The booking page checks access.
-        return Ok(redirect_to(&format!("/bookings/{id}?notice=not-corrected")));
-    };
     let (key, secret) = (posted.idempotency_key(), posted.derive_token());
-    if let Err(problem) =
-        use_cases::correct_email(&page_context.context(), key, secret, order, &posted.form.email).await
+    if let Err(problem) = use_cases::correct_email(
+        &page_context.context(),
+        key,
+        secret,
+        id,
+        page_context.buyer_proof,
+        &posted.form.email,
+    )
+    .await
     {
         if problem.status().is_server_error() {
             return Err(problem);
         }
         let current = app.selling.order_with_receipt(id)?;
-        return if current.is_some_and(|current| current.order.check_buyer_correction(app.now_ms()).is_ok()) {
+        return if current.is_some_and(|current| can_correct(&page_context, &current.order)) {
             show_booking_with_problem(&page_context, id, &problem)
         } else {
+            // The proof's cookie expires after an hour, so the buyer can get here, too. The booking page checks access.
             Ok(redirect_to(&format!("/bookings/{id}?notice=not-corrected")))
         };
     }

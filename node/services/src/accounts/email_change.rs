@@ -6,8 +6,9 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::command::{Command, Outcome, Refusal};
+use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{Account, Claims, EmailAddress, Password};
 use marquee_state::messages;
 use marquee_state::messages::command::ProfileChange;
@@ -163,7 +164,7 @@ impl AccountService<'_> {
     /// Removes the second factor, mobile number and SMS and push subscriptions of an unclaimed account. Call it
     /// before the e-mail address becomes verified, so that another attempt repeats it after a failure.
     pub(super) async fn remove_unclaimed_devices(&self, account: &Account) -> Result<(), Error> {
-        if !account.is_unclaimed() {
+        if !is_claimable(self.replica, account) {
             return Ok(());
         }
         let id = account.id;
@@ -180,6 +181,29 @@ impl AccountService<'_> {
             }
         }
         Ok(())
+    }
+}
+
+/// Returns whether the owner of the e-mail address can take the account over. Membership of an approved organization
+/// vouches for an account, as a role does.
+pub(super) fn is_claimable(replica: &Replica, account: &Account) -> bool {
+    let catalog = replica.catalog_cache().read();
+    account.is_unclaimed()
+        && !catalog.organizations().of_member(account.id).any(|record| record.status.is_approved())
+}
+
+/// Returns the idempotency key that lets only one claim use a reset link. Each attempt has another body, because
+/// the password hash is salted.
+pub(super) fn claim_key(account: AccountId, credential: u64, password: &PasswordHash) -> RequestKey {
+    let hash = |bytes: &[u8]| {
+        let (mut hasher, mut hash) =
+            (blake3::Hasher::new_derive_key("marquee 2026 claim of an account"), [0; 16]);
+        hasher.update(&account.0.to_be_bytes()).update(bytes).finalize_xof().fill(&mut hash);
+        u128::from_be_bytes(hash)
+    };
+    RequestKey {
+        id: hash(&credential.to_be_bytes()),
+        body: hash(&rmp_serde::to_vec(password).unwrap_or_default()),
     }
 }
 

@@ -537,7 +537,10 @@ impl<'a> AccountService<'a> {
         let account = account.filter(|account| link.was_sent_to(&account.email)).ok_or(Error::LinkOver)?;
         password.validate_for_email(&account.email)?;
         // A stranger could invalidate every link by changing the password. Verification uses the link up instead.
-        let is_claim = account.is_unclaimed() && self.replica.group().level() >= levels::EMAIL_VERIFICATION;
+        let is_claim = email_change::is_claimable(self.replica, &account)
+            && self.replica.group().level() >= levels::EMAIL_VERIFICATION;
+        let password = self.passwords.hash(password).await?;
+        let key = is_claim.then(|| email_change::claim_key(id, credential, &password));
         let update = UpdateAccount {
             account: id,
             version: None,
@@ -546,11 +549,15 @@ impl<'a> AccountService<'a> {
             email: is_claim.then(|| account.email.clone()),
             name: None,
             zip: None,
-            password: Some(self.passwords.hash(password).await?),
+            password: Some(password),
             keep: None,
             next_email: None,
         };
-        match self.replica.submit_accounts(None, Command::Update(update)).await? {
+        let result = match self.replica.submit_accounts(key, Command::Update(update)).await {
+            Err(Failure::KeyReused) => return Err(Error::LinkOver),
+            result => result?,
+        };
+        match result {
             Ok(Outcome::Updated { .. }) => {
                 self.remove_unclaimed_devices(&account).await?;
                 self.mark_email_verified(&account).await?;
@@ -699,7 +706,12 @@ impl<'a> AccountService<'a> {
         tracing::info!(account = %id, by = %by.account, bits = roles.bits(), "account roles changed");
         let names: Vec<&str> = roles.iter().map(Role::name).collect();
         audit_notes::note_change(None, format!("roles={}", names.join(",")));
-        load_account(self.replica, id)
+        let account = load_account(self.replica, id)?;
+        // This ignores the previous roles, so that saving the roles again repeats it after a failure.
+        if !roles.may_act_as(Role::Organizer) {
+            crate::organizations::extended_edits::end_founder_sign_ins(self.replica, &account).await?;
+        }
+        Ok(account)
     }
 
     /// Verifies an account's current password and returns its credential number.

@@ -7,6 +7,7 @@ use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role, Roles};
 
 use crate::accounts::authentication::limit_guesses;
+use crate::accounts::email_change::is_claimable;
 use crate::accounts::emails::queue_second_factor_notice;
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::organizations::team;
@@ -171,7 +172,8 @@ pub async fn reset_second_factor(
 
 /// Refuses a second factor that a password reset would remove. Without e-mail, there is no such reset.
 fn check_may_enroll(context: &RequestContext) -> Result<(), Problem> {
-    if context.settings().cluster.mail.is_enabled() && own_account(context)?.is_unclaimed() {
+    if context.settings().cluster.mail.is_enabled() && is_claimable(context.replica(), &own_account(context)?)
+    {
         return Err(Problem::new(kinds::ADDRESS_UNPROVED));
     }
     Ok(())

@@ -5,7 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::{self, Claims, PersonName, Role};
-use marquee_state::organizations::{Permission, Resource};
+use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::reviews::command::{Command, Outcome, Refusal};
 use marquee_state::reviews::entity::{REVIEW_CHARS_MAX, Review, Stars};
@@ -100,6 +100,13 @@ pub async fn set_reply(
     event_owner(replica, event)?;
     if access::authorize(replica, by, Permission::ContactCustomers, Resource::Event(event)).is_err() {
         return Err(Error::Forbidden("only the event's organizer can reply to its reviews"));
+    }
+    if text.is_some()
+        && access::require_capability_for(replica, by, Capability::Announce, Resource::Event(event)).is_err()
+    {
+        return Err(Error::Forbidden(
+            "you cannot reply while the organization is suspended or the event is taken down",
+        ));
     }
     replica.submit_reviews(Command::Answer { event, number, text }).await??;
     read(replica, event, number)

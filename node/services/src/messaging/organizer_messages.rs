@@ -17,14 +17,14 @@ use marquee_state::messages::{
     Announcement, AnnouncementContent, MessageAudience, MessageId, Refusal, ScheduledMessage,
     ScheduledMessageSpec,
 };
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
+use marquee_state::organizations::{Capability, OrganizationId, Permission, Resource};
 use marquee_state::sanitize::strip_invisible;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::accounts::use_cases::own_account;
 use crate::messaging::{announcements, scheduled};
-use crate::{NodeServices, Problem, RequestContext, datetime, kinds};
+use crate::{NodeServices, Problem, RequestContext, access, datetime, kinds};
 
 /// Maximum number of an event's performances scanned for price categories.
 const SCANNED_PERFORMANCES_MAX: usize = 500;
@@ -164,7 +164,7 @@ pub fn validate_announcement(
     let event = &details.event;
     let resource =
         if form.all_dates { Resource::Event(event.id) } else { Resource::Performance(performance) };
-    context.authorize(Permission::ContactCustomers, resource)?;
+    authorize_sending(context, resource)?;
     let text = validate_text(&form.text)?;
     let reply_to = reply_to(context, event.id, form.reply_to.as_deref())?;
     let mut performances = vec![performance];
@@ -190,7 +190,7 @@ pub fn validate_message(
         .read()
         .event_or_draft(event)
         .ok_or_else(|| Problem::not_found("event"))?;
-    context.authorize(Permission::ContactCustomers, Resource::Event(event))?;
+    authorize_sending(context, Resource::Event(event))?;
     let text = validate_text(&form.text)?;
     if !DAY_OFFSET_RANGE.contains(&form.days) {
         let (before, after) = (-DAY_OFFSET_RANGE.start(), DAY_OFFSET_RANGE.end());
@@ -363,6 +363,11 @@ fn parse_time_of_day(text: &str) -> Result<u16, String> {
         return Err("must be a whole minute, such as 10:00".to_owned());
     }
     Ok(u16::from(time.hour().unsigned_abs()) * 60 + u16::from(time.minute().unsigned_abs()))
+}
+
+fn authorize_sending(context: &RequestContext, about: Resource) -> Result<(), Problem> {
+    context.authorize(Permission::ContactCustomers, about)?;
+    access::require_capability_for(context.replica(), context.account()?, Capability::Announce, about)
 }
 
 /// Authorizes access to stored messages. The caller's own stay accessible after their event is deleted.

@@ -170,21 +170,21 @@ async fn end_if_abandoned(
         }
         return Ok(());
     }
+    // Deleting the record first lets the log decide between this and a simultaneous approval.
+    if replica.submit_extended(None, ExtendedCommand::DeleteApplication(id)).await?.is_err() {
+        return Ok(());
+    }
+    tracing::info!(organization = %id, "deleted an abandoned application");
     let writer = CatalogWriter::new(replica.clone(), AccountId(0), true);
     for (_updated_ms, action) in deletions {
-        // An operator may approve the organization meanwhile.
-        if catalog.read().organizations().status(id).is_approved() {
-            return Ok(());
-        }
         if let Action::DeleteEvent { event, .. } = action {
             // The performances were deleted in other groups.
             let is_empty = |index: &CatalogIndex| index.performances_of(event).next().is_none();
             replica.context().await_catalog(&is_empty).await;
         }
-        writer.write(None, action).await?;
-    }
-    if replica.submit_extended(None, ExtendedCommand::DeleteApplication(id)).await?.is_ok() {
-        tracing::info!(organization = %id, "deleted an abandoned application");
+        if let Err(error) = writer.write(None, action).await {
+            tracing::warn!(organization = %id, %error, "failed to delete part of a deleted application's catalog; it stays hidden");
+        }
     }
     Ok(())
 }

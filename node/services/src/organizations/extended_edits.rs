@@ -1,10 +1,11 @@
 //! Submits the edits that need feature level 13.
 
 use marquee_cluster::audit_notes;
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{FatalError, OrganizationId, RequestKey};
-use marquee_state::accounts::{Claims, Role};
+use marquee_state::accounts::{Account, Claims, Role};
+use marquee_state::catalog::cache::CatalogUsage;
 use marquee_state::organizations::{
     ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Outcome,
 };
@@ -41,4 +42,24 @@ impl OrganizationService<'_> {
         await_outcome(self.replica, &outcome).await;
         Ok(outcome)
     }
+}
+
+/// Ends the clerk passwords and booking links that a former organizer has in the account's own organization, if any.
+pub(crate) async fn end_founder_sign_ins(replica: &Replica, account: &Account) -> Result<(), Failure> {
+    let organization = OrganizationId::from_owner(account.id);
+    if replica.catalog_cache().read().usage(account.id) == CatalogUsage::default() {
+        return Ok(());
+    }
+    let command = ExtendedCommand::Change {
+        organization,
+        implicit_name: Some(account.name.as_str().to_owned()),
+        by: None,
+        edit: Box::new(ExtendedEdit::EndSignIns(account.id)),
+    };
+    match replica.submit_extended(None, command).await {
+        Ok(Ok(ExtendedOutcome::Base(outcome))) => await_outcome(replica, &outcome).await,
+        Ok(_) | Err(Failure::TooNew { .. }) => {}
+        Err(failure) => return Err(failure),
+    }
+    Ok(())
 }

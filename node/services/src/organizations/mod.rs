@@ -8,7 +8,7 @@ pub mod applications;
 mod audit_detail;
 pub mod credentials;
 mod decisions;
-mod extended_edits;
+pub(crate) mod extended_edits;
 pub mod invitations;
 pub mod moderation;
 pub mod owner_notices;
@@ -149,7 +149,8 @@ impl<'a> OrganizationService<'a> {
     pub fn all_ids(&self) -> BTreeSet<OrganizationId> {
         let catalog = self.replica.catalog_cache().read();
         let stored = catalog.organizations().all().map(|record| record.id);
-        stored.chain(catalog.owners().map(OrganizationId::from_owner)).collect()
+        let owners = catalog.owners().map(OrganizationId::from_owner);
+        stored.chain(owners.filter(|id| catalog.organizations().status(*id).is_approved())).collect()
     }
 
     /// Returns an organization. An organizer's own organization without a record has version 0 and the account's name.
@@ -163,7 +164,9 @@ impl<'a> OrganizationService<'a> {
             if let Some(record) = catalog.organizations().get(id) {
                 return Ok(Arc::clone(record));
             }
-            catalog.usage(id.owner()) != CatalogUsage::default()
+            // The remains of a deleted application must not bring it back.
+            catalog.organizations().status(id).is_approved()
+                && catalog.usage(id.owner()) != CatalogUsage::default()
         };
         let account = Box::pin(self.replica.context().account(self.replica.id(), id.owner())).await?;
         let is_organizer = account.as_ref().is_some_and(|account| account.roles.may_act_as(Role::Organizer))

@@ -25,7 +25,8 @@ pub struct EmailState {
     pub is_proved: bool,
     /// The pending new address, which takes effect once it is verified.
     pub next: Option<EmailAddress>,
-    /// The previous address, to which the account can revert.
+    /// The previous address, to which the account can revert. An expired entry for the current address records that
+    /// an operator replaced a verified one.
     pub left: Option<PreviousEmail>,
 }
 
@@ -40,6 +41,16 @@ pub struct PreviousEmail {
 }
 
 impl EmailState {
+    const fn was_ever_verified(&self) -> bool {
+        self.is_proved || self.left.is_some()
+    }
+
+    /// Returns the state after an operator has set `email`. The old address is neither stored nor reserved.
+    pub(super) fn replaced_by_operator(&self, email: &EmailAddress) -> Self {
+        let left = self.was_ever_verified().then(|| PreviousEmail { email: email.clone(), until_ms: 0 });
+        Self { left, ..Self::default() }
+    }
+
     /// Returns the e-mail address that the account can revert to at `now_ms`.
     #[must_use]
     pub fn revertible_email(&self, now_ms: u64) -> Option<&EmailAddress> {
@@ -48,11 +59,11 @@ impl EmailState {
 }
 
 impl Account {
-    /// Returns whether a stranger to the e-mail address may hold the account: the address is unverified, and no
+    /// Returns whether a stranger to the e-mail address may hold the account: it has never verified an address, and no
     /// operator has vouched for the account by granting it a role.
     #[must_use]
     pub fn is_unclaimed(&self) -> bool {
-        !self.address.is_proved && self.roles == Roles::default()
+        !self.address.was_ever_verified() && self.roles == Roles::default()
     }
 
     /// Returns whether `folded` is this account's previous e-mail address and the period for reverting to it

@@ -212,6 +212,10 @@ impl ApplyContext<'_, '_> {
             let before = account.clone();
             account.address = match email.folded() == account.email.folded() {
                 true => EmailState { next: None, ..account.address },
+                // A change by the account's holder keeps the holder's session.
+                false if self.level >= levels::UNCLAIMED_ACCOUNTS && update.keep.is_none() => {
+                    account.address.replaced_by_operator(email)
+                }
                 false => EmailState::default(),
             };
             account.email = email.clone();

@@ -45,8 +45,8 @@ pub enum Resource {
     Venue(VenueId),
     /// A hall.
     Hall(HallId),
-    /// An event. A member who is limited to venues needs all the venues where it plays, except to view it,
-    /// and cannot change an event without performances.
+    /// An event. A member who is limited to venues needs all the venues where it plays, except to view it.
+    /// Such a member can edit an event without performances, but cannot write to its future ticket holders.
     Event(EventId),
     /// A performance. It belongs to its event's organization, also in a shared hall.
     Performance(PerformanceId),
@@ -222,7 +222,7 @@ pub fn authorize(
     {
         record.policy.check(principal)?;
     }
-    if !catalog.allows(permission.capability(resource), resource) {
+    if !catalog.allows(permission.capability(), resource) {
         return Err(Denial::Pending);
     }
     if !membership.role.has(permission) {
@@ -304,13 +304,6 @@ impl Resource {
         Some(OrganizationId::from_owner(owner))
     }
 
-    /// Returns the resource for the pages that add performances to an event. Any member may choose the first venue.
-    #[must_use]
-    pub fn for_scheduling(self, catalog: &CatalogIndex) -> Self {
-        let is_unscheduled = matches!(self, Self::Event(id) if catalog.performances_of(id).next().is_none());
-        self.organization(catalog).filter(|_id| is_unscheduled).map_or(self, Self::AnyVenueOf)
-    }
-
     /// Returns the event that the resource is or belongs to.
     #[must_use]
     pub fn event(self, catalog: &CatalogIndex) -> Option<EventId> {
@@ -336,7 +329,9 @@ impl Resource {
             Self::Performance(id) => membership.covers(id.partition()),
             Self::Sale { venue, .. } => membership.covers(venue),
             // Such an event may later play at any venue.
-            Self::Event(id) if catalog.performances_of(id).next().is_none() => permission.is_read_only(),
+            Self::Event(id) if catalog.performances_of(id).next().is_none() => {
+                permission.is_read_only() || permission == Permission::EditCatalog
+            }
             Self::Event(id) => {
                 permission == Permission::View
                     || catalog

@@ -98,7 +98,7 @@ impl OrganizationStatus {
 impl Permission {
     /// Returns the capability without which no member has this permission. An action may need a further one.
     #[must_use]
-    pub const fn capability(self, resource: Resource) -> Capability {
+    pub const fn capability(self) -> Capability {
         match self {
             Self::View
             | Self::ViewSales
@@ -109,10 +109,6 @@ impl Permission {
             Self::EditProfile => Capability::EditProfile,
             Self::EditCatalog => Capability::Prepare,
             Self::Refund => Capability::Refund,
-            // Support conversations are authorized for the organization as a whole.
-            Self::ContactCustomers if matches!(resource, Resource::Event(_) | Resource::Performance(_)) => {
-                Capability::Announce
-            }
             Self::ContactCustomers
             | Self::EditOrders
             | Self::SettleBalances

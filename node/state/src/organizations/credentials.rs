@@ -148,7 +148,30 @@ impl OrganizationExtension {
         {
             return;
         }
-        let revocation = Revocation { account, team_version, kept_venues, has_left, includes_integrations };
+        self.add_revocation(Revocation {
+            account,
+            team_version,
+            kept_venues,
+            has_left,
+            includes_integrations,
+        });
+    }
+
+    pub(super) fn end_sign_ins(&mut self, record: &mut Organization, account: AccountId) {
+        let Some(member) = record.members.iter_mut().find(|member| member.account == account) else { return };
+        // The tokens of a member's booking links are derived from this time.
+        member.joined_ms += 1;
+        self.add_revocation(Revocation {
+            account,
+            team_version: record.version,
+            kept_venues: Vec::new(),
+            has_left: false,
+            includes_integrations: false,
+        });
+    }
+
+    fn add_revocation(&mut self, revocation: Revocation) {
+        let team_version = revocation.team_version;
         self.revocations.retain(|older| Revocation { team_version, ..older.clone() } != revocation);
         if self.revocations.len() >= REVOCATIONS_MAX {
             self.revocations.remove(0);

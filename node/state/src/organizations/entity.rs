@@ -65,8 +65,7 @@ impl Organization {
     /// Returns whether the organization was created by sign-up, and is not an organizer account's own.
     #[must_use]
     pub fn is_signed_up(&self) -> bool {
-        let flag = AccountId::from_parts(0, 0, super::tables::COUNTER_FLAG).0;
-        self.id.0 & flag != 0 && self.member(self.id.owner()).is_none()
+        super::tables::is_issued_here(self.id) && self.member(self.id.owner()).is_none()
     }
 
     /// Looks up a member by account. API keys are not members.

@@ -28,7 +28,7 @@ pub enum ExtendedCommand {
         /// The change.
         edit: Box<ExtendedEdit>,
     },
-    /// Deletes a declined organization. Its catalog must be deleted first, because an owner without a record is active.
+    /// Deletes a declined organization. Its catalog stays hidden until the caller deletes that too.
     #[stored(since = 13)]
     DeleteApplication(OrganizationId),
 }
@@ -96,6 +96,9 @@ pub enum ExtendedEdit {
     /// Sets the rights of another organization's tills over this one's sales.
     #[stored(since = 13, fields = 2)]
     TillConsent(VenueId, TillConsent),
+    /// Ends a member's clerk passwords, unused setup links and booking links. The membership stays.
+    #[stored(since = 13)]
+    EndSignIns(AccountId),
 }
 
 impl ExtendedEdit {
@@ -104,7 +107,7 @@ impl ExtendedEdit {
     pub fn permission(&self) -> Option<Permission> {
         match self {
             Self::WithCreator { edit, .. } => edit.permission(),
-            Self::Controls(_) | Self::Takedown(..) => None,
+            Self::Controls(_) | Self::Takedown(..) | Self::EndSignIns(_) => None,
             Self::RevokeAccess(..) | Self::ConfirmPayoutAccount | Self::StartPayoutReplacement(..) => {
                 Some(Permission::ManageTeam)
             }
@@ -124,6 +127,7 @@ impl ExtendedEdit {
             | Self::AllowOverlap(..)
             | Self::Controls(_)
             | Self::Takedown(..)
+            | Self::EndSignIns(_)
             | Self::TillConsent(..) => None,
         }
     }

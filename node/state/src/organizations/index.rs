@@ -52,10 +52,16 @@ impl OrganizationIndex {
         Some((organization, organization.api_keys.iter().find(|key| key.id == id)?))
     }
 
-    /// Returns an organization's status. One without a record is active.
+    /// Returns an organization's status. Without a record, an organizer's own is active, and a deleted application
+    /// stays declined.
     #[must_use]
     pub fn status(&self, id: OrganizationId) -> OrganizationStatus {
-        self.get(id).map_or(OrganizationStatus::Active, |organization| organization.status)
+        let implicit = if super::tables::is_issued_here(id) {
+            OrganizationStatus::Declined
+        } else {
+            OrganizationStatus::Active
+        };
+        self.get(id).map_or(implicit, |organization| organization.status)
     }
 
     /// Returns whether any organization is suspended.

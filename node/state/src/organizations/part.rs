@@ -227,6 +227,7 @@ impl ApplyContext<'_, '_> {
                         )?;
                         extension.revoke_integrations(&mut record, *account);
                     }
+                    ExtendedEdit::EndSignIns(account) => extension.end_sign_ins(&mut record, *account),
                     ExtendedEdit::ConfirmPayoutAccount => extension.payout.confirm(&record),
                     ExtendedEdit::StartPayoutReplacement(payout, owner) => {
                         ensure(record.permits(*owner, Permission::ManageTeam, None), Refusal::NotAllowed)?;

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{OrganizationId, OrganizationStatus, Resource};
+use super::OrganizationStatus;
 
 /// The role of a member or an API key in an organization.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
@@ -84,7 +84,7 @@ impl Permission {
     /// Returns whether an organization has this permission before an operator approves it.
     #[must_use]
     pub const fn is_part_of_setup(self) -> bool {
-        OrganizationStatus::Pending.allows(self.capability(Resource::AnyVenueOf(OrganizationId(0))))
+        OrganizationStatus::Pending.allows(self.capability())
     }
 }
 

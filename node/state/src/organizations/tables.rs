@@ -29,7 +29,12 @@ type RecordBytes = &'static [u8];
 type PayoutKey = (&'static str, &'static str);
 
 /// Set in the counter of every id issued here. Accounts count up from zero, so they never get the same id.
-pub(super) const COUNTER_FLAG: u64 = 1 << 39;
+const COUNTER_FLAG: u64 = 1 << 39;
+
+/// Returns whether an id comes from sign-up, and not from an organizer's account.
+pub(super) const fn is_issued_here(id: OrganizationId) -> bool {
+    id.0 & AccountId::from_parts(0, 0, COUNTER_FLAG).0 != 0
+}
 
 pub(super) struct TableNames {
     records: String,

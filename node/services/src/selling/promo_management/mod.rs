@@ -78,5 +78,11 @@ fn authorize_event(context: &RequestContext, event: EventId) -> Result<(), Probl
     if context.replica().catalog_cache().read().event_or_draft(event).is_none() {
         return Err(Problem::new(kinds::UNKNOWN_EVENT));
     }
-    context.authorize(Permission::EditCatalog, Resource::Event(event)).map(drop)
+    let grant = context.authorize(Permission::EditCatalog, Resource::Event(event))?;
+    // An event without performances may later play at any venue.
+    let is_unscheduled = context.replica().catalog_cache().read().performances_of(event).next().is_none();
+    if is_unscheduled {
+        context.authorize(Permission::EditCatalog, Resource::Organization(grant.organization))?;
+    }
+    Ok(())
 }

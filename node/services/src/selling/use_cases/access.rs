@@ -45,8 +45,17 @@ pub fn authorize_order(
         }
         return Ok((order, OrderRole::Seller));
     }
+    // A member's link acts as the buyer, but the organization's restrictions apply to it.
+    let is_member_link =
+        context.credentials().token.is_some_and(|token| context.selling().is_member_link(&order, token));
     for permission in permissions {
         context.authorize_seller(*permission, &order, role)?;
+        if is_member_link {
+            let catalog = context.replica().catalog_cache().read();
+            if let Some(restriction) = catalog.restriction(permission.capability(), Resource::sale(&order)) {
+                return Err(restriction.into());
+            }
+        }
     }
     Ok((order, role))
 }

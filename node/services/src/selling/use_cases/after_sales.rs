@@ -4,6 +4,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Order, OrderId, RequestKey, TicketId};
+use marquee_state::levels;
 use marquee_state::organizations::Permission;
 
 use super::{
@@ -122,18 +123,45 @@ pub async fn change_buyer(
     Ok(context.selling().change_buyer(key, change).await?)
 }
 
-/// Corrects a guest's own e-mail address. The page must have verified its cookie that marks the buying browser.
+/// Returns the proof of purchase, which only the checkout hands out. `secret` is the order's first secret.
+#[must_use]
+pub fn buyer_proof(node: &dyn NodeServices, order: OrderId, secret: Secret) -> Secret {
+    let (mut hasher, mut proof) = (blake3::Hasher::new_keyed(node.request_secret()), [0; 16]);
+    for part in [b"buying browser".as_slice(), &order.0.to_be_bytes(), &secret.0.to_be_bytes()] {
+        hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
+    }
+    hasher.finalize_xof().fill(&mut proof);
+    Secret(u128::from_be_bytes(proof))
+}
+
+/// Returns whether the caller has the order's token and its [`buyer_proof`], and the site supports corrections.
+#[must_use]
+pub fn may_correct_email(context: &RequestContext, order: &Order, proof: Option<Secret>) -> bool {
+    context.settings().cluster.mail.is_enabled()
+        && context.replica().group().level() >= levels::ORDER_LINES
+        && proof.is_some_and(|proof| proof == buyer_proof(context.node(), order.id, order.original_secret()))
+        // A browser that missed the response to a correction resubmits the form with the previous token.
+        && context.credentials().token.is_some_and(|token| order.has_or_had_secret(token))
+}
+
+/// Corrects a guest's own e-mail address.
 ///
 /// # Errors
-/// If the e-mail address is invalid, a quota is used up, or the ledger allows no further correction.
+/// `unknown-order` unless the caller [may correct it](may_correct_email). Also fails if the e-mail address is invalid,
+/// a quota is used up, or the ledger allows no further correction.
 #[compile_once]
 pub async fn correct_email(
     context: &RequestContext,
     key: Option<RequestKey>,
     secret: Secret,
-    order: Order,
+    id: OrderId,
+    proof: Option<Secret>,
     email: &str,
 ) -> Result<(), Problem> {
+    let order = context.selling().order_with_receipt(id)?.map(|stored| stored.order);
+    let order = order
+        .filter(|order| may_correct_email(context, order, proof))
+        .ok_or_else(|| Problem::not_found("order"))?;
     // The owner of the mistyped e-mail address may have an account that the order has joined.
     let buyer = Buyer { account: None, email: validate_contact(email, None)?.email, ..order.buyer };
     let quotas = Quotas::for_buyer_correction(context.node(), context.buyer_network(), &buyer).await;
