@@ -6,7 +6,7 @@ use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
-use super::part_limit::{deserialize_parts, deserialize_sections};
+use super::part_limit::{deserialize_parts, deserialize_rows, deserialize_sections};
 
 /// The definition of a seat map.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -90,7 +90,7 @@ pub struct SectionForm {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
     pub tables: Vec<TablesForm>,
     /// Rows defined seat by seat.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_rows")]
     pub rows: Vec<RowForm>,
     /// General-admission areas.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "deserialize_parts")]
@@ -270,6 +270,7 @@ pub struct RowForm {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rank: Option<u32>,
     /// Seats in order from one end of the row to the other.
+    #[serde(deserialize_with = "deserialize_parts")]
     pub seats: Vec<SeatForm>,
 }
 

@@ -19,7 +19,7 @@ use super::bounds::{
     SIZE_RANGE,
 };
 use super::form::{AreaForm, Drawing, RowForm, SectionForm};
-use super::{overlap, stadium_bowl, tables};
+use super::{overlap, part_limit, stadium_bowl, tables};
 
 /// Margin around a drawing that has no explicit size.
 const MARGIN: f64 = 2.0;
@@ -72,6 +72,7 @@ pub fn build_seat_map(form: &Drawing, pointer: &str, faults: &mut FieldFaults) -
 }
 
 fn lay_out_drawing(form: &Drawing, pointer: &str, faults: &mut FieldFaults) -> Option<SeatMap> {
+    faults.ok_or_record(pointer, part_limit::check_label_bytes(form))?;
     let palette = PriceCategoryKeys::from_drawing(form, pointer, faults);
     let mut sheet = SeatMapBuilder { sections: Vec::new(), rows: Vec::new(), areas: Vec::new() };
     let mut budget = SeatBudget { seats: SEATS_MAX, rows: ROWS_MAX, is_spent: false };

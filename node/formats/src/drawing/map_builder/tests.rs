@@ -273,3 +273,36 @@ fn duplicate_names_and_empty_halls_are_rejected() {
         ]
     );
 }
+
+/// Returns a drawing whose rows list 400 seats each, with numbers of `digits` digits.
+fn drawing_with_listed_seats(sections: usize, rows_per_section: usize, digits: usize) -> String {
+    let row = |y: usize| {
+        let seats = (0..400).map(|x| format!(r#"{{"number": "{x:0digits$}", "x": {x}, "y": {y}}}"#));
+        format!(r#"{{"label": "{y}", "seats": [{}]}}"#, seats.collect::<Vec<_>>().join(","))
+    };
+    let sections = (0..sections).map(|nth| {
+        let rows: Vec<_> = (nth * rows_per_section..(nth + 1) * rows_per_section).map(row).collect();
+        format!(r#"{{"key": "{nth}", "name": "{nth}", "price_category": "a", "rows": [{}]}}"#, rows.join(","))
+    });
+    format!(
+        r##"{{"price_categories": [{{"key": "a", "name": "A", "color": "#b8860b"}}], "sections": [{}]}}"##,
+        sections.collect::<Vec<_>>().join(",")
+    )
+}
+
+#[test]
+fn seats_are_counted_while_parsing() {
+    for (sections, rows) in [(1, 400), (400, 1)] {
+        let json = drawing_with_listed_seats(sections, rows, 3);
+        let error = serde_json::from_str::<Drawing>(&json).map(drop).unwrap_err();
+        assert!(error.to_string().contains("120000 seats"), "{error}");
+        assert!(error.column() < json.len() * 4 / 5, "{error}");
+    }
+}
+
+#[test]
+fn largest_hall_is_accepted_unless_its_labels_are_too_long() {
+    assert_eq!(build_map(&drawing_with_listed_seats(10, 30, 17)).seats.x.len(), SEATS_MAX);
+    let errors = validation_errors(&drawing_with_listed_seats(10, 30, 18));
+    assert!(errors[0].1.contains("bytes of row labels and seat numbers"), "{errors:?}");
+}
