@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use jiff::ToSpan;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan};
 use serde::Deserialize;
 
 use crate::datetime::{self, ParseDateTimeError};
+use crate::settlement::local_date;
 use crate::{Problem, kinds};
 
 /// The period of a report, in the venue's time zone.
@@ -26,8 +27,7 @@ impl ReportPeriod {
     /// # Errors
     /// `invalid-query`.
     pub fn days(&self, zone: &TimeZone, now_ms: u64) -> Result<(Date, Date), Problem> {
-        let now = Timestamp::from_millisecond(now_ms as i64).unwrap_or(Timestamp::MAX);
-        let (today, from) = (zone.to_datetime(now).date(), parse_date_param("from", &self.from)?);
+        let (today, from) = (local_date(now_ms, zone), parse_date_param("from", &self.from)?);
         let to = parse_date_param("to", &self.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
         let from = from.unwrap_or_else(|| to.first_of_month());
         if from > to {

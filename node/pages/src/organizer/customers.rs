@@ -10,6 +10,7 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
 use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::reports::customers::{Customer, CustomerHistory, CustomerList};
 use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::levels;
@@ -267,7 +268,6 @@ impl PurchaseRow {
         let showing = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
         let showing = showing.as_ref();
         let zone = showing.map_or(TimeZone::UTC, |showing| showing.zone.clone());
-        let refunded: i64 = order.returned_amounts().map(|(_at_ms, amount)| amount).sum();
         Self {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -278,7 +278,7 @@ impl PurchaseRow {
             tickets: order.valid_tickets().count(),
             attended: history.used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
             total: localizer.format_money(order.total, order.currency),
-            refunded: localizer.format_money(refunded, order.currency),
+            refunded: localizer.format_money(OrderView::new(order).refunded, order.currency),
             status: order_badge(localizer, order),
         }
     }

@@ -6,8 +6,9 @@ use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchP
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{EventId, Order, OrderId, PerformanceId};
 use marquee_services::selling::order_view::OrderView;
+use marquee_services::support::parse_order_reference;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
@@ -97,9 +98,7 @@ async fn resolve_order_number(organizer: &OrganizerContext, text: &str) -> Resul
     if let Ok(number) = text.parse() {
         return Ok(organizer.page_context.app.selling.find_by_booking_number(number).await?);
     }
-    let text = text.trim().to_ascii_lowercase();
-    let ticket = || text.parse::<TicketId>().ok().map(TicketId::order);
-    Ok(text.parse().ok().or_else(ticket))
+    Ok(parse_order_reference(text))
 }
 
 /// Lists the orders of a performance.

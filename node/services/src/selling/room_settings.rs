@@ -4,16 +4,15 @@ use marquee_cluster::queue::RoomStatus;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::waiting_room::publish_status;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::Secret;
 use marquee_ledger::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, RoomCommand, RoomSettings, SHARING_PERFORMANCES_MAX,
 };
 use marquee_ledger::{Command, PerformanceId, Refusal, Request, RequestKey};
-use marquee_state::keys::random_bytes;
 use marquee_state::organizations::Permission;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::use_cases::random_secret;
 use crate::selling::use_cases::authorize_performance;
 use crate::{Problem, RequestContext, kinds};
 
@@ -67,8 +66,7 @@ pub async fn schedule_room(
         }
     }
     let settings = RoomSettings { admissions_per_minute, require_account: require_account.unwrap_or(true) };
-    let command =
-        RoomCommand::Schedule { settings, shared_with, seed: Secret(u128::from_be_bytes(random_bytes())) };
+    let command = RoomCommand::Schedule { settings, shared_with, seed: random_secret() };
     submit_room_command(context, id, None, command).await
 }
 

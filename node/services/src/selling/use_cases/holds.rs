@@ -174,6 +174,6 @@ pub(super) fn hold_secret(
     Ok(context.selling().hold_secret(id, account)?.unwrap_or_else(random_secret))
 }
 
-pub(super) fn random_secret() -> Secret {
+pub(crate) fn random_secret() -> Secret {
     Secret(u128::from_be_bytes(random_bytes()))
 }
