@@ -193,16 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_is_written_as_it_is_read() {
-        for (time, minute) in [("00:00", Some(0)), ("10:05", Some(605)), ("23:59", Some(1_439))] {
-            assert_eq!(
-                (parse_time_of_day(time).ok(), minute.map(format_time_of_day).as_deref()),
-                (minute, Some(time))
-            );
-        }
-        assert_eq!(parse_time_of_day("7:30 PM"), Ok(1_170));
-        for wrong in ["", "10", "24:00", "10:60", "1:30", "+1:30", "10:00:30"] {
-            assert_eq!(parse_time_of_day(wrong).ok(), None, "{wrong}");
-        }
+    fn a_time_of_day_has_two_digits_in_each_part() {
+        assert_eq!([0, 605, 1_439].map(format_time_of_day), ["00:00", "10:05", "23:59"]);
     }
 }

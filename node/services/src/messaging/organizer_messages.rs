@@ -393,3 +393,18 @@ fn reply_to(context: &RequestContext, event: EventId, typed: Option<&str>) -> Re
         None => default_reply_to(context, event),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::parse_time_of_day;
+
+    #[test]
+    fn a_time_of_day_is_parsed_to_minutes() {
+        for (time, minute) in [("00:00", 0), ("10:05", 605), ("23:59", 1_439), ("7:30 PM", 1_170)] {
+            assert_eq!(parse_time_of_day(time), Ok(minute));
+        }
+        for wrong in ["", "10", "24:00", "10:60", "1:30", "+1:30", "10:00:30"] {
+            assert_eq!(parse_time_of_day(wrong).ok(), None, "{wrong}");
+        }
+    }
+}
