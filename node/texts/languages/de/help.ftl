@@ -8,5 +8,5 @@ help-tickets-words = Ihre Tickets finden Sie unter [Meine Buchungen]. Zeigen Sie
 help-refunds = Storno und Erstattung
 help-refunds-words = Bis wann Sie stornieren können und welchen Anteil Sie zurückerhalten, steht neben dem Bezahlknopf und bleibt so, wie es beim Kauf war. Sie können einzelne oder alle Tickets stornieren und sehen den Betrag, bevor Sie zustimmen. Wird eine Vorstellung abgesagt, erhalten alle automatisch den vollen Preis zurück.
 help-account = Ihr Konto
-help-account-words = Sie können auch ohne Konto kaufen. Mit Konto finden Sie alle Buchungen an einem Ort. Sie können es jederzeit [löschen]: Ihr Name und Ihre Adressen werden entfernt. Rechnungen und Buchungen mit offener Zahlung, Erstattung oder Reklamation behalten sie so lange wie nötig. Ohne Konto können Sie Ihre Daten auf der Seite Ihrer Buchung löschen.
+help-account-words = Sie können auch ohne Konto kaufen. Mit Konto finden Sie alle Buchungen an einem Ort. Sie können es jederzeit [löschen]: Ihr Name und Ihre Adressen werden entfernt. Rechnungen und Buchungen mit offener Zahlung, Erstattung oder Reklamation behalten sie so lange wie nötig. Die Anzahl Ihrer Tickets bleibt unter einem Pseudonym gespeichert, bis der Verkauf endet. Ohne Konto können Sie Ihre Daten auf der Seite Ihrer Buchung löschen.
 help-number = Wenn Sie um Hilfe bitten, nennen Sie diese Nummer:

@@ -10,5 +10,5 @@ help-tickets-words = Your tickets are in [My bookings]. Show the QR code at the 
 help-refunds = Cancelling and refunds
 help-refunds-words = The cancellation deadline and the share you get back are shown at checkout, and do not change after you buy. You can cancel some or all of your tickets, and see the refund before you confirm. If a performance is cancelled, everyone is refunded in full automatically.
 help-account = Your account
-help-account-words = You can buy without one. With one, all your bookings are in one place. [Delete it] whenever you like: your name and addresses are removed. Invoices and bookings with an open payment, refund or dispute keep them for as long as required. Without an account, you can erase your details on your booking's page.
+help-account-words = You can buy without one. With one, all your bookings are in one place. [Delete it] whenever you like: your name and addresses are removed. Invoices and bookings with an open payment, refund or dispute keep them for as long as required. The number of your tickets stays under a pseudonym until the sale ends. Without an account, you can erase your details on your booking's page.
 help-number = If you contact us, please quote this reference:

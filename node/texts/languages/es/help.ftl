@@ -8,5 +8,5 @@ help-tickets-words = Sus entradas están en [Mis reservas]. Muestre el código Q
 help-refunds = Cancelaciones y reembolsos
 help-refunds-words = Hasta cuándo puede cancelar y qué parte recupera figura junto al botón de pago, y queda como estaba cuando compró. Puede cancelar algunas entradas o todas; verá lo que recupera antes de aceptar. Si se suspende una función, todos reciben el importe íntegro automáticamente.
 help-account = Su cuenta
-help-account-words = Puede comprar sin cuenta. Con ella, todas sus reservas están en un solo lugar. Puede [eliminarla] cuando quiera: se borran su nombre y sus direcciones. Las facturas y las reservas con un pago, reembolso o disputa pendiente los conservan el tiempo necesario. Sin cuenta, puede borrar sus datos en la página de su reserva.
+help-account-words = Puede comprar sin cuenta. Con ella, todas sus reservas están en un solo lugar. Puede [eliminarla] cuando quiera: se borran su nombre y sus direcciones. Las facturas y las reservas con un pago, reembolso o disputa pendiente los conservan el tiempo necesario. El número de sus entradas se conserva con un seudónimo hasta que termine la venta. Sin cuenta, puede borrar sus datos en la página de su reserva.
 help-number = Si pide ayuda, indique este número:
