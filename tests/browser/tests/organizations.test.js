@@ -1,4 +1,4 @@
-/** A visitor signs up as a seller, is approved, and sells a first ticket, using only the browser. */
+/** A visitor signs up as a seller, is approved, sells a first ticket and manages the organization, using only the browser. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -16,6 +16,8 @@ import { checkOut, chooseCard } from "../src/paying.js";
 const SCREENSHOTS = fileURLToPath(new URL("../../output/organizations", import.meta.url));
 const VIEWPORTS = { phone: { width: 360, height: 740 }, desktop: { width: 1280, height: 800 } };
 const OWNER = "rita@example.org";
+const MEMBER = "max@example.org";
+const PASSWORD = "seven lamps over the river";
 
 /** @type {Awaited<ReturnType<typeof import("../src/marquee.js").startMarquee>>} */
 let node;
@@ -73,7 +75,7 @@ async function nextStep(page, done, next) {
   await follow(page, `step-${next}`);
 }
 
-test("a visitor applies, is approved, connects payouts and sells a ticket", async () => {
+test("a visitor applies, is approved, connects payouts and sells a ticket", async (t) => {
   const [seller, operator, buyer] = await Promise.all([1, 2, 3].map(() => newPerson(browser, node.url)));
   const { page } = seller;
 
@@ -81,13 +83,18 @@ test("a visitor applies, is approved, connects payouts and sells a ticket", asyn
   await follow(page, "sell-link");
   await inspect(page, "1-sell");
   await follow(page, "sell-sign-up");
-  await fill(page, { name: "Rita Rivers", email: OWNER, password: "seven lamps over the river" });
+  await fill(page, { name: "Rita Rivers", email: OWNER, password: PASSWORD });
   await follow(page, page.getByTestId("sign-up").getByRole("button"));
+  await inspect(page, "2-unconfirmed");
+  await openEmailedLink(page, OWNER, "Confirm your address");
+  await follow(page, page.getByRole("button", { name: "Confirm the address" }));
+  await follow(page, "sell-link");
   await fill(page, { name: "Riverside Theater", legal_name: "Riverside Theater LLC" });
   await inspect(page, "2-application");
   await follow(page, "organization-create");
   assert.match(await page.getByTestId("restriction").innerText(), /waiting for approval/);
-  assert.equal(await page.getByTestId("step-venue").count(), 0);
+  assert.equal(await page.getByTestId("step-venue").count(), 1, "an applicant may prepare a venue");
+  assert.equal(await page.getByTestId("step-payouts").count(), 0, "payouts need approval");
   await inspect(page, "3-pending");
 
   await signInAs(operator.page, node, "operator");
@@ -150,18 +157,105 @@ test("a visitor applies, is approved, connects payouts and sells a ticket", asyn
 
   await page.goto(`/organizer/performances/${performance}`);
   await page.getByTestId("revenue").filter({ hasText: "$25.00" }).waitFor();
-  await waitForEmail("Your organization can sell tickets");
+  await waitForEmail(OWNER, "Your organization can sell tickets");
+
+  await t.test("removing a member lists and revokes their credentials", () => removeMember(page));
+  await t.test("the host sets the terms of a shared venue", () => shareVenue(page));
+  await t.test("the operator freezes refunds and suspends the seller", () => suspend(operator.page, page));
   assert.deepEqual([...seller.wrong, ...operator.wrong, ...buyer.wrong], []);
 });
 
+/** @param {Page} owner */
+async function removeMember(owner) {
+  await owner.goto("/organizer/team");
+  await fill(owner, { email: MEMBER });
+  await owner.locator("main [name=role]").selectOption("owner");
+  await follow(owner, "invite-form-save");
+
+  const { page: member } = await newPerson(browser, node.url);
+  await openEmailedLink(member, MEMBER, "You are invited to join a team");
+  await follow(member, member.locator("main").getByRole("link", { name: "Create an account" }));
+  await fill(member, { name: "Max Miller", email: MEMBER, password: PASSWORD });
+  await follow(member, member.getByTestId("sign-up").getByRole("button"));
+  await follow(member, "accept");
+  await member.goto("/organizer/api-keys");
+  await fill(member, { name: "Newsletter" });
+  await follow(member, "api-key-form-save");
+
+  await owner.goto("/organizer/team");
+  await follow(owner, owner.getByRole("link", { name: "Max Miller" }));
+  assert.match(await owner.getByTestId("credential").innerText(), /Newsletter.*Max Miller/s);
+  await inspect(owner, "9-removal");
+  await follow(owner, "member-remove");
+  assert.equal(await owner.getByTestId("member").count(), 1);
+  await owner.goto("/organizer/api-keys");
+  assert.equal(await owner.getByTestId("api-key").count(), 0);
+}
+
+/** @param {Page} host */
+async function shareVenue(host) {
+  const { page: guest } = await newPerson(browser, node.url);
+  await signInAs(guest, node, "organizer");
+  await guest.goto("/organizer/settings");
+  await fill(guest, { name: "Touring Company" });
+  await follow(guest, "profile-form-save");
+  const guestId = await guest.getByTestId("profile-form").locator("[name=organization]").inputValue();
+
+  await host.goto("/organizer/settings");
+  await fill(host, { organization_id: guestId });
+  await follow(host, "share-form-save");
+  await host.locator("[name=allows_overlap]").check();
+  await follow(host, host.locator("button[value=overlap]"));
+  await inspect(host, "10-share-host");
+  await guest.reload();
+  assert.ok(await guest.locator("[name=allows_overlap]").isChecked());
+  await inspect(guest, "10-share-guest");
+}
+
 /**
- * Waits for an e-mail to the organization's owner.
+ * @param {Page} operator
+ * @param {Page} seller
+ */
+async function suspend(operator, seller) {
+  await operator.goto("/operator/organizations");
+  const card = operator.getByTestId("organization").filter({ hasText: OWNER });
+  await card.locator("details:has([name=refunds_frozen]) > summary").click();
+  await card.locator("[name=refunds_frozen]").check();
+  await follow(operator, card.locator("button[value=controls]"));
+  await follow(operator, card.getByTestId("set-suspended"));
+  assert.ok(await card.locator("[name=refunds_frozen]").isChecked());
+  await inspect(operator, "11-controls");
+
+  await seller.goto("/organizer");
+  await inspect(seller, "12-suspended");
+  assert.match(await seller.locator("main").innerText(), /suspended/);
+}
+
+/**
+ * Waits for an e-mail, and opens its first link from the inbox page.
+ * @param {Page} page
+ * @param {string} recipient
  * @param {string} subject
  */
-async function waitForEmail(subject) {
-  await eventually(`an e-mail to ${OWNER} with the subject "${subject}"`, async () => {
+async function openEmailedLink(page, recipient, subject) {
+  await waitForEmail(recipient, subject);
+  const { context, page: inbox } = await newPerson(browser, node.url);
+  await inbox.goto(node.mail);
+  const email = inbox.locator("article", { hasText: recipient, has: inbox.getByRole("heading", { name: subject }) });
+  const link = await email.getByRole("link", { name: /^http/ }).first().getAttribute("href");
+  await context.close();
+  assert.ok(link);
+  await page.goto(link);
+}
+
+/**
+ * @param {string} recipient
+ * @param {string} subject
+ */
+async function waitForEmail(recipient, subject) {
+  await eventually(`an e-mail to ${recipient} with the subject "${subject}"`, async () => {
     /** @type {{to: string[], subject: string}[]} */
     const messages = await (await fetch(`${node.mail}/messages`)).json();
-    return messages.some((message) => message.to.includes(OWNER) && message.subject.includes(subject));
+    return messages.some((message) => message.to.includes(recipient) && message.subject.includes(subject));
   });
 }
