@@ -16,6 +16,8 @@ use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_tok
 struct SellPage {
     frame: PageLayout,
     needs_approval: bool,
+    /// The e-mail address that the visitor must confirm before applying.
+    unconfirmed_email: Option<String>,
     problem: Option<ProblemView>,
     form: OrganizationForm,
     /// Idempotency key of the form.
@@ -32,9 +34,17 @@ pub(crate) struct OrganizationForm {
     contact_email: String,
 }
 
-/// Shows the introduction with the visitor's next step: creating an account, the form, or the checklist.
+/// Shows the introduction with the visitor's next step: creating an account, confirming its e-mail address, the
+/// form, or the checklist.
 pub(crate) async fn show_sign_up(page_context: PageContext) -> Result<Response, Problem> {
-    page_context.render(&build_page(&page_context, OrganizationForm::default(), None))
+    let sends_email = !page_context.context().email_language().is_empty();
+    // If the account is unavailable, the form is shown. Submitting it checks the e-mail address.
+    let account = page_context.load_account().await.ok().flatten();
+    let unconfirmed_email = account
+        .filter(|account| sends_email && !account.address.is_proved)
+        .map(|account| account.email.to_string());
+    let page = build_page(&page_context, OrganizationForm::default(), None);
+    page_context.render(&SellPage { unconfirmed_email, ..page })
 }
 
 /// Creates the organization and redirects to its checklist.
@@ -63,6 +73,7 @@ fn build_page(page_context: &PageContext, form: OrganizationForm, problem: Optio
     SellPage {
         frame: page_context.layout(NavItem::Elsewhere),
         needs_approval: page_context.app.settings.cluster.organizations.sign_up != SignUpMode::Open,
+        unconfirmed_email: None,
         problem,
         form,
         request: random_token(),

@@ -85,6 +85,8 @@ test("a visitor applies, is approved, connects payouts and sells a ticket", asyn
   await follow(page, "sell-sign-up");
   await fill(page, { name: "Rita Rivers", email: OWNER, password: PASSWORD });
   await follow(page, page.getByTestId("sign-up").getByRole("button"));
+  assert.ok((await page.getByTestId("sell-unconfirmed").innerText()).includes(OWNER));
+  assert.equal(await page.getByTestId("organization-form").count(), 0);
   await inspect(page, "2-unconfirmed");
   await openEmailedLink(page, OWNER, "Confirm your address");
   await follow(page, page.getByRole("button", { name: "Confirm the address" }));
