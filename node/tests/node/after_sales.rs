@@ -299,7 +299,7 @@ async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
 
         let (id, status) = (order["id"].as_str().unwrap(), if role == Role::Support { 403 } else { 200 });
         let waiver =
-            json!({"selection": {"seats": [show.seat_id(seat + 2).await]}, "waive_difference": true});
+            json!({"selection": {"seats": [show.seat_id(seat + 3).await]}, "waive_difference": true});
         let held = show.post(&format!("/v1/bookings/{id}/exchanges"), &headers, &waiver).await;
         assert_eq!(held.status, if role == Role::Support { 403 } else { 201 }, "{held:?}");
         let area = if role == Role::Support { "support" } else { "organizer" };
