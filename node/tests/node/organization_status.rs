@@ -544,6 +544,8 @@ async fn withdrawing_the_organizer_role_ends_clerk_passwords_and_booking_links()
     let roles = format!("accounts/{account}/roles");
     seller.operator().ok("PUT", &roles, json!({"roles": ["organizer"]})).await;
     let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
+    // The fixture creates its venue without the directory, which assigns the same number to this first one.
+    seller.add_venue().await;
     let performance = seller.schedule(&event, &seller.add_venue().await.1, 10, 900).await;
     let seats = json!({"best_available": {"quantity": 1}});
     let hold = show.post(&format!("/v1/performances/{performance}/holds"), &[], &seats).await.json();
