@@ -19,7 +19,7 @@ use marquee_state::messages::{MessageId, Notification, OptOuts};
 use marquee_texts::Language;
 
 use crate::accounts::sessions::user_agent;
-use crate::extract::{Caller, ClientIp};
+use crate::extract::{Caller, ClientIp, VerifiedClaims};
 use crate::support::SupportRequest;
 use crate::web::rate_limits::AuthAttempt;
 use crate::{App, Problem};
@@ -91,15 +91,15 @@ pub async fn edit_list(app: &App, account: AccountId, typed: &str, edit: ListEdi
 pub fn enabled_channels(app: &App) -> Vec<Channel> {
     preferences::enabled_channels(app)
 }
-pub fn load_profile(app: &App, by: &Claims) -> Result<(PhoneProfile, Vec<PhoneMessage>), Failure> {
+pub fn load_profile(app: &App, by: &VerifiedClaims) -> Result<(PhoneProfile, Vec<PhoneMessage>), Failure> {
     preferences::load_profile(app, by)
 }
-pub async fn update_profile(app: &App, by: &Claims, change: ProfileChange) -> Result<(), Problem> {
+pub async fn update_profile(app: &App, by: &VerifiedClaims, change: ProfileChange) -> Result<(), Problem> {
     preferences::update_profile(&context(app, by), change).await
 }
 pub async fn send_verification_code(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     typed: &str,
     language: Language,
 ) -> Result<(), Problem> {
@@ -108,19 +108,19 @@ pub async fn send_verification_code(
 pub async fn send_verification_code_from(
     app: &App,
     network: Option<ClientNetwork>,
-    by: &Claims,
+    by: &VerifiedClaims,
     typed: &str,
     language: Language,
 ) -> Result<(), Problem> {
     preferences::send_code_from(&context(app, by).with_language(language), network, typed).await
 }
-pub async fn verify_code(app: &App, by: &Claims, typed: &str) -> Result<(), Problem> {
+pub async fn verify_code(app: &App, by: &VerifiedClaims, typed: &str) -> Result<(), Problem> {
     preferences::verify_code(&context(app, by), typed).await
 }
-pub async fn load_email_opt_outs(app: &App, by: &Claims) -> Result<OptOuts, Problem> {
+pub async fn load_email_opt_outs(app: &App, by: &VerifiedClaims) -> Result<OptOuts, Problem> {
     preferences::load_email_opt_outs(&context(app, by)).await
 }
-pub async fn save_email_opt_outs(app: &App, by: &Claims, unwanted: OptOuts) -> Result<(), Problem> {
+pub async fn save_email_opt_outs(app: &App, by: &VerifiedClaims, unwanted: OptOuts) -> Result<(), Problem> {
     preferences::save_email_opt_outs(&context(app, by), unwanted).await
 }
 pub fn load_page(

@@ -15,18 +15,23 @@ use marquee_services::outbox::{ComparisonError, GatewayComparison};
 use marquee_services::selling::promo_management::{self, PromoCodeForm};
 use marquee_services::selling::room_settings::{self, WaitingRoomForm, WaitingRoomPatch};
 use marquee_services::settlement;
-use marquee_state::accounts::{Claims, EmailAddress};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::audit::AuditCursor;
 use marquee_state::messages::{Announcement, AnnouncementContent, ScheduledMessage, ScheduledMessageSpec};
 use marquee_state::organizations::Grant;
 
 use super::customer_use_cases::context;
-use crate::extract::Caller;
+use crate::extract::{Caller, VerifiedClaims};
 use crate::office::reports::ReportPeriod;
 use crate::selling::accounting::{PeriodChoice, PeriodClosingForm, VenueChoice};
 use crate::{App, Problem};
 
-pub fn find_message(app: &App, by: &Claims, event: EventId, id: &str) -> Result<ScheduledMessage, Problem> {
+pub fn find_message(
+    app: &App,
+    by: &VerifiedClaims,
+    event: EventId,
+    id: &str,
+) -> Result<ScheduledMessage, Problem> {
     organizer_messages::find_message(&context(app, by), event, id)
 }
 pub fn require_email_enabled(app: &App) -> Result<(), Problem> {
@@ -34,7 +39,7 @@ pub fn require_email_enabled(app: &App) -> Result<(), Problem> {
 }
 pub fn validate_announcement(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     performance: PerformanceId,
     form: &AnnouncementForm,
 ) -> Result<AnnouncementContent, Problem> {
@@ -42,18 +47,18 @@ pub fn validate_announcement(
 }
 pub fn validate_message(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     event: EventId,
     form: &ScheduledMessageForm,
 ) -> Result<ScheduledMessageSpec, Problem> {
     organizer_messages::validate_message(&context(app, by), event, form)
 }
-pub fn default_reply_to(app: &App, by: &Claims, event: EventId) -> Result<EmailAddress, Problem> {
+pub fn default_reply_to(app: &App, by: &VerifiedClaims, event: EventId) -> Result<EmailAddress, Problem> {
     organizer_messages::default_reply_to(&context(app, by), event)
 }
 pub async fn queue_announcement(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     id: u128,
     announced: AnnouncementContent,
 ) -> Result<(), Problem> {
@@ -61,23 +66,31 @@ pub async fn queue_announcement(
 }
 pub fn load_announcements(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     performance: PerformanceId,
 ) -> Result<Vec<Announcement>, Failure> {
     organizer_messages::load_announcements(app, by, performance)
 }
 pub async fn save_message(
     app: &App,
-    by: &Claims,
+    by: &VerifiedClaims,
     id: u128,
     timed: ScheduledMessageSpec,
 ) -> Result<(), Problem> {
     organizer_messages::save_message(app, by, id, timed).await
 }
-pub fn load_messages(app: &App, by: &Claims, event: EventId) -> Result<Vec<ScheduledMessage>, Failure> {
+pub fn load_messages(
+    app: &App,
+    by: &VerifiedClaims,
+    event: EventId,
+) -> Result<Vec<ScheduledMessage>, Failure> {
     organizer_messages::load_messages(app, by, event)
 }
-pub async fn remove_message(app: &App, by: &Claims, message: &ScheduledMessage) -> Result<(), Problem> {
+pub async fn remove_message(
+    app: &App,
+    by: &VerifiedClaims,
+    message: &ScheduledMessage,
+) -> Result<(), Problem> {
     organizer_messages::remove_message(app, by, message).await
 }
 pub async fn schedule_room(
