@@ -199,10 +199,10 @@ impl<'d> ValueGenerator<'d> {
             (least..=most.unwrap_or(u64::MAX)).contains(&chars)
                 && pattern.as_ref().is_none_or(|(_, pattern)| pattern.is_match(text))
         };
-        let of = |letter: &str, chars: u64| letter.repeat(chars as usize);
+        let of = |letters: &str, chars: u64| letters.chars().cycle().take(chars as usize).collect::<String>();
         // Include whitespace and a line break: the server strips invisible characters, although clients
-        // should not send them.
-        let mut texts = vec![of("x", least), of("7", least), " ".to_owned(), "a\nb".to_owned()];
+        // should not send them. One repeated character would be a common password.
+        let mut texts = vec![of("xq", least), of("7093", least), " ".to_owned(), "a\nb".to_owned()];
         if let Some(most) = most {
             texts.extend([of("x", most), of("é", most), of("7", most), of("x", most + 1)]);
         }
