@@ -85,8 +85,6 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("PriceRowsForm", "rows and categories must exist"),
     ("PriceSeatsForm", "rows, seats and categories must exist"),
     ("SeatsForm", "rows and seats must exist"),
-    ("WebhookEndpointForm/url", "a webhook URL must be public"),
-    ("WebhookEndpointPatch/url", "a webhook URL must be public"),
 ];
 
 /// Returns the entry of `SCHEMA_EXCEPTIONS` that covers a field or parameter, if any.
