@@ -84,7 +84,7 @@ pub enum ErasureObstacle {
     Invoice,
 }
 
-/// The parts of a buyer's data that an erasure leaves for now.
+/// The parts of a buyer's data that an erasure retains temporarily.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 3)]
 #[non_exhaustive]

@@ -1,4 +1,4 @@
-//! What an organization can do in each status, and the operator's takedowns, freezes and quotas.
+//! An organization's capabilities in each status, and the operator's takedowns, freezes and quotas.
 
 use std::time::Duration;
 

@@ -48,7 +48,7 @@ pub fn payout_account<'r>(node: &dyn NodeServices, record: &'r Organization) -> 
     record.payout_account.as_ref().filter(|payout| payout.gateway == node.selling().gateway_name())
 }
 
-/// Returns the record of who set up the organization's account.
+/// Returns the record of the members who set up the organization's payout account.
 #[must_use]
 pub fn payout_origin(node: &dyn NodeServices, id: OrganizationId) -> PayoutOrigin {
     node.replica().catalog_cache().read().organizations().extension(id).payout.clone()
