@@ -152,13 +152,26 @@ impl ThreeNodeCluster {
         }
     }
 
-    /// Moves the venue to the group of node `to` and waits until every node knows. Returns how long sales
-    /// were frozen, in milliseconds.
-    pub(crate) async fn move_venue(&self, on_sale: &PerformanceOnSale, to: u64) -> Option<u64> {
+    /// Moves the venue to the group of node `to` and waits until every node knows.
+    pub(crate) async fn move_venue(&self, on_sale: &PerformanceOnSale, to: u64) {
         self.begin_move(on_sale, 1, to).await;
         self.wait_for_move(on_sale, to).await;
+    }
+
+    /// Returns how long the latest move froze sales, in milliseconds. The coordinator may learn that the
+    /// move has ended after every node's directory shows it, so this follows the phase, as the CLI does.
+    pub(crate) async fn reported_pause(&self, on_sale: &PerformanceOnSale) -> Option<u64> {
         let path = format!("/v1/cluster/venues/{}/move", on_sale.venue);
-        self.send(1, "GET", &path, &Value::Null).await.json()["frozen_ms"].as_u64()
+        let ended = async {
+            loop {
+                let status = self.send(1, "GET", &path, &Value::Null).await.json();
+                if matches!(status["phase"].as_str(), Some("clearing" | "done")) {
+                    return status["frozen_ms"].as_u64();
+                }
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        with_timeout("the coordinator reports the end of the pause", ended).await
     }
 
     pub(crate) async fn begin_move(&self, on_sale: &PerformanceOnSale, asks: u64, to: u64) {

@@ -231,8 +231,9 @@ async fn a_venue_moves_twice_while_it_sells_out() {
     for (sold, to) in [(20, 2), (80, 3)] {
         crowd.wait_until_sold(sold).await;
         let before = crowd.sold.load(Ordering::Relaxed);
-        pauses.push(trio.move_venue(&on_sale, to).await);
+        trio.move_venue(&on_sale, to).await;
         meanwhile += crowd.sold.load(Ordering::Relaxed) - before;
+        pauses.push(trio.reported_pause(&on_sale).await);
     }
     let sold = collect_results(buyers).await;
     // Visible with `--nocapture`.

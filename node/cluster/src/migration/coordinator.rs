@@ -10,7 +10,6 @@ use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordKind, has
 use marquee_state::catalog::{self, Action, Actor, Outcome, Refusal};
 use marquee_state::directory;
 use marquee_state::machine::{Answer, Command, encode_command};
-use tokio::time::Instant;
 
 use super::MoveError;
 use super::batch::{self, Batch, DestinationState, SnapshotSource, SourceState};
@@ -86,7 +85,6 @@ impl<'h> MoveCoordinator<'h> {
                     self.copy_venue().await?;
                     self.check_feature_level().await?;
                 }
-                let frozen_at = Instant::now();
                 moves.set_phase(venue, MovePhase::Frozen);
                 let attempt = self.attempt;
                 self.step_at_source(MigrationAction::Depart { attempt }).await?;
@@ -98,14 +96,13 @@ impl<'h> MoveCoordinator<'h> {
                     );
                     return self.cancel().await;
                 }
-                self.record_in_directory().await?;
-                let frozen = frozen_at.elapsed();
-                moves.record_freeze_duration(venue, frozen);
-                tracing::info!(venue, to = %self.to, epoch = self.epoch, ?frozen, "venue moved");
-                return self.delete_source_rows().await;
             }
         }
         self.record_in_directory().await?;
+        moves.set_phase(venue, MovePhase::Clearing);
+        let frozen = moves.progress(venue).and_then(|progress| progress.frozen_ms).map(Duration::from_millis);
+        let frozen = frozen.map(tracing::field::debug);
+        tracing::info!(venue, to = %self.to, epoch = self.epoch, frozen, "venue moved");
         self.delete_source_rows().await
     }
 

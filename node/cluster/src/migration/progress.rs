@@ -2,12 +2,12 @@
 //! failover.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::migration::progress::*;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 /// Number of tracked moves above which finished ones are evicted.
 const MAX_TRACKED_MOVES: usize = 1_000;
@@ -62,56 +62,89 @@ impl MovePhase {
     }
 }
 
+#[derive(Default)]
+struct TrackedMove {
+    progress: MoveProgress,
+    /// When sales were first frozen. They stay frozen between attempts.
+    frozen_at: Option<Instant>,
+}
+
 /// Current and recent moves coordinated by this node.
 #[derive(Default)]
-pub struct MoveTracker(Mutex<BTreeMap<u32, MoveProgress>>);
+pub struct MoveTracker(Mutex<BTreeMap<u32, TrackedMove>>);
 
 impl MoveTracker {
     /// Returns the progress of a venue's latest move.
     #[must_use]
     pub fn progress(&self, venue: u32) -> Option<MoveProgress> {
-        self.0.lock().get(&venue).cloned()
+        self.0.lock().get(&venue).map(|tracked| tracked.progress.clone())
     }
 
     pub(super) fn begin(&self, venue: u32, epoch: u64, attempt: u64) {
         let mut moves = self.0.lock();
-        let earlier = moves.get(&venue).filter(|earlier| earlier.epoch == epoch);
-        let halted = earlier.and_then(|earlier| earlier.halted.clone());
-        // A venue frozen by an earlier attempt stays frozen, but the duration so far is lost.
-        moves.insert(venue, MoveProgress { epoch, attempt, halted, ..MoveProgress::default() });
+        let earlier =
+            moves.remove(&venue).filter(|earlier| earlier.progress.epoch == epoch).unwrap_or_default();
+        let progress =
+            MoveProgress { epoch, attempt, halted: earlier.progress.halted, ..MoveProgress::default() };
+        moves.insert(venue, TrackedMove { progress, frozen_at: earlier.frozen_at });
         if moves.len() > MAX_TRACKED_MOVES {
-            let over = moves.iter().find(|(known, progress)| {
-                **known != venue && matches!(progress.phase, MovePhase::Done | MovePhase::CalledOff)
+            let over = moves.iter().find(|(_venue, tracked)| {
+                matches!(tracked.progress.phase, MovePhase::Done | MovePhase::CalledOff)
             });
-            if let Some(over) = over.map(|(venue, _progress)| *venue) {
+            if let Some(over) = over.map(|(venue, _tracked)| *venue) {
                 moves.remove(&over);
             }
         }
     }
 
     pub(super) fn set_phase(&self, venue: u32, phase: MovePhase) {
-        self.update(venue, |progress| progress.phase = phase);
+        self.update(venue, |TrackedMove { progress, frozen_at }| {
+            progress.phase = phase;
+            if phase == MovePhase::Frozen {
+                frozen_at.get_or_insert_with(Instant::now);
+            } else if let (Some(start), MovePhase::Clearing) = (frozen_at.take(), phase) {
+                progress.frozen_ms = u64::try_from(start.elapsed().as_millis()).ok();
+            }
+        });
     }
 
     pub(super) fn record_sent(&self, venue: u32, count: u64, is_round: bool) {
-        self.update(venue, |progress| {
+        self.update(venue, |TrackedMove { progress, .. }| {
             progress.sent += count;
             progress.rounds += u32::from(is_round);
         });
     }
 
-    pub(super) fn record_freeze_duration(&self, venue: u32, frozen: Duration) {
-        let frozen_ms = u64::try_from(frozen.as_millis()).unwrap_or(u64::MAX);
-        self.update(venue, |progress| progress.frozen_ms = Some(frozen_ms));
-    }
-
     pub(super) fn record_interruption(&self, venue: u32, why: &str) {
-        self.update(venue, |progress| progress.halted = Some(why.to_owned()));
+        self.update(venue, |tracked| tracked.progress.halted = Some(why.to_owned()));
     }
 
-    fn update(&self, venue: u32, change: impl FnOnce(&mut MoveProgress)) {
-        if let Some(progress) = self.0.lock().get_mut(&venue) {
-            change(progress);
+    fn update(&self, venue: u32, change: impl FnOnce(&mut TrackedMove)) {
+        if let Some(tracked) = self.0.lock().get_mut(&venue) {
+            change(tracked);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_pause_includes_interrupted_attempts() {
+        let moves = MoveTracker::default();
+        for attempt in 1..=2 {
+            moves.begin(7, 1, attempt);
+            moves.set_phase(7, MovePhase::Frozen);
+            tokio::time::advance(Duration::from_millis(100)).await;
+        }
+        // This attempt finds that the destination already owns the venue.
+        moves.begin(7, 1, 3);
+        assert_eq!(moves.progress(7).unwrap().frozen_ms, None);
+        moves.set_phase(7, MovePhase::Clearing);
+        moves.set_phase(7, MovePhase::Done);
+        assert_eq!(moves.progress(7).unwrap().frozen_ms, Some(200));
     }
 }
