@@ -15,6 +15,11 @@ use crate::order::Buyer;
 #[stored(since = 13)]
 pub(crate) struct CountedByMailbox;
 
+/// A performance's ticket limit before it was lowered. It still applies to the payments of earlier orders.
+#[derive(Stored, Deserialize)]
+#[stored(since = 13)]
+pub(crate) struct FormerLimit(pub(crate) u16);
+
 /// Returns an e-mail address in lowercase, without a `+tag`, and without the dots that Gmail ignores. Stored counts
 /// depend on the result, so changing it needs a feature level.
 #[must_use]
@@ -40,6 +45,11 @@ impl CustomerKey {
     /// Returns the key that counts the part of this mailbox's tickets that unpaid orders claim.
     pub(crate) const fn claim_key(self) -> Self {
         Self(self.0.wrapping_add(u128::from_be_bytes(*b"unpaid, unproved")))
+    }
+
+    /// Returns the key that counts the part of this customer's held seats that would replace tickets of theirs.
+    pub(crate) const fn reseating_key(self) -> Self {
+        Self(self.0.wrapping_add(u128::from_be_bytes(*b"replaces tickets")))
     }
 }
 

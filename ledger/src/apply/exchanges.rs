@@ -357,6 +357,9 @@ impl LedgerEntry<'_> {
                 self.check_ticket_limit(performance, limit, *customer, claimed + added)?;
             }
         }
+        if self.counts_people() && old.performance == performance {
+            customers.extend(old.customers.iter().copied().map(CustomerKey::reseating_key));
+        }
         Ok(customers)
     }
 }

@@ -132,6 +132,7 @@ impl LedgerEntry<'_> {
             )?;
             self.remove_hold(hold_id, &hold)?;
             self.consume_code(order.performance, order.pricing.as_deref())?;
+            self.settle_counts(&mut order)?;
             set_booked(&mut order);
             self.drop_party_of_buyer(&order)?;
             let credit = total.amount;

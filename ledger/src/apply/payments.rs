@@ -237,7 +237,7 @@ impl LedgerEntry<'_> {
         self.inventory_mut(order.performance)?.transition_seats(without_prices(places), from, to)?;
         self.add_live_tickets(order.performance, customers, places.len())?;
         self.consume_code(order.performance, order.pricing.as_deref())?;
-        self.settle_claim(order)?;
+        self.settle_counts(order)?;
         set_booked(order);
         self.drop_party_of_buyer(order)?;
         let (total, due) = (order.total, order.amount_due());

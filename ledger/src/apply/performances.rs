@@ -105,6 +105,7 @@ impl LedgerEntry<'_> {
             self.reschedule_reservations(performance, terms.starts_at_ms)?;
             self.reschedule_transfers(performance, terms.starts_at_ms)?;
         }
+        self.record_limit_change(performance, offer.terms.ticket_limit, terms.ticket_limit)?;
         let coming =
             if terms.last_rescheduling() == offer.terms.last_rescheduling() { offer.coming } else { 0 };
         let offer = PerformanceRecord { terms: terms.clone(), coming, ..offer };

@@ -5,6 +5,7 @@
 //!
 //! Anyone can enter any e-mail address at checkout, so an order that awaits the gateway only *claims* its tickets for
 //! the mailbox. Claims limit guests but not signed-in buyers, and are checked again when their payment arrives.
+//! That check ignores seats that are held to replace other tickets, and any lowering of the limit since the order.
 
 use redb::ReadableTable;
 
@@ -15,7 +16,7 @@ use crate::hold::{CustomerKey, Hold};
 use crate::ids::{OrderId, PerformanceId};
 use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order, TicketStatus};
-use crate::person::CountedByMailbox;
+use crate::person::{CountedByMailbox, FormerLimit};
 use crate::refusal::Refusal;
 use crate::tables::{self, PairKey, id_key, order_key, split_pair};
 use crate::waitlist::PartyEntry;
@@ -83,10 +84,46 @@ impl LedgerEntry<'_> {
     }
 
     /// Makes the tickets of a newly booked order count in full. The caller must save it.
-    pub(super) fn settle_claim(&mut self, order: &mut Order) -> Result<(), FatalError> {
-        let Some(claim) = claimed_mailbox(order).map(CustomerKey::claim_key) else { return Ok(()) };
-        order.customers.retain(|key| *key != claim);
-        self.subtract_live_tickets(order.performance, &[claim], order.tickets.len())
+    pub(super) fn settle_counts(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        let pending = pending_keys(order);
+        order.customers.retain(|key| !pending.contains(key));
+        self.subtract_live_tickets(order.performance, &pending, order.tickets.len())
+    }
+
+    /// Records the limit under which the existing orders were placed, if the new one is lower.
+    pub(super) fn record_limit_change(
+        &mut self,
+        performance: PerformanceId,
+        old: u16,
+        new: u16,
+    ) -> Result<(), FatalError> {
+        if self.counts_people() && new > 0 && (old == 0 || new < old) {
+            let id = self.next_id(performance);
+            self.tables.offices.put_record(performance.0, id, &FormerLimit(old))?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether an order, `claimed` tickets and the customer's other tickets together exceed every limit that
+    /// the performance has had since the order was placed.
+    fn exceeds_limit_at_payment(
+        &mut self,
+        order: &Order,
+        customer: CustomerKey,
+        claimed: usize,
+    ) -> Result<bool, ApplyError> {
+        let performance = order.performance;
+        let limit = self.inventory(performance)?.offer.terms.ticket_limit;
+        let counted = self.count_without_claims(performance, customer)?;
+        let reseating =
+            if counted == 0 { 0 } else { self.live_ticket_count(performance, customer.reseating_key())? };
+        let total = counted.saturating_sub(reseating as usize) + claimed + order.tickets.len();
+        let exceeds = |limit: u16| limit > 0 && total > usize::from(limit);
+        if !exceeds(limit) {
+            return Ok(false);
+        }
+        let former = self.tables.offices.some::<FormerLimit>(performance.0, order.id.0, usize::MAX)?;
+        Ok(former.into_iter().all(|(_id, FormerLimit(limit))| exceeds(limit)))
     }
 
     /// Returns whether the mailbox's other tickets leave no room for the claim of an order that awaits payment.
@@ -94,9 +131,7 @@ impl LedgerEntry<'_> {
         let Some(mailbox) = claimed_mailbox(order).filter(|_key| order.occupies_seats()) else {
             return Ok(false);
         };
-        let limit = usize::from(self.inventory(order.performance)?.offer.terms.ticket_limit);
-        let others = self.count_without_claims(order.performance, mailbox)?;
-        Ok(limit > 0 && others > 0 && others + order.tickets.len() > limit)
+        self.exceeds_limit_at_payment(order, mailbox, 0)
     }
 
     /// Returns the buyer's keys that are not in `counted`, or none if there is no limit. Rejects the request if one of
@@ -134,14 +169,12 @@ impl LedgerEntry<'_> {
         if !self.counts_people() || order.occupies_seats() {
             return Ok(false);
         }
-        let limit = usize::from(self.inventory(order.performance)?.offer.terms.ticket_limit);
         let mut counted = self.reseated_order(order)?.map(|old| old.customers).unwrap_or_default();
         counted.extend(hold.iter().flat_map(|hold| &hold.customers));
-        counted.extend(claimed_mailbox(order).map(CustomerKey::claim_key));
+        counted.extend(pending_keys(order));
         for customer in key_difference(&order.customers, &counted) {
-            let live = self.count_without_claims(order.performance, customer)?
-                + self.claims_against(order.performance, customer, &order.buyer)?;
-            if limit > 0 && live + order.tickets.len() > limit {
+            let claimed = self.claims_against(order.performance, customer, &order.buyer)?;
+            if self.exceeds_limit_at_payment(order, customer, claimed)? {
                 return Ok(true);
             }
         }
@@ -207,6 +240,12 @@ impl LedgerEntry<'_> {
 /// Returns the mailbox for which an order claims tickets. This also works after the buyer was erased.
 fn claimed_mailbox(order: &Order) -> Option<CustomerKey> {
     order.customers.iter().copied().find(|key| order.customers.contains(&key.claim_key()))
+}
+
+/// Returns the claim and reseating keys of an order. It has them only until it is booked.
+fn pending_keys(order: &Order) -> Vec<CustomerKey> {
+    let keys = order.customers.iter().flat_map(|key| [key.claim_key(), key.reseating_key()]);
+    keys.filter(|key| order.customers.contains(key)).collect()
 }
 
 /// Returns the number of tickets that an order adds to the count of each of its customers.

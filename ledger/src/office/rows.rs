@@ -23,7 +23,7 @@ use crate::ids::{AccountId, AllotmentId, OrderId, PerformanceId, TicketId, pack}
 use crate::migration::{TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
-use crate::person::CountedByMailbox;
+use crate::person::{CountedByMailbox, FormerLimit};
 use crate::promo_codes::{CodeUsage, EventCodes, HeldBackSeats, PromoCode};
 use crate::record;
 use crate::rollback::Rollback;
@@ -88,6 +88,7 @@ kinds! {
     73 OpenOffer;   // performance, hold
     74 PartyOfPerson; // performance, account or mailbox
     55 CountedByMailbox; // performance, 0
+    56 FormerLimit; // performance, an id generated when the limit was lowered
     60 PromoCode;   // `event_scope`, `code_key`
     61 CodeUsage;   // `event_scope`, `code_key`
     62 EventCodes;  // `group_scope`, event

@@ -23,11 +23,15 @@ fn open_ledger(ticket_limit: u16) -> TestLedger {
     ledger.level = levels::PEOPLE;
     let layout = fixture::parse_layout("........ ,,");
     ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
-    let pay_later = Some(PayLater { days: 7, max_tickets: 9, instructions: "IBAN DE00".to_owned() });
-    let rules = Some(Arc::new(SalesRules { allows_exchange: true, pay_later, ..SalesRules::default() }));
-    let terms = Terms { ticket_limit, rules, ..fixture::default_terms() };
+    let terms = terms_with_limit(ticket_limit);
     ledger.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
     ledger
+}
+
+fn terms_with_limit(ticket_limit: u16) -> Terms {
+    let pay_later = Some(PayLater { days: 7, max_tickets: 9, instructions: "IBAN DE00".to_owned() });
+    let rules = Some(Arc::new(SalesRules { allows_exchange: true, pay_later, ..SalesRules::default() }));
+    Terms { ticket_limit, rules, ..fixture::default_terms() }
 }
 
 fn order(ledger: &mut TestLedger, command: Command) -> Result<OrderId, Refusal> {
@@ -35,9 +39,25 @@ fn order(ledger: &mut TestLedger, command: Command) -> Result<OrderId, Refusal> 
     Ok(order)
 }
 
-fn buy(ledger: &mut TestLedger, buyer: Buyer, seats: &[u32]) -> Result<OrderId, Refusal> {
+fn place(ledger: &mut TestLedger, buyer: Buyer, seats: &[u32]) -> Result<OrderId, Refusal> {
     let hold = fixture::hold_seats(&ledger.index.to_string(), seats);
-    let id = order(ledger, Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })?;
+    order(ledger, Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })
+}
+
+fn pay(ledger: &mut TestLedger, id: OrderId) -> OrderStatus {
+    ledger.apply_command(fixture::capture_command(id, read(ledger, id).amount_due())).unwrap();
+    ledger.audit();
+    read(ledger, id).status
+}
+
+fn expire_holds(ledger: &mut TestLedger) {
+    let terms = fixture::default_terms();
+    ledger.now_ms += terms.hold_ms + terms.payment_ms;
+    ledger.apply_command(Command::ExpireHolds { limit: 99 }).unwrap();
+}
+
+fn buy(ledger: &mut TestLedger, buyer: Buyer, seats: &[u32]) -> Result<OrderId, Refusal> {
+    let id = place(ledger, buyer, seats)?;
     ledger.apply_command(fixture::capture_command(id, read(ledger, id).total)).map(|_outcome| id)
 }
 
@@ -209,5 +229,59 @@ fn an_erased_buyers_count_ends_with_the_sale_even_if_the_order_has_a_new_buyer()
             assert_eq!((order.buyer, order.customers), (guest_buyer("bob"), Vec::new()));
         }
         ledger.audit();
+    }
+}
+
+#[test]
+fn reseating_other_tickets_does_not_refund_a_payment() {
+    for is_late in [false, true] {
+        let mut ledger = open_ledger(2);
+        let first = buy(&mut ledger, guest_buyer("ann"), &[0]).unwrap();
+        let pending = place(&mut ledger, guest_buyer("ann"), &[1]).unwrap();
+        if is_late {
+            expire_holds(&mut ledger);
+        }
+        let dearer = exchange(&mut ledger, first, 0, 8);
+        assert_eq!([pending, dearer].map(|id| pay(&mut ledger, id)), [OrderStatus::Booked; 2]);
+    }
+}
+
+#[test]
+fn reseating_makes_no_room_for_a_payment_above_the_limit() {
+    // Seat 8 costs more than the old seat, and seat 3 the same.
+    for (seat, pays_difference) in [(3, false), (8, false), (8, true)] {
+        let mut ledger = open_ledger(2);
+        let pending = place(&mut ledger, guest_buyer("ann"), &[0, 1]).unwrap();
+        let own = buy(&mut ledger, Buyer { account: Some(ACCOUNT), ..guest_buyer("ann") }, &[2]).unwrap();
+        let reseated = exchange(&mut ledger, own, 0, seat);
+        if pays_difference {
+            assert_eq!(pay(&mut ledger, reseated), OrderStatus::Booked);
+        }
+        assert_eq!(pay(&mut ledger, pending), OrderStatus::Unfulfilled);
+    }
+}
+
+#[test]
+fn a_lowered_limit_applies_only_to_the_payments_of_later_orders() {
+    for is_late in [false, true] {
+        let mut ledger = open_ledger(3);
+        buy(&mut ledger, guest_buyer("ann"), &[0]).unwrap();
+        let within = place(&mut ledger, guest_buyer("ann"), &[1, 2]).unwrap();
+        for terms in [2, 1].map(terms_with_limit) {
+            ledger
+                .apply_command(Command::AmendPerformance {
+                    performance: PERFORMANCE,
+                    terms,
+                    keeps_kinds: true,
+                })
+                .unwrap();
+        }
+        let above = place(&mut ledger, guest_buyer("bob"), &[3]).unwrap();
+        buy(&mut ledger, Buyer { account: Some(ACCOUNT), ..guest_buyer("bob") }, &[4]).unwrap();
+        if is_late {
+            expire_holds(&mut ledger);
+        }
+        assert_eq!(pay(&mut ledger, within), OrderStatus::Booked);
+        assert_eq!(pay(&mut ledger, above), OrderStatus::Unfulfilled);
     }
 }
