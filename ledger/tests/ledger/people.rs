@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use marquee_ledger::bank_transfer::BankTransferRefusal;
-use marquee_ledger::command::{BuyerChange, OrderRequest, PaymentChoice, PaymentResult};
+use marquee_ledger::command::{
+    AreaRequest, BuyerChange, OrderRequest, PaymentChoice, PaymentResult, Selection,
+};
 use marquee_ledger::erasure::Erasure;
 use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::hold::CustomerKey;
@@ -12,7 +14,7 @@ use marquee_ledger::person::mailbox;
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, Refusal, Request, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, SHOW_START_MS, TestLedger, VENUE, guest_buyer, secret_for};
 
@@ -284,4 +286,34 @@ fn a_lowered_limit_applies_only_to_the_payments_of_later_orders() {
         assert_eq!(pay(&mut ledger, within), OrderStatus::Booked);
         assert_eq!(pay(&mut ledger, above), OrderStatus::Unfulfilled);
     }
+}
+
+#[test]
+fn the_earlier_orders_of_thousands_of_buyers_count_once_for_their_mailboxes() {
+    let mut ledger = TestLedger::new();
+    ledger.level = levels::ORDER_LINES;
+    let (layout, mut terms) = (fixture::parse_layout(".. area:6000"), terms_with_limit(2));
+    // Free orders are booked at once.
+    terms.prices[0].amount = 0;
+    ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+    ledger.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
+    for (tag, level, refusal) in [
+        ("a", levels::ORDER_LINES, None),
+        ("b", levels::PEOPLE, None),
+        ("c", levels::PEOPLE, Some(Refusal::TicketLimit { limit: 2 })),
+    ] {
+        ledger.level = level;
+        let requests = Vec::from_iter((0..2_000).map(|person| {
+            let name = format!("p{person}+{tag}");
+            let admission = AreaRequest { area: 0, concession: 0, quantity: 1 };
+            let hold = fixture::hold_request(&name, Selection::Areas(vec![admission]));
+            let command =
+                Command::Buy { hold, buyer: guest_buyer(&name), payment: fixture::sandbox_payment() };
+            Request { key: None, command }
+        }));
+        for answer in ledger.apply_entry(&requests) {
+            assert_eq!(answer.result.err(), refusal);
+        }
+    }
+    ledger.audit();
 }
