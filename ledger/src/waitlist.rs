@@ -27,7 +27,7 @@ use crate::{levels, rollback};
 pub const PARTY_SIZE_MAX: u8 = 10;
 /// Maximum number of waiting parties per performance.
 pub const WAITING_PARTIES_MAX: u32 = 10_000;
-/// Maximum number of lists examined and entries served after one command.
+/// Maximum number of lists examined and entries served or skipped after one command.
 pub const OFFER_STEPS_MAX: u32 = 64;
 
 /// No offers are made this close to the start.
@@ -113,6 +113,12 @@ pub struct OpenOffer {
 #[derive(Stored, Deserialize)]
 #[stored(since = 12)]
 pub(crate) struct QueuedParty(pub(crate) CustomerKey);
+
+/// The place from which a list that is behind continues with the entries of one [`Party`]. The earlier ones were
+/// skipped because of the ticket limit.
+#[derive(Stored, Deserialize)]
+#[stored(since = 13)]
+pub(crate) struct QueueCursor(pub(crate) u64);
 
 /// Leads from an account or a mailbox to the entry of that [person](crate::person).
 #[derive(Stored, Deserialize)]

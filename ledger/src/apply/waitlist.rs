@@ -18,7 +18,7 @@ use crate::refusal::Refusal;
 use crate::tables;
 use crate::terms::PerformanceStatus;
 use crate::waitlist::{
-    OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson, QueuedParty,
+    OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson, QueueCursor, QueuedParty,
     WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal, latest_expiry_ms, offer_deadline_ms,
     offers_end_ms,
 };
@@ -317,29 +317,36 @@ impl LedgerEntry<'_> {
             && let Some((item, entry)) = self.queued_from(performance, first)?
         {
             next = (item | u128::from(u64::MAX)).checked_add(1);
-            heads.insert(entry.place, entry);
+            let head =
+                match self.tables.offices.one::<QueueCursor>(performance.0, entry.party.queue_item(0))? {
+                    Some(QueueCursor(place)) => self.next_of_party(performance, &entry.party, place)?,
+                    None => Some((entry.place, entry)),
+                };
+            heads.extend(head);
         }
+        let mut cursors = BTreeMap::<u128, QueueCursor>::new();
         while let Some((place, entry)) = heads.pop_first() {
             let Some(seats) = seat_party(self.inventory_mut(performance)?, &entry.party) else { continue };
-            let Some(left) = steps.checked_sub(1) else { return Ok(false) };
+            let Some(left) = steps.checked_sub(1) else {
+                for (item, cursor) in &cursors {
+                    self.tables.offices.put_record(performance.0, *item, cursor)?;
+                }
+                return Ok(false);
+            };
             *steps = left;
             match self.offer_seats(performance, &entry, seats) {
                 Ok(()) => {}
-                // The party keeps its place, because its other holds and orders may end. Skipping it takes no step,
-                // or enough such parties would keep the list behind forever.
+                // The party keeps its place, because its other holds and orders may end.
                 Err(ApplyError::Refused(Refusal::TicketLimit { limit }))
                     if self.counts_people() && u16::from(entry.party.size) <= limit =>
                 {
-                    *steps += 1
+                    cursors.insert(entry.party.queue_item(0), QueueCursor(place + 1));
                 }
                 // The party exceeds the ticket limit, or its seats cannot be priced.
                 Err(ApplyError::Refused(_)) => self.remove_party(performance, &entry)?,
                 Err(ApplyError::Broken(error)) => return Err(error),
             }
-            let follower = self.queued_from(performance, entry.party.queue_item(place + 1))?;
-            heads.extend(
-                follower.map(|(_item, it)| (it.place, it)).filter(|(_place, it)| it.party == entry.party),
-            );
+            heads.extend(self.next_of_party(performance, &entry.party, place + 1)?);
         }
         Ok(true)
     }
@@ -386,6 +393,17 @@ impl LedgerEntry<'_> {
         Ok(self.save_waitlist(performance, Waitlist { waiting: list.waiting.saturating_sub(1), ..list })?)
     }
 
+    /// Returns the first entry from `place` on that waits for the same seats as `party`, with its place.
+    fn next_of_party(
+        &self,
+        performance: PerformanceId,
+        party: &Party,
+        place: u64,
+    ) -> Result<Option<(u64, PartyEntry)>, FatalError> {
+        let next = self.queued_from(performance, party.queue_item(place))?;
+        Ok(next.filter(|(_item, entry)| entry.party == *party).map(|(_item, entry)| (entry.place, entry)))
+    }
+
     /// Returns the first waiting party from the queue's item `first` on, with its item.
     fn queued_from(
         &self,
@@ -416,8 +434,12 @@ impl LedgerEntry<'_> {
             rows.put_record(scope, performance.0, &list)?;
         }
         let inventory = self.inventory_mut(performance)?;
+        let has_caught_up = inventory.waitlist.is_behind && !list.is_behind;
         inventory.waitlist = list;
         inventory.has_new_seats &= list.waiting > 0;
+        if has_caught_up {
+            self.tables.offices.delete_records::<QueueCursor>(performance.0)?;
+        }
         Ok(())
     }
 }

@@ -29,7 +29,7 @@ use crate::record;
 use crate::rollback::Rollback;
 use crate::tables::{PairKey, pair_key, split_pair};
 use crate::waiting_room::{PassHolds, RoomLink, WaitingRoom};
-use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueuedParty, Waitlist};
+use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueueCursor, QueuedParty, Waitlist};
 
 /// A record type stored in the office table.
 pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
@@ -85,6 +85,7 @@ kinds! {
     70 Waitlist;    // `group_scope`, performance
     71 PartyEntry;  // performance, customer
     72 QueuedParty; // performance, `Party::queue_item`
+    57 QueueCursor; // performance, `Party::queue_item` of place 0
     73 OpenOffer;   // performance, hold
     74 PartyOfPerson; // performance, account or mailbox
     55 CountedByMailbox; // performance, 0

@@ -338,7 +338,7 @@ pub(crate) fn seat_statuses(stage: &TestLedger) -> Vec<SeatStatus> {
 }
 
 #[test]
-fn parties_at_their_limit_keep_their_places_without_delaying_others() {
+fn parties_at_their_limit_keep_their_places_and_are_skipped_in_bounded_steps() {
     let (count, terms) = (OFFER_STEPS_MAX + 1, Terms { ticket_limit: 2, ..fixture::default_terms() });
     let mut stage = sold_out(&".".repeat(count as usize + 2), terms.clone());
     stage.level = levels::PEOPLE;
@@ -351,6 +351,12 @@ fn parties_at_their_limit_keep_their_places_without_delaying_others() {
     }
     join(&mut stage, "last", together(2)).unwrap();
     revive(&mut stage, count..count + 2);
+    let is_behind = |stage: &TestLedger| stage.read(|ledger| ledger.waitlist(PERFORMANCE).unwrap().is_behind);
+    assert!(is_behind(&stage) && offer(&stage, "last").is_none());
+    stage.audit();
+    stage.reopen();
+    submit(&mut stage, WaitlistCommand::Offer).unwrap();
+    assert!(!is_behind(&stage));
     assert!(offer(&stage, "last").is_some() && offer(&stage, "p0").is_none());
     stage.now_ms += terms.hold_ms + terms.payment_ms;
     stage.apply_command(Command::ExpireHolds { limit: 99 }).unwrap();
