@@ -340,7 +340,9 @@ async fn invalid_bookings_are_rejected_and_change_nothing() {
         json!({"performance_id": show.performance.to_string(), "best_available": {"quantity": quantity},
                "payment": {"method": "card_ok"}, "email": email})
     };
-    show.post(&path, &[], &purchase(4, "ada@example.com")).await.assert_problem(409, "ticket-limit");
+    let above_limit = show.post(&path, &[], &purchase(4, "ada@example.com")).await;
+    assert!(above_limit.json().to_string().contains("/find-bookings"), "{above_limit:?}");
+    above_limit.assert_problem(409, "ticket-limit");
     show.post("/v1/events/evt_00000000000000000000000000/bookings", &[], &purchase(1, "ada@example.com"))
         .await
         .assert_problem(404, "unknown-performance");

@@ -193,7 +193,7 @@ kinds! {
     FREE_SEAT_LIMIT = 429 "free-seat-limit", "Too many free seats were booked from your network",
         "Book fewer seats, or ask the organizer to book them for you.";
     TICKET_LIMIT = 409 "ticket-limit", "Ticket limit per customer exceeded",
-        "Request fewer tickets; \"limit\" includes the tickets that you have booked or are holding.";
+        "Request fewer tickets; \"limit\" includes the tickets that you are holding and all that were booked with your e-mail address. Look for them in your inbox or at /find-bookings.";
     PROMO_CODE_INVALID = 422 "promo-code-invalid", "The promo code is not valid for this performance",
         "Check the spelling, or continue without the code.";
     PROMO_CODE_USED_UP = 409 "promo-code-used-up", "The promo code has too few uses or too little budget left",
