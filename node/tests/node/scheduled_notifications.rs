@@ -175,7 +175,8 @@ async fn waitlist_notifies_five_people_per_returned_seat() {
         orders.push(stage.book(friday, seat, "owner").await);
     }
     let bought = stage.queued_recipients().len();
-    for name in ["a", "b", "c", "d", "e", "f", "g", "a"] {
+    // An alias does not take another person's turn.
+    for name in ["a", "a+1", "b", "c", "d", "e", "f", "g", "a"] {
         let who = WaitlistMember::Guest(format!("{name}@example.org").parse().unwrap());
         waitlist::join_waitlist(&stage.replica, friday, who, "de").await.unwrap().unwrap();
     }

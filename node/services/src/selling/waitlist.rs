@@ -13,8 +13,8 @@ use futures_util::{StreamExt, stream};
 use marquee_cluster::queries::messages::StillWaitlistedQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{PerformanceId, person};
 use marquee_replication::NodeId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
@@ -214,17 +214,17 @@ async fn notify_waitlist(
             return submit_message_command(replica, Command::NoteCalls { performance, calls }).await;
         }
     };
-    let (mut place, mut called, mut gone) = (calls.place, 0, Vec::new());
+    let (mut place, mut mailboxes, mut gone) = (calls.place, BTreeSet::<String>::new(), Vec::new());
     let mut telling = MessageFanout::default();
-    while called < people {
-        let most = (people - called).min(MESSAGE_BATCH_MAX);
+    while mailboxes.len() < people {
+        let most = (people - mailboxes.len()).min(MESSAGE_BATCH_MAX);
         let line = replica.snapshot()?.messages().waitlist_entries(performance, place, most)?;
         let Some((last, _wish)) = line.last() else { break };
         place = *last;
         let waiting = filter_still_waiting(replica, performance, line, &mut gone, &mut telling).await;
         let drafts: Vec<MessageDraft> =
             waiting.into_iter().map(|(wish, to)| build_message(performance, calls.round, wish, to)).collect();
-        called += drafts.len();
+        mailboxes.extend(drafts.iter().map(|draft| person::mailbox(&draft.to.folded())));
         telling.enqueue(replica, drafts).await;
     }
     for who in gone.chunks(MESSAGE_BATCH_MAX) {

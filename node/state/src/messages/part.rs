@@ -204,7 +204,7 @@ impl Part for Messages {
             }
             Command::Wish { performance, who, language } => {
                 let wish = WaitlistEntry { who: who.clone(), language: language.clone(), since_ms: now_ms };
-                let is_noted = wishes()?.add(*performance, &wish)?;
+                let is_noted = wishes()?.add(*performance, &wish, entry.level)?;
                 Ok(if is_noted { Ok(Outcome::Noted) } else { Err(Refusal::LongLine) })
             }
             Command::Unwish { who, .. } if who.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
@@ -279,7 +279,7 @@ fn queue_messages(
     let mut left_alone = BTreeMap::new();
     for draft in drafts {
         if tables.message(shard, draft.id)?.is_some()
-            || is_rate_limited(tables, quotas.as_deref_mut(), draft, now_ms)?
+            || is_rate_limited(tables, quotas.as_deref_mut(), draft, now_ms, level)?
         {
             continue;
         }
@@ -319,10 +319,11 @@ fn is_rate_limited(
     quotas: Option<&mut QuotaTables<'_>>,
     draft: &MessageDraft,
     now_ms: u64,
+    level: Level,
 ) -> Result<bool, FatalError> {
     let Some(category) = draft.about.rate_limit_category() else { return Ok(false) };
     if let Some(quotas) = quotas {
-        return Ok(!quotas.count_email(draft, category, now_ms)?);
+        return Ok(!quotas.count_email(draft, category, now_ms, level)?);
     }
     let is_recent = |message: &&Message| {
         message.draft.about.rate_limit_category() == Some(category)

@@ -15,7 +15,8 @@
 //! is assigned to a new group, they start from zero. So do the per-recipient counters of a shard that moves.
 //! The tables exist from feature level 9.
 
-use marquee_ledger::{FatalError, TableVisitor};
+use marquee_ledger::{FatalError, TableVisitor, person};
+use marquee_replication::Level;
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
@@ -23,6 +24,8 @@ use serde::Deserialize;
 use super::command::{Outcome, PER_RECIPIENT_DAILY_MAX, Refusal};
 use super::entity::{MessageDraft, MessageSubject, RateLimitCategory};
 use super::opt_outs::MailboxId;
+use crate::accounts::EmailAddress;
+use crate::levels;
 use crate::tables::read_table;
 
 /// The shard that stores the counters of [`QuotaCharge`]s.
@@ -51,6 +54,18 @@ const fn category_code(category: RateLimitCategory) -> u8 {
         RateLimitCategory::Returns => 22,
         RateLimitCategory::Offers => 23,
         RateLimitCategory::Helping => 24,
+    }
+}
+
+/// Returns whether the e-mail addresses of a [`person::mailbox`] share their group's counter. Access links and alerts
+/// do not, or a stranger's account under an alias could keep them from the owner.
+const fn is_counted_by_mailbox(category: RateLimitCategory) -> bool {
+    match category {
+        RateLimitCategory::Questions | RateLimitCategory::Returns | RateLimitCategory::Offers => true,
+        RateLimitCategory::WaysIn
+        | RateLimitCategory::AddressChanges
+        | RateLimitCategory::SignIns
+        | RateLimitCategory::Helping => false,
     }
 }
 
@@ -239,8 +254,14 @@ impl<'t> QuotaTables<'t> {
         draft: &MessageDraft,
         category: RateLimitCategory,
         now_ms: u64,
+        level: Level,
     ) -> Result<bool, FatalError> {
-        let subject = u128::from(MailboxId::from_email(&draft.to).hash);
+        let mailbox = if level >= levels::PEOPLE && is_counted_by_mailbox(category) {
+            person::mailbox(&draft.to.folded()).parse::<EmailAddress>().ok()
+        } else {
+            None
+        };
+        let subject = u128::from(MailboxId::from_email(mailbox.as_ref().unwrap_or(&draft.to)).hash);
         let mut increment = |kind: u8, window_ms: u64, max: usize| -> Result<bool, FatalError> {
             let counter = Counter { kind, subject, window_ms };
             let (ends_ms, used) = counter.total(&self.rows, now_ms)?;

@@ -779,3 +779,40 @@ fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
     bench.apply_ok(&Command::ForgetAccount { account });
     assert!(!tell(&mut bench, 200, MessageSubject::Returned) && due(&bench).is_empty());
 }
+
+#[test]
+fn aliases_share_the_daily_limit_except_for_access_links_and_alerts() {
+    for (level, about, expected) in [
+        (Level(12), MessageSubject::Returned, 8),
+        (levels::PEOPLE, MessageSubject::Returned, 5),
+        (levels::PEOPLE, MessageSubject::Bookings, 8),
+        (levels::PEOPLE, MessageSubject::SignIn { agent: UserAgent::default() }, 8),
+    ] {
+        let mut fixture = Fixture { level, ..Fixture::new() };
+        let drafts = (0..8)
+            .map(|tag| MessageDraft { about: about.clone(), ..booking_draft(&format!("ann+{tag}"), 1) });
+        assert_eq!(drafts.map(|draft| fixture.queue_message(&draft)).sum::<u32>(), expected, "{about:?}");
+    }
+}
+
+#[test]
+fn aliases_share_one_waitlist_entry_that_only_its_exact_address_removes() {
+    let (mut fixture, performance) = (Fixture::new(), PerformanceId(7));
+    let guest = |name: &str| WaitlistMember::Guest(email_for(name));
+    let join = |name: &str| Command::Wish { performance, who: guest(name), language: "en".to_owned() };
+    let leave = |name: &str| Command::Unwish { performance, who: vec![guest(name)] };
+    for (level, commands, expected) in [
+        (Level(12), vec![join("ann+1"), join("ann+2")], ["ann+1", "ann+2"]),
+        (levels::PEOPLE, vec![join("ann+3"), leave("ann+1"), join("ann+4")], ["ann+2", "ann+3"]),
+        (levels::PEOPLE, vec![leave("ann+2"), leave("ann+4"), join("ann")], ["ann+3", "ann"]),
+        (levels::PEOPLE, vec![leave("ann+3"), join("ann+4")], ["ann", "ann+4"]),
+    ] {
+        fixture.level = level;
+        for command in &commands {
+            fixture.apply_ok(command);
+        }
+        let read = fixture.state.begin_read().unwrap();
+        let entries = Snapshot::new(&read, "g1").waitlist_entries(performance, 0, 9).unwrap();
+        assert_eq!(Vec::from_iter(entries.into_iter().map(|(_place, entry)| entry.who)), expected.map(guest));
+    }
+}

@@ -3,7 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_wishes` | shard, performance id, position | [`WaitlistEntry`] |
-//! | `messages_wishers` | shard, performance id, hash of the account or e-mail address | position |
+//! | `messages_wishers` | shard, performance id, hash of the account, the e-mail address or an alias's mailbox | position |
 //! | `messages_calls` | shard, performance id | [`WaitlistProgress`] |
 //!
 //! A performance's whole waitlist is stored in one shard, so that it has a single order. The shard is derived
@@ -13,7 +13,8 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, PerformanceId, TableVisitor, person};
+use marquee_replication::Level;
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
 use serde::Deserialize;
@@ -21,6 +22,7 @@ use serde::Deserialize;
 use super::opt_outs::MailboxId;
 use crate::accounts::EmailAddress;
 use crate::directory::SHARD_COUNT;
+use crate::levels;
 use crate::tables::read_table;
 
 /// The maximum length of a waitlist.
@@ -40,13 +42,22 @@ pub enum WaitlistMember {
 impl WaitlistMember {
     fn hash(&self) -> u64 {
         match self {
-            Self::Account(account) => {
-                let hash = blake3::hash(&account.0.to_be_bytes());
-                hash.as_bytes().iter().take(8).fold(0, |sum, byte| sum << 8 | u64::from(*byte))
-            }
+            Self::Account(account) => short_hash(&account.0.to_be_bytes()),
             Self::Guest(address) => MailboxId::from_email(address).hash,
         }
     }
+
+    /// Returns the hash that all aliases of a guest's [`person::mailbox`] share. The plain e-mail address has none:
+    /// joining needs no confirmation, so a stranger could keep it off the list with an undeliverable alias.
+    fn alias_hash(&self) -> Option<u64> {
+        let Self::Guest(email) = self else { return None };
+        let mailbox = person::mailbox(&email.folded());
+        (mailbox != email.folded()).then(|| short_hash(format!("alias {mailbox}").as_bytes()))
+    }
+}
+
+fn short_hash(bytes: &[u8]) -> u64 {
+    blake3::hash(bytes).as_bytes().iter().take(8).fold(0, |sum, byte| sum << 8 | u64::from(*byte))
 }
 
 /// A waitlist entry.
@@ -169,11 +180,14 @@ impl<'t> WaitlistTables<'t> {
         &mut self,
         performance: PerformanceId,
         wish: &WaitlistEntry,
+        level: Level,
     ) -> Result<bool, FatalError> {
         let line = waitlist_key(performance);
-        let who = (line.0, line.1, wish.who.hash());
-        if self.wishers.get(who)?.is_some() {
-            return Ok(true);
+        let hashes = [Some(wish.who.hash()), wish.who.alias_hash().filter(|_hash| level >= levels::PEOPLE)];
+        for hash in hashes.into_iter().flatten() {
+            if self.wishers.get((line.0, line.1, hash))?.is_some() {
+                return Ok(true);
+            }
         }
         let first = self.wishes.range(entry_key_range(line))?.next().transpose()?.map(|row| row.0.value().2);
         let last =
@@ -189,7 +203,9 @@ impl<'t> WaitlistTables<'t> {
             self.calls.get(line)?.map(|record| decode::<WaitlistProgress>(record.value())).transpose()?;
         let place = last.max(called.map(|calls| calls.place)).unwrap_or(0) + 1;
         self.wishes.insert((line.0, line.1, place), encode(wish).as_slice())?;
-        self.wishers.insert(who, place)?;
+        for hash in hashes.into_iter().flatten() {
+            self.wishers.insert((line.0, line.1, hash), place)?;
+        }
         Ok(true)
     }
 
@@ -201,12 +217,22 @@ impl<'t> WaitlistTables<'t> {
         self.remove_by_hash(performance, who.hash())
     }
 
-    /// Removes a person by the hash that identifies them. A guest's hash is that of their mailbox.
+    /// Removes a person by the hash that identifies them. A guest's hash is that of their exact e-mail address.
     pub(super) fn remove_by_hash(&mut self, performance: PerformanceId, hash: u64) -> Result<(), FatalError> {
         let (shard, performance) = waitlist_key(performance);
         let place = self.wishers.remove((shard, performance, hash))?.map(|place| place.value());
-        if let Some(place) = place {
-            self.wishes.remove((shard, performance, place))?;
+        let Some(place) = place else { return Ok(()) };
+        let entry = self
+            .wishes
+            .remove((shard, performance, place))?
+            .map(|record| decode::<WaitlistEntry>(record.value()))
+            .transpose()?;
+        if let Some(alias) = entry.and_then(|entry| entry.who.alias_hash()) {
+            // An entry from below feature level 13 has no such row, but a later alias may.
+            let indexed = self.wishers.get((shard, performance, alias))?.map(|place| place.value());
+            if indexed == Some(place) {
+                self.wishers.remove((shard, performance, alias))?;
+            }
         }
         Ok(())
     }
