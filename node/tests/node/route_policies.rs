@@ -23,6 +23,7 @@ fn kinds_and_flags_fit_their_routes() {
         assert!(route.is_api() || !route.path.starts_with("/v1/"), "{route:?}");
         assert!(!route.has(RouteFlag::GuestForm) || route.who == AccessRule::Anyone, "{route:?}");
         assert!(!route.has(RouteFlag::OwnData) || route.who == AccessRule::Organizer, "{route:?}");
+        assert_eq!(route.has(RouteFlag::Xlsx), route.path.contains(".xlsx"), "{route:?}");
         assert!(!route.has(RouteFlag::AnyKey) || route.method.is_safe(), "{route:?}");
     }
 }
@@ -35,11 +36,24 @@ fn privileged_changes_and_support_reads_are_audited() {
             || (route.permission.is_some() && route.who != AccessRule::Staff);
         let fits = match route.policy().auditing {
             Auditing::Off => route.who != AccessRule::Support && (is_read || !is_privileged),
-            Auditing::Change | Auditing::Import => !is_read,
-            Auditing::Read | Auditing::List | Auditing::Export => is_read,
+            Auditing::Change(_) | Auditing::Import(_) => !is_read,
+            Auditing::Read(_) | Auditing::Export(_) => is_read,
             _new => false,
         };
         assert!(fits, "{route:?}");
+    }
+}
+
+#[test]
+fn purchases_till_sales_and_scans_are_not_audited() {
+    for route in [
+        &routes::BOOKINGS,
+        &routes::PAGE_HOLD,
+        &routes::PAGE_CHECKOUT_POST,
+        &routes::TILL_TRADES,
+        &routes::CHECKINS,
+    ] {
+        assert_eq!(route.policy().auditing, Auditing::Off, "{route:?}");
     }
 }
 

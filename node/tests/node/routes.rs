@@ -28,8 +28,8 @@ fn render_routes_page() -> String {
         - **Cost**: the number of requests that a call counts as in the [rate limits](overload.md#route-costs).\n\
         - **Shedding**: the route's class in [load shedding](overload.md#load-shedding).\n\
         - **Caching**: the [caches](security.md#caching-and-indexing) that may store a response.\n\
-        - **Audit**: the [audit log](organizations.md#audit-log) records a `Change`, `Import`, `List` or `Export` by \
-        members, API keys, support staff and operators, and a `Read` only by the last two.\n\
+        - **Audit**: the [audit log](organizations.md#audit-log) records a `Change`, `Import` or `Export` by \
+        members, API keys, support staff and operators, and a `Read` only by the last two. The entry's action is in parentheses.\n\
         - ¹ A stricter rate limit applies (`limits.sign_in`). ² The body size limit is `limits.upload` instead of \
         `limits.body`. ³ The body is an [image](pictures.md).\n\n\
         | Method | Path | Access | Handled by | Cost | Shedding | Caching | Audit |\n|---|---|---|---|---|---|---|---|\n"

@@ -1,9 +1,8 @@
 //! The audit log of privileged actions.
 //!
-//! The route table declares which requests are recorded, and `action_names` names them, so a new route needs no
+//! The route table declares which requests are recorded, and under which name, so a new route needs no
 //! code of its own. `recording` wraps those routes, `delivery` stores the entries, and [`search`] reads them.
 
-mod action_names;
 mod delivery;
 mod recording;
 pub mod search;

@@ -17,7 +17,6 @@ use marquee_state::audit::{AuditEntry, Capacity, TEXT_BYTES_MAX};
 use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::partition::Partition;
 
-use super::action_names::action_name;
 use super::delivery;
 use crate::extract::{Access, Caller, PageCaller};
 use crate::routing::{AccessRule, Auditing, Route, find_route};
@@ -30,6 +29,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 struct AuditedRequest {
     app: App,
     route: &'static Route,
+    action: &'static str,
     by: Claims,
     /// The path's `{id}`, or empty. Other parameters can be secrets.
     id: String,
@@ -39,7 +39,7 @@ struct AuditedRequest {
 
 /// Runs a request, and records it if it is privileged and succeeds. It must run after the route's guard.
 pub(crate) async fn record_request(
-    State((app, route)): State<(App, &'static Route)>,
+    State((app, route, action)): State<(App, &'static Route, &'static str)>,
     request: Request,
     next: Next,
 ) -> Response {
@@ -60,8 +60,9 @@ pub(crate) async fn record_request(
         find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default().to_owned();
     let granted = parts.extensions.get::<Access>().map(|access| access.0.organization);
     let timeout = app.settings.limits.request_timeout;
-    let run =
-        Box::pin(AuditedRequest { app, route, by, id, granted }.run(Request::from_parts(parts, body), next));
+    let run = Box::pin(
+        AuditedRequest { app, route, action, by, id, granted }.run(Request::from_parts(parts, body), next),
+    );
     if is_read {
         return run.await;
     }
@@ -88,7 +89,7 @@ impl AuditedRequest {
                 actor: self.by.account,
                 capacity,
                 organization,
-                action: action_name(self.route),
+                action: self.action.to_owned(),
                 target: truncate(target),
                 request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
                 detail: truncate(notes.details.join("; ")),
@@ -101,7 +102,7 @@ impl AuditedRequest {
     /// A form that returns a page without proposing a command is a preview.
     fn has_succeeded(&self, status: StatusCode, notes: &AuditNotes) -> bool {
         // A dry run succeeds without a change, and an import that fails midway keeps its changes.
-        if self.route.policy().auditing == Auditing::Import {
+        if matches!(self.route.policy().auditing, Auditing::Import(_)) {
             return notes.has_command;
         }
         if self.route.method.is_safe() || self.route.is_api() {
@@ -125,7 +126,7 @@ impl AuditedRequest {
 
     /// Returns the caller's capacity and the affected organization, or `None` if the caller acted as a customer.
     async fn attribution(&self, notes: &AuditNotes) -> Option<(Capacity, Option<OrganizationId>)> {
-        let Self { app, route, by, id, granted } = self;
+        let Self { app, route, by, id, granted, .. } = self;
         let is_own_account = id == "me" || *id == by.account.to_string();
         if is_own_account && route.who == AccessRule::SignedIn {
             return None;

@@ -120,10 +120,10 @@ fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>
         // The image service has its own queue.
         BodyLimit::Photo => handler.route_layer(Extension(UploadLimit(route.body))),
     };
-    let handler: MethodRouter<App> = if route.policy().auditing == Auditing::Off {
-        handler
+    let handler: MethodRouter<App> = if let Some(action) = route.policy().auditing.action() {
+        handler.route_layer(from_fn_with_state((app.clone(), route, action), crate::audit::record_request))
     } else {
-        handler.route_layer(from_fn_with_state((app.clone(), route), crate::audit::record_request))
+        handler
     };
     match route.who {
         AccessRule::Anyone if route.has(RouteFlag::Moderated) => {
@@ -178,7 +178,7 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {
             let access = Access::check(app, route, &caller, parts)?;
-            if matches!(route.policy().auditing, Auditing::List | Auditing::Export) {
+            if matches!(route.policy().auditing, Auditing::Export(_)) {
                 require_capability(
                     &app.replica,
                     caller.account()?,

@@ -67,21 +67,21 @@ pub enum Caching {
 }
 
 /// The successful requests that the audit log records. It never records a caller who acts as a customer.
+///
+/// The text is the entry's action. API clients filter by it, so a released one never changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Auditing {
     /// None. Tills and doors have their own journal.
     Off,
     /// A change by a member, an API key or platform staff.
-    Change,
+    Change(&'static str),
     /// A change that can stop midway. Recorded whenever it proposed a command, whatever the response.
-    Import,
+    Import(&'static str),
     /// A read of personal data. Recorded for platform staff only.
-    Read,
-    /// A list of personal data in bulk. Recorded for members and API keys too, with the verb `view`.
-    List,
-    /// A download of personal data in bulk. Recorded for members and API keys too, with the verb `export`.
-    Export,
+    Read(&'static str),
+    /// A list or download of personal data in bulk. Recorded for members and API keys too.
+    Export(&'static str),
 }
 
 /// A property that only some routes have.
@@ -102,6 +102,10 @@ pub enum RouteFlag {
     /// The route displays the venue, hall, event or performance in its path. Before approval and during a takedown,
     /// only members and operators get it.
     Moderated,
+    /// The table downloads as a workbook instead of CSV.
+    Xlsx,
+    /// The images belong to a venue instead of an event.
+    VenueImages,
 }
 
 impl Caching {
@@ -121,9 +125,16 @@ impl Caching {
 }
 
 impl Auditing {
+    pub(crate) const fn action(self) -> Option<&'static str> {
+        match self {
+            Self::Off => None,
+            Self::Change(name) | Self::Import(name) | Self::Read(name) | Self::Export(name) => Some(name),
+        }
+    }
+
     /// Returns whether members and API keys are recorded, and not only platform staff.
     pub(crate) const fn includes_members(self) -> bool {
-        !matches!(self, Self::Off | Self::Read)
+        !matches!(self, Self::Off | Self::Read(_))
     }
 }
 

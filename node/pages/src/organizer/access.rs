@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use marquee_http::Problem;
+use marquee_http::routing::AccessRule;
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use marquee_services::access::is_allowed;
 use marquee_services::catalog::CatalogWriter;
@@ -44,12 +45,12 @@ impl OrganizerContext {
         Ok(Self { page_context, localizer, writer, grant, permission, helps: false })
     }
 
-    /// Authorizes a request to an order page. Under `/support`, it requires the support role instead.
+    /// Authorizes a request to an order page. A route for support staff requires their role instead.
     ///
     /// # Errors
     /// See [`authorize`](Self::authorize).
     pub(super) fn authorize_for_orders(page_context: PageContext) -> Result<Self, Problem> {
-        if !page_context.is_under_path("/support") {
+        if page_context.route.is_none_or(|route| route.who != AccessRule::Support) {
             return Self::authorize(page_context);
         }
         let account = page_context.caller.caller().require(Role::Support)?.account;

@@ -54,7 +54,7 @@ pub(super) async fn create_event(
     let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let key = filled.fields.get_non_empty("key");
-    let as_draft = organizer.page_context.is_under_path(routes::ORGANIZER_DRAFTS_POST.path);
+    let as_draft = organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS_POST);
     let action = parse_event_form(&organizer.localizer, &mut filled)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
     match organizer
@@ -76,7 +76,8 @@ fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> EventForm
         heading: localizer.t("org-event-new"),
         problem: filled.problem_view(),
         form: form.with_submit_label(localizer.t("org-event-make")).with_cancel_link("/organizer"),
-        is_draft: organizer.page_context.is_under_path(routes::ORGANIZER_DRAFTS_POST.path),
+        is_draft: organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS)
+            || organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS_POST),
         deletion: None,
     }
 }

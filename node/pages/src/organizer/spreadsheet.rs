@@ -5,7 +5,7 @@ mod workbook;
 use std::io;
 
 use axum::body::Body;
-use axum::http::{Uri, header};
+use axum::http::{Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use jiff::tz::TimeZone;
@@ -14,6 +14,7 @@ use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::import::builder::format_local_time;
 use marquee_http::Problem;
 use marquee_http::api::timestamps::format_timestamp;
+use marquee_http::routing::{RouteFlag, find_route};
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_ledger::Currency;
 
@@ -56,9 +57,10 @@ pub(super) enum Format {
 }
 
 impl Format {
-    /// Returns the format that the path's extension names, so that one handler can serve both routes.
+    /// Returns the format that the route declares, so that one handler can serve both routes.
     pub(super) fn from_uri(uri: &Uri) -> Self {
-        if uri.path().ends_with(".xlsx") { Self::Xlsx } else { Self::Csv }
+        let found = find_route(&Method::GET, uri.path());
+        if found.is_some_and(|found| found.route.has(RouteFlag::Xlsx)) { Self::Xlsx } else { Self::Csv }
     }
 }
 

@@ -74,7 +74,7 @@ pub(crate) struct PageContext {
     csrf: String,
     path: String,
     /// `None` if the request matches no route.
-    route: Option<&'static Route>,
+    pub(crate) route: Option<&'static Route>,
     front: String,
     has: IfNoneMatch,
     /// Set if this request previews a draft.
@@ -401,9 +401,9 @@ impl PageContext {
         self.scoped_cookie(ORDER_COOKIE, &guest_tokens::encode(secret), &format!("/conversations/{id}"))
     }
 
-    /// Returns whether the page's path is `root` or below it.
-    pub(crate) fn is_under_path(&self, root: &str) -> bool {
-        self.path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    /// Returns whether the request matched `route`.
+    pub(crate) fn is_route(&self, route: &Route) -> bool {
+        self.route.is_some_and(|matched| matched.index == route.index)
     }
 
     /// Builds the cookie that grants access to the checkout of an exchange.

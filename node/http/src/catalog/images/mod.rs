@@ -18,7 +18,7 @@ use utoipa_axum::router::UtoipaMethodRouter;
 
 use crate::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
 use crate::routing::erased_handler::routes;
-use crate::routing::{self, Route, Routes};
+use crate::routing::{self, Route, RouteFlag, Routes};
 use crate::{App, Problem, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -61,9 +61,9 @@ impl FromRequestParts<App> for EditableAlbum {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let Access(grant) = Access::from_request_parts(parts, app).await?;
         let writer = CatalogWriter::for_grant(&app.replica, &grant);
-        let path = parts.uri.path();
-        let id = routing::find_route(&parts.method, path).and_then(|found| found.id).unwrap_or_default();
-        let of = match path.starts_with(routes::VENUES.path) {
+        let found = routing::find_route(&parts.method, parts.uri.path());
+        let id = found.and_then(|found| found.id).unwrap_or_default();
+        let of = match found.is_some_and(|found| found.route.has(RouteFlag::VenueImages)) {
             true => id.parse().map(ImageOwner::Venue).map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE))?,
             false => {
                 id.parse().map(ImageOwner::Event).map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))?
