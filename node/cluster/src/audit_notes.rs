@@ -40,10 +40,13 @@ pub fn note_key(key: Option<RequestKey>) {
     update(|notes| notes.key = notes.key.or(key));
 }
 
+/// Reports the organization whose log gets the entry, if a change needs no summary.
+pub fn note_organization(organization: Option<OrganizationId>) {
+    update(|notes| notes.organization = notes.organization.or(organization));
+}
+
 /// Reports a change. `detail` must contain no secrets and no personal data.
 pub fn note_change(organization: Option<OrganizationId>, detail: String) {
-    update(|notes| {
-        notes.organization = notes.organization.or(organization);
-        notes.details.push(detail);
-    });
+    note_organization(organization);
+    update(|notes| notes.details.push(detail));
 }

@@ -19,7 +19,7 @@ use marquee_state::partition::Partition;
 
 use super::delivery;
 use crate::extract::{Access, Caller, PageCaller};
-use crate::routing::{AccessRule, Auditing, Route, find_route};
+use crate::routing::{AccessRule, Auditing, Route, decoded_id};
 use crate::{App, Problem, kinds};
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
@@ -56,8 +56,7 @@ pub(crate) async fn record_request(
     else {
         return next.run(Request::from_parts(parts, body)).await;
     };
-    let id =
-        find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default().to_owned();
+    let id = decoded_id(&parts.method, parts.uri.path()).into_owned();
     let granted = parts.extensions.get::<Access>().map(|access| access.0.organization);
     let timeout = app.settings.limits.request_timeout;
     let run = Box::pin(
@@ -131,7 +130,8 @@ impl AuditedRequest {
         if is_own_account && route.who == AccessRule::SignedIn {
             return None;
         }
-        let mut organization = granted.or(notes.organization);
+        // The use case comes first, because the guards of its page and its API route may see different resources.
+        let mut organization = notes.organization.or(*granted);
         let mut is_member = organization.is_some();
         if organization.is_none() {
             if !by.roles.may_act_as(Role::Support) && !app.is_seller(by) {

@@ -12,7 +12,7 @@ use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::organizations::{Denial, Grant, OrganizationId, Permission, Resource};
 
 use super::Caller;
-use crate::routing::{Route, RouteFlag, find_route};
+use crate::routing::{Route, RouteFlag, decoded_id};
 use crate::web::cookies;
 use crate::{App, Problem, kinds};
 
@@ -50,9 +50,7 @@ impl Access {
             caller.require(Role::Organizer)?;
         }
         let permission = route.permission.ok_or_else(|| missing_permission(parts))?;
-        let id = find_route(&parts.method, parts.uri.path()).and_then(|found| found.id).unwrap_or_default();
-        // Handlers get the percent-decoded id, so the guard must check that one.
-        let id = form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default();
+        let id = decoded_id(&parts.method, parts.uri.path());
         let id: &str = &id;
         if let Some(resource) = resource_in_path(app, permission, id) {
             match access::authorize(&app.replica, claims, permission, resource) {

@@ -10,6 +10,7 @@ mod partition_lookup;
 mod policy;
 pub(crate) mod visibility;
 
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use axum::http::Method;
@@ -163,6 +164,12 @@ pub fn find_route<'p>(method: &Method, path: &'p str) -> Option<RouteMatch<'p>> 
     let found = PATHS.at(path).ok()?;
     let route = found.value.iter().find(|route| route.method == *method)?;
     Some(RouteMatch { route, id: found.params.get("id") })
+}
+
+/// Returns the path's `{id}` as the handler gets it, which is percent-decoded. It is empty if the route has none.
+pub(crate) fn decoded_id<'p>(method: &Method, path: &'p str) -> Cow<'p, str> {
+    let id = find_route(method, path).and_then(|found| found.id).unwrap_or_default();
+    form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default()
 }
 
 fn build_path_index() -> matchit::Router<Vec<&'static Route>> {

@@ -13,6 +13,7 @@ pub mod reviews;
 pub use crate::compat::catalog::*;
 use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
+use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
@@ -127,6 +128,7 @@ impl CatalogWriter {
         self.omit_empty_rules(&mut action);
         let mut action = self.complete_action(key, action).await?;
         self.check_share_terms(&mut action)?;
+        audit_notes::note_organization(self.seller_changed_by_operator(&action));
         let new_venue = self.new_venue_of_event(&action);
         let (context, command) = (self.replica.context(), Command { by, action });
         let is_own_group =
@@ -149,6 +151,20 @@ impl CatalogWriter {
             }
             answered => Ok(answered?),
         }
+    }
+
+    /// Returns the owner of the first event that an operator changes. Unlike a member's grant, an operator's may name
+    /// another organization.
+    fn seller_changed_by_operator(&self, action: &Action) -> Option<OrganizationId> {
+        let grant = self.grant.as_ref().filter(|grant| grant.is_operator())?;
+        let event = if let Action::CreatePerformance { event, .. } = action {
+            Resource::Event(*event)
+        } else {
+            affected_resources(action, grant.organization)
+                .into_iter()
+                .find(|resource| matches!(resource, Resource::Event(_)))?
+        };
+        event.organization(&self.replica.catalog_cache().read())
     }
 
     /// Returns the event and the venue if the action schedules the event's only upcoming performance there. The venue

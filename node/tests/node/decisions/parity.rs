@@ -1,6 +1,8 @@
-//! Sends the same input to a page and to its API route, and compares both decisions with `parity.txt`.
+//! Sends the same input to a page and to its API route, and compares both decisions with `parity.txt`. Two
+//! accepted requests must also reach the same audit logs.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use axum::http::Method;
 use marquee_node::http::routes;
@@ -15,6 +17,7 @@ const TABLE: &str = "parity.txt";
 async fn pages_and_api_routes_give_the_same_decisions() {
     let mut scenario = Box::pin(Scenario::open("active")).await;
     let mut failures = Vec::new();
+    let mut has_audit_entries = false;
     for pair in read_sections(TABLE, "pair") {
         let (allowed, denied) = pair.title.split_once(" | ").unwrap_or((pair.title.as_str(), ""));
         let [page, api, inputs @ ..] = pair.lines.as_slice() else {
@@ -31,19 +34,56 @@ async fn pages_and_api_routes_give_the_same_decisions() {
                     // There are two reasons to reject this request, and either may be reported.
                     (false, _) => vec!["denied", decision],
                 };
+                let mut request_ids = Vec::new();
                 for request in [page.replace('$', page_value), api.replace('$', api_value)] {
                     let result = match scenario.call(caller, &request).await {
-                        Ok(outcome) if expected.contains(&outcome.decision.as_str()) => continue,
+                        Ok(outcome) if expected.contains(&outcome.decision.as_str()) => {
+                            if outcome.decision == "accepted" {
+                                request_ids.push(outcome.response.header("x-request-id").to_owned());
+                            }
+                            continue;
+                        }
                         Ok(outcome) => outcome.describe(),
                         Err(error) => error,
                     };
                     failures.push(format!("{request}\n    {caller} expected {expected:?}, but got {result}"));
                 }
+                if let [page_id, api_id] = request_ids.as_slice() {
+                    let [of_page, of_api] =
+                        Box::pin(audit_entries(&mut scenario, [page_id.as_str(), api_id.as_str()])).await;
+                    has_audit_entries |= !of_page.is_empty();
+                    if of_page != of_api {
+                        failures.push(format!("{page}\n    {caller} logged {of_page:?}, the API {of_api:?}"));
+                    }
+                }
             }
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+    assert!(has_audit_entries);
     scenario.close().await;
+}
+
+/// Returns the log and the organization of each entry of two recent requests.
+async fn audit_entries(scenario: &mut Scenario, request_ids: [&str; 2]) -> [Vec<String>; 2] {
+    let mut found = [Vec::new(), Vec::new()];
+    // A slow node stores an entry after its response.
+    for _poll in 0..100 {
+        found = [Vec::new(), Vec::new()];
+        for log in ["GET <Org>/audit-log?limit=30", "GET /v1/audit-log?limit=30"] {
+            let body = scenario.call("Operator", log).await.unwrap().response.json();
+            for entry in body["items"].as_array().unwrap() {
+                if let Some(index) = request_ids.iter().position(|id| entry["request_id"] == *id) {
+                    found[index].push(format!("{log}: {}", entry["organization_id"]));
+                }
+            }
+        }
+        if found[0] == found[1] {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    found
 }
 
 #[test]
