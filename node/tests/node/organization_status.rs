@@ -230,7 +230,7 @@ async fn an_abandoned_application_is_declined_and_then_deleted_with_its_catalog(
 }
 
 #[tokio::test]
-async fn a_venue_that_outlasts_its_deleted_application_stays_hidden() {
+async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_cleanup() {
     let show = SalesFixture::with_fast_hashing().await;
     let seller = Seller::apply(&show).await;
     let (venue, _hall) = seller.add_venue().await;
@@ -240,6 +240,10 @@ async fn a_venue_that_outlasts_its_deleted_application_stays_hidden() {
     assert_eq!(seller.operator().call("PUT", "~/status", json!({"status": "active"})).await.status, 404);
     assert_eq!(show.house.get(&format!("/venues/{venue}")).await.status, 404);
     assert!(!is_listed(&show, "/v1/venues", &venue).await);
+    let replica = &show.house.app.replica;
+    assert_eq!(replica.catalog_cache().read().owners().count(), 2);
+    end_abandoned(replica, replica.now_ms() + 31 * DAY_MS, false).await.unwrap();
+    assert_eq!(replica.catalog_cache().read().owners().collect::<Vec<_>>(), [ORGANIZER]);
     show.close().await;
 }
 
