@@ -7,26 +7,34 @@ use marquee_state::accounts::{Account, Claims, UserAgent};
 
 use crate::RequestContext;
 use crate::accounts::{email_change, new_device_alerts, second_factor};
+use crate::messaging::notice_retries::queue_notice;
 use crate::selling::unpaid_limit::ClientNetwork;
 
-/// Queues a confirmation e-mail if the account has an unconfirmed e-mail address.
+/// Queues a confirmation e-mail if the account has an unconfirmed e-mail address. A failure is not retried, because
+/// the user can request another one.
 pub fn queue_confirmation(context: &RequestContext, account: Account) {
-    spawn(context, account.id, "confirmation", |replica, language| async move {
-        email_change::send_verification_email(&replica, &account, &language).await
+    let (replica, language) = (context.replica().clone(), context.email_language());
+    if language.is_empty() {
+        return;
+    }
+    tokio::spawn(async move {
+        if let Err(failure) = email_change::send_verification_email(&replica, &account, &language).await {
+            tracing::warn!(account = %account.id, %failure, "failed to queue a confirmation e-mail; it is not sent");
+        }
     });
 }
 
 /// Queues an e-mail about a sign-in from an unrecognized device.
 pub fn queue_sign_in_alert(context: &RequestContext, session: Claims, agent: UserAgent) {
     let device = (agent, ClientNetwork::from_ip(context.ip));
-    spawn(context, session.account, "sign-in alert", |replica, language| async move {
+    spawn(context, session.account, "sign-in alert", move |replica, language| async move {
         new_device_alerts::notify_new_device(&replica, &session, device, &language).await
     });
 }
 
 /// Queues an e-mail about a change to an account's second factor.
 pub fn queue_second_factor_notice(context: &RequestContext, account: AccountId, notice: SecondFactorNotice) {
-    spawn(context, account, "two-factor notice", |replica, language| async move {
+    spawn(context, account, "two-factor notice", move |replica, language| async move {
         second_factor::notify_owner(&replica, account, notice, &language).await
     });
 }
@@ -42,7 +50,7 @@ fn spawn<F>(
     context: &RequestContext,
     account: AccountId,
     kind: &'static str,
-    queue: impl FnOnce(Replica, String) -> F,
+    queue: impl FnOnce(Replica, String) -> F + Clone + Send + Sync + 'static,
 ) where
     F: Future<Output = Result<(), Failure>> + Send + 'static,
 {
@@ -50,10 +58,7 @@ fn spawn<F>(
     if language.is_empty() {
         return;
     }
-    let queueing = queue(context.replica().clone(), language);
-    tokio::spawn(async move {
-        if let Err(failure) = queueing.await {
-            tracing::warn!(%account, kind, %failure, "failed to queue an account e-mail; it is not sent");
-        }
-    });
+    tokio::spawn(queue_notice(context.replica().clone(), account, kind, move |replica| {
+        queue(replica, language)
+    }));
 }

@@ -6,6 +6,7 @@ pub mod email_delivery;
 pub mod email_preferences;
 pub mod follower_notifications;
 pub mod inbox;
+pub(crate) mod notice_retries;
 pub mod organizer_messages;
 pub mod preferences;
 pub mod queueing;

@@ -132,12 +132,18 @@ async fn notify_operators(replica: &Replica, notified: &mut BTreeSet<Organizatio
     let scan =
         tokio::task::spawn_blocking(move || Ok::<_, Failure>(reader.snapshot()?.accounts().operators()?));
     let operators = scan.await.map_err(|_cancelled| Failure::Stopping)??;
-    for record in applications {
-        for operator in &operators {
-            Box::pin(notify(replica, &record, 0, *operator)).await?;
+    // One operator's unreachable shard must not keep the e-mails from the others.
+    let mut result = Ok(());
+    for operator in operators {
+        for record in &applications {
+            if let Err(failure) = Box::pin(notify(replica, record, 0, operator)).await {
+                result = Err(failure);
+                break;
+            }
         }
-        notified.insert(record.id);
     }
+    result?;
+    notified.extend(applications.iter().map(|record| record.id));
     Ok(())
 }
 

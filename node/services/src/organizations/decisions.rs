@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
@@ -10,11 +11,12 @@ use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::organizations::{Edit, MemberRole, Organization, OrganizationStatus};
 
 use super::{Error, OrganizationService};
+use crate::messaging::notice_retries::queue_notice;
 use crate::messaging::queueing::{account_contact, queue_messages};
 
 impl OrganizationService<'_> {
     /// Approves, declines, suspends or reinstates an organization. If the status changes and `sends_email` is set,
-    /// the owners are notified. A failure to notify them is logged, and the decision stands.
+    /// the owners are notified. A failure to notify them is retried, and the decision stands.
     ///
     /// # Errors
     /// See [`Error`].
@@ -35,17 +37,26 @@ impl OrganizationService<'_> {
     }
 }
 
+#[compile_once]
 pub(super) async fn notify_owners(replica: &Replica, record: &Organization) {
-    for member in &record.members {
-        if member.membership.role == MemberRole::Owner
-            && let Err(failure) = Box::pin(notify(replica, record, record.version, member.account)).await
-        {
-            tracing::warn!(
-                organization = %record.id, owner = %member.account, %failure,
-                "failed to notify an owner of the organization's new status; the e-mail is not retried"
-            );
-        }
+    let mut sends = Vec::new();
+    for member in record.members.iter().filter(|member| member.membership.role == MemberRole::Owner) {
+        let (owner, record) = (member.account, record.clone());
+        sends.push(queue_notice(replica.clone(), owner, "organization status", move |replica| async move {
+            // A late retry must not contradict the e-mail about a newer decision.
+            if is_superseded(&replica, &record) {
+                return Ok(());
+            }
+            notify(&replica, &record, record.version, owner).await
+        }));
     }
+    join_all(sends).await;
+}
+
+fn is_superseded(replica: &Replica, record: &Organization) -> bool {
+    let catalog = replica.catalog_cache().read();
+    let current = catalog.organizations().get(record.id);
+    current.is_some_and(|current| current.version > record.version && current.status != record.status)
 }
 
 /// E-mails an organization's status to an account, once for each `version`.

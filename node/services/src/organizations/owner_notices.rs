@@ -4,7 +4,6 @@
 //! account, and the last byte of its id holds the kind.
 
 use futures_util::future::join_all;
-use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_state::levels;
@@ -13,7 +12,8 @@ use marquee_state::organizations::{OrganizationStatus, Permission};
 
 use super::recipients;
 use crate::NodeServices;
-use crate::messaging::queueing::{SHARD_TIMEOUT, account_contact, queue_messages};
+use crate::messaging::notice_retries::queue_notice;
+use crate::messaging::queueing::{account_contact, queue_messages};
 
 const KIND_MASK: u128 = 0xff;
 
@@ -52,7 +52,7 @@ impl OwnerNotice {
         }
     }
 
-    /// E-mails each owner once per `cause`. A failure is logged, and the change stands.
+    /// E-mails each owner once per `cause`. A failure is retried in the background, and the change stands.
     #[compile_once]
     pub(super) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {
         let replica = node.replica();
@@ -61,21 +61,20 @@ impl OwnerNotice {
         }
         let mut sends = Vec::new();
         for owner in recipients(replica, organization, Permission::ManageTeam) {
-            sends.push(tokio::time::timeout(SHARD_TIMEOUT, async move {
-                let Some((to, language)) = account_contact(replica, owner).await? else { return Ok(()) };
-                let hash =
-                    MessageId::from_cause(&to, &[b"owner notice", &organization.0.to_be_bytes(), cause]);
+            let cause = cause.to_vec();
+            sends.push(queue_notice(replica.clone(), owner, self.name(), move |replica| async move {
+                let Some((to, language)) = account_contact(&replica, owner).await? else { return Ok(()) };
+                let hash = MessageId::from_cause(
+                    &to,
+                    &[b"owner notice", &organization.0.to_be_bytes(), cause.as_slice()],
+                );
                 let id = MessageId((hash.0 & !KIND_MASK) | self as u128);
                 let about =
                     MessageSubject::OrganizationDecision { organization, status: OrganizationStatus::Active };
                 let draft = MessageDraft { id, to, account: None, language, about, performance: None };
-                queue_messages(replica, vec![draft]).await
+                queue_messages(&replica, vec![draft]).await
             }));
         }
-        for result in join_all(sends).await {
-            if let Err(failure) = result.unwrap_or(Err(Failure::OutcomeUnknown)) {
-                tracing::warn!(%organization, notice = ?self, %failure, "failed to notify an owner; the e-mail is not retried");
-            }
-        }
+        join_all(sends).await;
     }
 }
