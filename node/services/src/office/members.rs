@@ -17,6 +17,7 @@ use marquee_state::organizations::{Permission, Resource};
 use super::staff::{MemberKey, active_member, hash_secret, is_revoked, office_venue};
 use super::{read_ledger, submit_action};
 use crate::organizations::credentials::creator_for;
+use crate::organizations::owner_notices::OwnerNotice;
 use crate::organizations::record_or_implicit;
 use crate::selling::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext};
@@ -35,7 +36,7 @@ pub fn list(context: &RequestContext, office: OfficeId) -> Result<Vec<(Member, O
 }
 
 /// Adds a member on the caller's behalf, and returns its number and its recorded creator. `invitation` is the secret
-/// of a device's setup code.
+/// of a device's setup code. The owners are notified of a member that can sell.
 #[compile_once]
 pub async fn enroll(
     context: &RequestContext,
@@ -63,6 +64,7 @@ pub async fn enroll(
         }
     }
     let detail = format!("added {} \"{name}\"", role_name(&duty));
+    let can_sell = !matches!(duty, OfficeRole::Scanner { .. });
     let command = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
     let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
     let outcome = match replica.submit_extended(key, command).await?.result {
@@ -72,6 +74,10 @@ pub async fn enroll(
     };
     let OfficeOutcome::Member(number) = outcome else { return Err(unexpected_outcome(&outcome).into()) };
     note_change(Some(host), format!("{detail} number={number}"));
+    if can_sell {
+        let cause = format!("{office} {number}");
+        OwnerNotice::OfficeMemberAdded.send(context.node(), host, cause.as_bytes()).await;
+    }
     let origin = read_ledger(replica, |ledger| ledger.member_creator(office, number))?;
     Ok((number, origin.map(|(creator, _version)| creator)))
 }

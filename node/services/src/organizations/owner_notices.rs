@@ -27,6 +27,8 @@ pub enum OwnerNotice {
     PayoutChanged = 2,
     /// A member who may have created or seen credentials was removed or demoted.
     AccessReduced = 3,
+    /// A clerk or reseller was added to a box office.
+    OfficeMemberAdded = 4,
 }
 
 impl OwnerNotice {
@@ -38,7 +40,9 @@ impl OwnerNotice {
         else {
             return None;
         };
-        let mut kinds = [Self::ApiKeyCreated, Self::PayoutChanged, Self::AccessReduced].into_iter();
+        let mut kinds =
+            [Self::ApiKeyCreated, Self::PayoutChanged, Self::AccessReduced, Self::OfficeMemberAdded]
+                .into_iter();
         Some((kinds.find(|kind| *kind as u128 == draft.id.0 & KIND_MASK)?, *organization))
     }
 
@@ -49,12 +53,13 @@ impl OwnerNotice {
             Self::ApiKeyCreated => "api-key",
             Self::PayoutChanged => "payouts",
             Self::AccessReduced => "access",
+            Self::OfficeMemberAdded => "office-member",
         }
     }
 
     /// E-mails each owner once per `cause`. A failure is retried in the background, and the change stands.
     #[compile_once]
-    pub(super) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {
+    pub(crate) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {
         let replica = node.replica();
         if !node.settings().cluster.mail.is_enabled() || replica.group().level() < levels::EXTENSIONS {
             return;

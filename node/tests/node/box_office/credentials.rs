@@ -186,6 +186,7 @@ async fn owners_are_notified_and_confirm_or_replace_a_former_members_payout_acco
     approve(&first["account"]).await;
 
     let clerk = new_clerk(&leaver, office, "Till 2").await;
+    wait_for_email(&catcher, "ann@example.com", "A clerk or reseller was added").await;
     leaver.send_ok("DELETE", "accounts/me", json!({"current_password": PASSWORD})).await;
     assert!(!works(&clerk, office).await);
     wait_for_email(&catcher, "ann@example.com", "Review your credentials after a team change").await;
