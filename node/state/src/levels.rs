@@ -182,7 +182,8 @@ pub const SECOND_FACTORS: Level = Level(11);
 /// Privileged actions are recorded in the audit log.
 pub const AUDIT_LOG: Level = Level(11);
 
-/// An account that leaves an unverified e-mail address does not keep it reserved.
+/// An account that leaves an unverified e-mail address does not keep it reserved, and no account displaces the new
+/// holder of its previous address.
 pub const UNCLAIMED_ACCOUNTS: Level = Level(13);
 /// Performances have sales rules, and orders have lines, numbered documents and journal entries.
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;

@@ -219,7 +219,7 @@ impl ApplyContext<'_, '_> {
                 false => EmailState::default(),
             };
             account.email = email.clone();
-            self.tables.reindex_emails(&before, &account)?;
+            self.tables.reindex_emails(&before, &account, self.level)?;
         }
         if let Some(next) = &update.next_email {
             account.address.next = Some(next.clone());
@@ -270,7 +270,7 @@ impl ApplyContext<'_, '_> {
         if self.level >= levels::UNCLAIMED_ACCOUNTS && before.is_unclaimed() {
             account.address.left = None;
         }
-        self.tables.reindex_emails(&before, &account)?;
+        self.tables.reindex_emails(&before, &account, self.level)?;
         self.save_account(account)
     }
 
@@ -289,7 +289,7 @@ impl ApplyContext<'_, '_> {
         // No refusals past this point. The address was reserved, so no other account can have it.
         let address = EmailState { is_proved: true, ..EmailState::default() };
         let account = Account { email: kept, address, ..before.clone() };
-        self.tables.reindex_emails(&before, &account)?;
+        self.tables.reindex_emails(&before, &account, self.level)?;
         self.change_password(&credential, id, password, None)?;
         self.save_account(account)
     }

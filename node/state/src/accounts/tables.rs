@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
+use marquee_schema::Level;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::de::DeserializeOwned;
 
@@ -27,6 +28,7 @@ use super::entity::{Account, Credential, Session};
 use super::event_lists::{EventList, ListTable, read_lists};
 use super::follows::{self, Follow, FollowTables};
 use super::tokens::SessionId;
+use crate::levels;
 use crate::shards::ShardStates;
 use crate::tables::read_table;
 
@@ -177,10 +179,24 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Updates the e-mail index from an account's old addresses to its new ones.
-    pub(super) fn reindex_emails(&mut self, before: &Account, after: &Account) -> Result<(), FatalError> {
+    /// Updates the e-mail index from an account's old addresses to its new ones. From feature level 13, a previous
+    /// address stays with another account that has taken it.
+    pub(super) fn reindex_emails(
+        &mut self,
+        before: &Account,
+        after: &Account,
+        level: Level,
+    ) -> Result<(), FatalError> {
         self.remove_emails(before)?;
-        indexed_emails(after).try_for_each(|folded| self.put_email(&folded, after.id))
+        for folded in indexed_emails(after) {
+            if level < levels::UNCLAIMED_ACCOUNTS
+                || folded == after.email.folded()
+                || self.email_owner(&folded)?.is_none()
+            {
+                self.put_email(&folded, after.id)?;
+            }
+        }
+        Ok(())
     }
 
     /// Removes an account's addresses from the index, except a previous address that another account now

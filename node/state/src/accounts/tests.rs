@@ -36,6 +36,7 @@ struct Fixture {
     part: Accounts,
     revocations: Arc<Revocations>,
     now_ms: u64,
+    level: Level,
     changes: Vec<Change>,
 }
 
@@ -49,6 +50,7 @@ impl Fixture {
             part: Accounts::new("g1", Arc::clone(&revocations)),
             revocations,
             now_ms: NOW_MS,
+            level: Level::FIRST,
             changes: Vec::new(),
         };
         bench.reopen();
@@ -75,7 +77,7 @@ impl Fixture {
         let mut entry = EntryContext {
             state: &write,
             at,
-            level: Level::FIRST,
+            level: self.level,
             sales: &mut NoDependencies,
             residents: &NoDependencies,
         };
@@ -643,6 +645,24 @@ fn new_address_applies_once_verified_and_old_one_is_reserved_for_a_week() {
         "deleting Ann does not release her former address, which Eve now has"
     );
     assert_eq!(bench.account_by_email("ann@example.org"), None);
+}
+
+#[test]
+fn respelling_an_address_leaves_the_previous_one_with_its_new_holder() {
+    for (level, is_kept) in [(Level(12), false), (levels::UNCLAIMED_ACCOUNTS, true)] {
+        let mut bench = Fixture::new();
+        bench.level = level;
+        let ann = bench.create_account("ann@example.com");
+        bench.apply_command(verify_email_command(ann, "ann@example.com")).unwrap();
+        bench.apply_command(change_email_command(ann, "ann@example.org")).unwrap();
+        bench.apply_command(verify_email_command(ann, "ann@example.org")).unwrap();
+        bench.now_ms += REVERT_WINDOW_MS;
+        let eve = bench.create_account("ann@example.com");
+        let respelled = UpdateAccount { email: Some(parse_email("Ann@example.org")), ..empty_update(ann) };
+        bench.apply_command(Command::Update(respelled)).unwrap();
+        assert_eq!(bench.account_by_email("ann@example.com"), is_kept.then_some(eve), "{level:?}");
+        assert_eq!(bench.account_by_email("ann@example.org"), Some(ann));
+    }
 }
 
 #[test]
