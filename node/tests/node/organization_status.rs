@@ -75,14 +75,18 @@ impl<'s> Seller<'s> {
     /// Returns the ids of a new venue and its hall.
     async fn add_venue(&self) -> (String, String) {
         let venue = id_of(&self.ok("POST", "venues", venue_form()).await);
+        let hall = self.add_hall(&venue).await;
+        (venue, hall)
+    }
+
+    async fn add_hall(&self, venue: &str) -> String {
         let seat_map = json!({
             "price_categories": [{"key": "stalls", "name": "Stalls", "color": "#b23a48"}],
             "sections": [{"key": "stalls", "name": "Stalls", "price_category": "stalls",
                 "blocks": [{"rows": "1-2", "seats": 10, "at": [0, 8]}]}],
         });
         let hall = json!({"name": "Main", "seat_map": seat_map});
-        let hall = id_of(&self.ok("POST", &format!("venues/{venue}/halls"), hall).await);
-        (venue, hall)
+        id_of(&self.ok("POST", &format!("venues/{venue}/halls"), hall).await)
     }
 
     async fn schedule(&self, event: &str, hall: &str, day: u8, child_price: i64) -> String {
@@ -244,6 +248,28 @@ async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_
     assert_eq!(replica.catalog_cache().read().owners().count(), 2);
     end_abandoned(replica, replica.now_ms() + 31 * DAY_MS, false).await.unwrap();
     assert_eq!(replica.catalog_cache().read().owners().collect::<Vec<_>>(), [ORGANIZER]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn members_edit_the_halls_and_performances_that_an_operator_added() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (seller, outsider) = (Seller::apply(&show).await, Seller::of_fixture(&show));
+    seller.set_status("active").await;
+    let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
+    let venue = id_of(&seller.ok("POST", "venues", venue_form()).await);
+    let hall = seller.operator().add_hall(&venue).await;
+    let added = seller.operator().schedule(&event, &hall, 10, 0).await;
+    let own = seller.schedule(&event, &hall, 11, 0).await;
+    for (method, path, body) in [
+        ("POST", format!("performances/{added}/reschedule"), json!({"starts_at": "2099-06-12T19:30:00Z"})),
+        ("DELETE", format!("performances/{added}"), Value::Null),
+        ("DELETE", format!("performances/{own}"), Value::Null),
+        ("DELETE", format!("halls/{hall}"), Value::Null),
+    ] {
+        assert_eq!(outsider.call(method, &path, body.clone()).await.status, 403, "{method} {path}");
+        seller.ok(method, &path, body).await;
+    }
     show.close().await;
 }
 

@@ -112,7 +112,9 @@ impl UploadScope<'_> {
     /// Returns whether a file may refer to a hall by its name.
     pub(super) fn lists_hall(&self, catalog: &CatalogIndex, hall: &Hall, owner: AccountId) -> bool {
         let is_shared = |grant: &Grant| is_hall_shared_with(catalog, hall.id, grant.organization);
-        (hall.stamp.owner == owner || self.grant.is_some_and(is_shared)) && self.allows_hall(catalog, hall.id)
+        let is_own = Resource::Hall(hall.id).organization(catalog).is_some_and(|id| id.owner() == owner);
+        (is_own || hall.stamp.owner == owner || self.grant.is_some_and(is_shared))
+            && self.allows_hall(catalog, hall.id)
     }
 
     pub(super) fn allows_event(&self, event: &Event) -> bool {

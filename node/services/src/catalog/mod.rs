@@ -18,6 +18,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{
     Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
 };
@@ -190,12 +191,16 @@ impl CatalogWriter {
             tracing::info!(account = %grant.account, "catalog write denied: the caller is limited to other venues");
             return Err(Refusal::NotYours);
         }
-        // The venue's group does not store the shares. For a guest's own event in a shared hall, the command
-        // therefore waives the state machine's ownership checks. The performance still belongs to the guest.
-        let is_guest = matches!(action, Action::CreatePerformance { event, hall, .. }
-            if Resource::Event(*event).organization(&catalog) == Some(organization)
-                && is_hall_shared_with(&catalog, *hall, organization));
-        Ok(Actor { operator: self.by.operator || is_guest, ..self.by })
+        // The state machine knows only who created an object. The command therefore waives its ownership checks for
+        // what an operator added to the organization's venue or event, and for a guest's event in a shared hall.
+        let mut is_waived = affected_resources(action, organization)
+            .into_iter()
+            .any(|resource| is_added_by_operator(&catalog, resource, organization));
+        if let Action::CreatePerformance { event, hall, .. } = action {
+            is_waived = Resource::Event(*event).organization(&catalog) == Some(organization)
+                && (is_waived || is_hall_shared_with(&catalog, *hall, organization));
+        }
+        Ok(Actor { operator: self.by.operator || is_waived, ..self.by })
     }
 
     fn check_share_terms(&self, action: &mut Action) -> Result<(), WriteError> {
@@ -433,6 +438,23 @@ pub fn full_refund_deadline_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
 /// venue number.
 const fn placement_key(key: RequestKey) -> RequestKey {
     RequestKey { id: key.id ^ 0x706c_6163_656d_656e_7400, body: key.body }
+}
+
+/// Returns whether a resource belongs to an organization that did not create it.
+fn is_added_by_operator(catalog: &CatalogIndex, resource: Resource, organization: OrganizationId) -> bool {
+    let creator = match resource {
+        Resource::Hall(id) => catalog.hall(id).map(|hall| hall.stamp.owner),
+        Resource::Performance(id) => {
+            catalog.performance_or_draft(id).map(|performance| performance.stamp.owner)
+        }
+        Resource::Organization(_)
+        | Resource::AnyVenueOf(_)
+        | Resource::Venue(_)
+        | Resource::Event(_)
+        | Resource::Sale { .. } => None,
+    };
+    creator.is_some_and(|creator| creator != organization.owner())
+        && resource.organization(catalog) == Some(organization)
 }
 
 /// Returns the resources that a member's venue limit must cover for an action.

@@ -43,7 +43,7 @@ pub enum Resource {
     AnyVenueOf(OrganizationId),
     /// A venue, with its box office.
     Venue(VenueId),
-    /// A hall.
+    /// A hall. It belongs to its venue's organization, even if an operator added it.
     Hall(HallId),
     /// An event. A member who is limited to venues needs all the venues where it plays, except to view it.
     /// Such a member can edit an event without performances, but cannot write to its future ticket holders.
@@ -129,7 +129,7 @@ impl Grant {
         let owner = if is_hall_shared_with(catalog, id, self.organization) {
             Some(self.organization.owner())
         } else {
-            catalog.hall(id).map(|hall| hall.stamp.owner)
+            Resource::Hall(id).organization(catalog).map(OrganizationId::owner)
         };
         owner.is_some_and(|owner| self.covers(owner, Some(id.partition())))
     }
@@ -291,7 +291,10 @@ impl Resource {
         let owner = match self {
             Self::Organization(id) | Self::AnyVenueOf(id) => return Some(id),
             Self::Venue(id) => catalog.venue(id)?.stamp.owner,
-            Self::Hall(id) => catalog.hall(id)?.stamp.owner,
+            Self::Hall(id) => {
+                let hall = catalog.hall(id)?;
+                catalog.venue(hall.venue).map_or(hall.stamp.owner, |venue| venue.stamp.owner)
+            }
             Self::Event(event) | Self::Sale { event, .. } => catalog.event_or_draft(event)?.stamp.owner,
             Self::Performance(id) => {
                 let performance = catalog.performance_or_draft(id)?;
