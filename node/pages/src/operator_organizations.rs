@@ -207,8 +207,11 @@ async fn build_row(page_context: &PageContext, record: &Organization) -> Organiz
         OrganizationStatus::Declined => ("", vec![("active", "operator-approve")]),
     };
     let fee = fee_for(record, &page_context.app.settings.cluster.organizations);
-    let payouts = if payouts::payout_account(&page_context.app, record).is_some_and(|payout| payout.is_ready)
-    {
+    let is_connected =
+        payouts::payout_account(&page_context.app, record).is_some_and(|payout| payout.is_ready);
+    let payouts = if matches!(record.status, OrganizationStatus::Suspended | OrganizationStatus::Declined) {
+        if is_connected { "operator-stopped-connected" } else { "operator-stopped-not-connected" }
+    } else if is_connected {
         "operator-connected"
     } else if page_context.app.selling.needs_connected_account(record.id) {
         "operator-free-only"

@@ -491,6 +491,11 @@ async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
     let list =
         signed_in_browser(&show.house, STRANGER, &[Role::Operator]).get("/operator/organizations").await;
     assert_eq!(body_text(&list).matches("sells on its own account").count(), 1);
+    seller.set_status("suspended").await;
+    let list =
+        signed_in_browser(&show.house, STRANGER, &[Role::Operator]).get("/operator/organizations").await;
+    assert!(!body_text(&list).contains("sells on its own account"));
+    assert!(body_text(&list).contains("Connected, but not allowed to sell."));
     show.close().await;
 }
 
