@@ -65,7 +65,12 @@ pub mod bookings {
 }
 
 pub(crate) mod cluster {
-    pub use crate::cluster::{CLOCK_OFFSET_GOSSIP_KEY as CLOCK_KEY, collect_cluster_status as gather};
+    pub use self::collect_cluster_status as gather;
+    pub use crate::cluster::CLOCK_OFFSET_GOSSIP_KEY as CLOCK_KEY;
+
+    pub async fn collect_cluster_status(app: &crate::App, venues_max: usize) -> document::ClusterStatusBody {
+        marquee_services::cluster::collect_cluster_status(app, venues_max).await
+    }
 
     pub mod document {
         pub use crate::cluster::status_types::*;
@@ -366,12 +371,10 @@ mod methods {
     use marquee_replication::GroupId;
     use marquee_search::places::Country;
     use marquee_state::accounts::Role;
-    use marquee_texts::Texts;
     use serde::de::DeserializeOwned;
     use utoipa::openapi::OpenApi;
 
     use crate::api::references::VenueReference;
-    use crate::cluster::status_types::HealthFinding;
     use crate::extract::{Caller, ETag, IfNoneMatch, PageCaller, Pagination, StorefrontUrl, VerifiedClaims};
     use crate::routing::{AccessRule, Route, Routes};
     use crate::search::params::{CallerLocation, SearchParams, SearchRequest};
@@ -427,12 +430,6 @@ mod methods {
     impl HeaderFooter {
         pub fn around(gap: &str, text: &str) -> Self {
             Self::split_at_placeholder(gap, text)
-        }
-    }
-
-    impl HealthFinding {
-        pub fn told(&self, texts: Texts) -> String {
-            self.localized_text(texts)
         }
     }
 

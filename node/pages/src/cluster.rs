@@ -7,12 +7,11 @@ use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_http::Problem;
-use marquee_http::cluster::collect_cluster_status;
-use marquee_http::cluster::status_types::{
+use marquee_services::cluster::read_status;
+use marquee_services::cluster::status_types::{
     ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody,
     TakeoverBody, VenuePlacementBody,
 };
-use marquee_state::accounts::Role;
 use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 
@@ -122,8 +121,7 @@ struct CounterView {
 
 /// Shows the cluster status. Requires the operator role.
 pub(super) async fn show_cluster_status(page_context: PageContext) -> Result<Response, Problem> {
-    page_context.caller.caller().require(Role::Operator)?;
-    let cluster = collect_cluster_status(&page_context.app, LISTED_VENUES_MAX).await;
+    let cluster = read_status(&page_context.context(), LISTED_VENUES_MAX).await?;
     let pending = {
         let catalog = page_context.app.replica.catalog_cache().read();
         catalog.organizations().all().filter(|record| record.status == OrganizationStatus::Pending).count()

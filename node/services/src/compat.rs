@@ -585,6 +585,12 @@ mod methods {
         }
     }
 
+    impl crate::cluster::status_types::HealthFinding {
+        pub fn told(&self, texts: marquee_texts::Texts) -> String {
+            self.localized_text(texts)
+        }
+    }
+
     impl ImageService {
         pub async fn receive<E: From<InvalidImage>>(
             &self,

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
 use std::sync::Arc;
+use std::time::Duration;
 
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;
@@ -11,6 +12,7 @@ use marquee_compile_once::compile_once;
 use marquee_config::Settings;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::{AccountId, Order, OrganizationId, RequestKey};
+use marquee_replication::NodeId;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
 use marquee_state::levels;
@@ -20,6 +22,7 @@ use marquee_texts::Language;
 use crate::accounts::AccountService;
 use crate::accounts::second_factor::{self, ChangeRequest};
 use crate::catalog::images::ImageService;
+use crate::cluster::HealthBoard;
 use crate::organizations::OrganizationService;
 use crate::outbox::Outbox;
 use crate::selling::SalesService;
@@ -48,6 +51,14 @@ pub trait NodeServices: Send + Sync {
     fn pass_composer(&self) -> &dyn PassComposer;
     /// Returns the connections to other nodes, if this node has any.
     fn cluster_network(&self) -> Option<&ClusterNetwork>;
+    /// Returns whether another node is alive, or only suspected of having failed.
+    fn is_peer_alive(&self, node: NodeId) -> bool;
+    /// Returns whether this node is a confined box office, which lacks the cluster's secrets.
+    fn is_confined_box_office(&self) -> bool;
+    /// Returns this node's latest observations for the cluster status.
+    fn health(&self) -> &HealthBoard;
+    /// Returns the time since the node started.
+    fn uptime(&self) -> Duration;
     /// Returns the outbox, which calls the payment gateway.
     fn outbox(&self) -> &Outbox;
     /// Returns the service for images.

@@ -11,13 +11,14 @@
 //! | Organizations | [`organizations`] (profiles, teams, API keys, suspension) |
 //! | Notifications | [`messaging::reminders`], [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`selling::waitlist`], [`messaging::email_preferences`] |
 //! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
-//! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`forecast`] (demand at on-sales), [`selling::consistency_check`] |
+//! | Statistics and checks | [`selling::sales_totals`], [`selling::view_counts`] (seat map views), [`forecast`] (demand at on-sales), [`selling::consistency_check`], [`cluster`] (status and health) |
 
 pub mod access;
 pub mod accounting;
 pub mod accounts;
 pub mod audit_log;
 pub mod catalog;
+pub mod cluster;
 mod compat;
 mod context;
 pub mod datetime;

@@ -15,6 +15,7 @@ use marquee_ledger::migration::{
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::Order;
 use marquee_ledger::{HallId, OrderId, PerformanceId, Request, VenueId};
+use marquee_services::cluster::{LEADER_TIMEOUT, describe_takeover};
 use marquee_state::catalog::migration::{self, ChangedRecord, RecordId, RecordKind};
 use marquee_state::catalog::{self, Action, Actor};
 use marquee_state::directory::{self, ForcedTakeover, NodeStatus, Placement};
@@ -22,7 +23,6 @@ use marquee_state::machine::{Answer, Command, encode_command};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::status_collection::{self, LEADER_TIMEOUT};
 use super::status_types::{CatalogChange, ConflictBody, ConflictSeat, ConflictsBody};
 use super::venue_moves::resolve_venue_number;
 use super::{OperatorContext, PathName};
@@ -200,8 +200,7 @@ fn render_conflicts(
     let index = app.replica.catalog_cache().read();
     let venue = index.venues_all().find(|venue| venue.id.partition() == placement.venue);
     let name = venue.map(|venue| venue.facts.name.as_str()).unwrap_or_default();
-    let takeover =
-        status_collection::describe_takeover(placement, name, listed.as_ref().map(|list| list.open));
+    let takeover = describe_takeover(placement, name, listed.as_ref().map(|list| list.open));
     let Some(ConflictList { conflicts, is_end, changed, .. }) = listed else {
         return ConflictsBody { takeover, ..ConflictsBody::default() };
     };

@@ -7,18 +7,15 @@
 pub mod conditions;
 mod conflicts;
 pub mod edge_credentials;
-mod health_checks;
 mod hold_limits;
 pub(crate) mod nearest;
 pub mod onsale_plan;
 mod paused_sales;
 pub mod placement_rules;
-mod quorums;
 pub mod rebalance;
 mod reconciliation;
 mod shard_moves;
 pub mod signing_keys;
-mod status_collection;
 pub mod status_types;
 mod takeover;
 mod takeover_drill;
@@ -40,10 +37,11 @@ use marquee_cluster::planning::{ClusterPlanner, Plan, PlanError};
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::RequestContext;
+pub use marquee_services::cluster::CLOCK_OFFSET_GOSSIP_KEY;
+use marquee_services::cluster::{check_removal, read_status};
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, DirectoryView, NodeStatus};
 use serde::Deserialize;
-pub use status_collection::collect_cluster_status;
 use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
 use utoipa::ToSchema;
 
@@ -57,8 +55,6 @@ use super::{App, kinds, routes};
 pub use crate::compat::cluster::*;
 use crate::routing::erased_handler::routes;
 
-/// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
-pub const CLOCK_OFFSET_GOSSIP_KEY: &str = "clock";
 /// Default number of venues in the cluster status.
 const DEFAULT_LISTED_VENUES: usize = 200;
 /// Maximum number of venues in the cluster status.
@@ -174,17 +170,15 @@ impl FromRequestParts<App> for PathName {
     responses((status = 200, description = "The cluster status", body = ClusterStatusBody)),
 )]
 async fn read_cluster_status(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     Query(query): Query<ClusterStatusQuery>,
 ) -> Result<axum::Json<ClusterStatusBody>, Problem> {
-    caller.require(Role::Operator)?;
     let venues = query.venues.unwrap_or(DEFAULT_LISTED_VENUES);
     if venues > MAX_LISTED_VENUES {
         return Err(Problem::new(kinds::INVALID_QUERY)
             .detail(format!("venues: {venues} is not a number from 0 to {MAX_LISTED_VENUES}")));
     }
-    Ok(axum::Json(collect_cluster_status(&app, venues).await))
+    Ok(axum::Json(read_status(&context, venues).await?))
 }
 
 /// Create a join token
@@ -309,7 +303,7 @@ async fn remove_node(
         return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
     }
     let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
-    Box::pin(quorums::check_removal(&app, node)).await?;
+    check_removal(&app, node).await?;
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
     office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await
 }

@@ -1,13 +1,14 @@
 //! Listing and setting the placement rules of regions.
 
 use axum::extract::State;
+use marquee_services::cluster::rule_finding;
 use marquee_state::directory::{Command, PlacementRule};
 use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::status_types::{ChangePlanBody, PlanStepBody};
-use super::{OperatorContext, PlanOnlyQuery, health_checks};
+use super::{OperatorContext, PlanOnlyQuery};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
 use crate::problem::Problem;
 use crate::{App, kinds, routes};
@@ -110,7 +111,7 @@ pub(super) async fn set_placement_rule(
         operator.submit_change(&plan, query.plan, &key, command, "operator set a placement rule").await?;
     body.steps.insert(0, PlanStepBody::with_text("rule-set", words));
     for (group, violation) in unmet {
-        let finding = health_checks::rule_finding(view, group, violation);
+        let finding = rule_finding(view, group, violation);
         let warning = PlanStepBody::with_text(&finding.code, finding.words);
         body.warnings.push(PlanStepBody { group: finding.group, ..warning });
     }

@@ -7,12 +7,12 @@ use marquee_cluster::planning::{Plan, PlanWarning, ReplicaPosition, ReplicaPosit
 use marquee_cluster::queries::{Found, Query as Question};
 use marquee_cluster::rpc::{Reply, RpcRequest};
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::cluster::LEADER_TIMEOUT;
 use marquee_state::directory::Command;
 use serde::Deserialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
-use super::status_collection::LEADER_TIMEOUT;
 use super::status_types::ChangePlanBody;
 use super::venue_moves::resolve_venue_number;
 use super::{OperatorContext, PathName, PlanOnlyQuery};

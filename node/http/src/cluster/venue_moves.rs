@@ -4,12 +4,12 @@ use axum::extract::State;
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_ledger::VenueId;
 use marquee_replication::GroupId;
+use marquee_services::cluster::LEADER_TIMEOUT;
 use marquee_state::directory::Command;
 use marquee_state::quoted::QuotedText;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::status_collection::LEADER_TIMEOUT;
 use super::status_types::{ChangePlanBody, VenueMoveBody};
 use super::{OperatorContext, PathName};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};

@@ -1,6 +1,7 @@
 //! Builds the [`RequestContext`] of an API request.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -8,8 +9,10 @@ use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_config::Settings;
+use marquee_replication::NodeId;
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
+use marquee_services::cluster::HealthBoard;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
 use marquee_services::selling::SalesService;
@@ -76,6 +79,18 @@ impl NodeServices for App {
     }
     fn cluster_network(&self) -> Option<&ClusterNetwork> {
         self.net.as_deref()
+    }
+    fn is_peer_alive(&self, node: NodeId) -> bool {
+        Self::is_peer_alive(self, node)
+    }
+    fn is_confined_box_office(&self) -> bool {
+        Self::is_confined_box_office(self)
+    }
+    fn health(&self) -> &HealthBoard {
+        &self.health.0
+    }
+    fn uptime(&self) -> Duration {
+        self.staleness.uptime()
     }
     fn outbox(&self) -> &Outbox {
         &self.outbox

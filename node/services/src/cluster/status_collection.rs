@@ -12,6 +12,7 @@ use marquee_cluster::workers::{self, WorkerId};
 use marquee_compile_once::compile_once;
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::accounts::Role;
 use marquee_state::directory::{
     DIRECTORY_GROUP, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus, Placement, SHARD_COUNT,
 };
@@ -24,11 +25,11 @@ use super::status_types::{
     ReplicaStatusBody, TakeoverBody, VenuePlacementBody,
 };
 use super::{CLOCK_OFFSET_GOSSIP_KEY, health_checks};
-use crate::App;
-use crate::api::timestamps::format_timestamp;
+use crate::timestamps::format_timestamp;
+use crate::{NodeServices, Problem, RequestContext};
 
 /// Timeout for a leader's status report.
-pub(super) const LEADER_TIMEOUT: Duration = Duration::from_millis(800);
+pub const LEADER_TIMEOUT: Duration = Duration::from_millis(800);
 /// Number of unresolved takeover conflicts, by the box office's group and then by venue number.
 type ConflictCounts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
 
@@ -38,31 +39,40 @@ pub(super) const MAX_CONCURRENT_QUERIES: usize = 64;
 const MAX_PLACEMENT_FINDINGS: usize = 100;
 
 /// Returns the cluster status as this node sees it, with at most `venues_max` venues.
+///
+/// # Errors
+/// Unless the caller is an operator.
+pub async fn read_status(context: &RequestContext, venues_max: usize) -> Result<ClusterStatusBody, Problem> {
+    context.require(Role::Operator)?;
+    Ok(collect_cluster_status(context.node(), venues_max).await)
+}
+
+/// Like [`read_status`], for code that has no caller to authorize.
 #[compile_once]
-pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStatusBody {
-    let context = app.replica.context();
+pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usize) -> ClusterStatusBody {
+    let context = services.replica().context();
     let view = context.views.current();
-    let own = app.geo.local_node_id();
-    let (mut groups, conflicts, voters) = collect_groups(app, &view).await;
-    let (venues_total, venues) = collect_venues(app, &view, &mut groups, venues_max);
+    let own = services.geo().local_node_id();
+    let (mut groups, conflicts, voters) = collect_groups(services, &view).await;
+    let (venues_total, venues) = collect_venues(services, &view, &mut groups, venues_max);
     let nodes = match view.nodes().is_empty() {
-        true => vec![standalone_node_status(app, own)],
-        false => view.members().map(|node| member_status(app, node)).collect(),
+        true => vec![standalone_node_status(services, own)],
+        false => view.members().map(|node| member_status(services, node)).collect(),
     };
     let mut cluster = ClusterStatusBody {
-        cluster: app.net.as_ref().map(|net| net.belonging.cluster_name().to_owned()),
+        cluster: services.cluster_network().map(|net| net.belonging.cluster_name().to_owned()),
         answered_by: own.to_string(),
-        at: format_timestamp(app.now_ms()),
-        replicas_wanted: usize::from(app.settings.cluster.replication.replicas),
+        at: format_timestamp(services.replica().clock_ms()),
+        replicas_wanted: usize::from(services.settings().cluster.replication.replicas),
         nodes,
         groups,
         venues_total,
         venues,
-        takeovers: collect_takeovers(app, &view, &conflicts),
-        counters: app.net.as_ref().map(|net| collect_counters(net)).unwrap_or_default(),
+        takeovers: collect_takeovers(services, &view, &conflicts),
+        counters: services.cluster_network().map(collect_counters).unwrap_or_default(),
         ..ClusterStatusBody::default()
     };
-    if let Some(net) = &app.net {
+    if let Some(net) = services.cluster_network() {
         mark_diverged_replicas(&mut cluster.groups, &net.gossip.watch_values().borrow());
     }
     for node in &mut cluster.nodes {
@@ -71,16 +81,16 @@ pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStat
         let has = |group: &&GroupStatusBody| group.replicas.iter().any(|replica| replica.node == node.id);
         node.replicas = cluster.groups.iter().filter(has).count();
     }
-    let mut findings = health_checks::run_health_checks(&cluster, &voters, app.now_ms());
+    let mut findings = health_checks::run_health_checks(&cluster, &voters, services.replica().clock_ms());
     health_checks::check_distribution(&view, cluster.replicas_wanted, &mut findings);
-    for (id, failing) in failing_workers(app) {
+    for (id, failing) in failing_workers(services) {
         let Some(node) = cluster.nodes.iter().find(|node| node.id == id.to_string()) else { continue };
         findings.extend(failing.iter().map(|worker| health_checks::failing_worker_finding(node, worker)));
     }
-    let problems = placement_problems(app, &cluster.groups).await;
+    let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().take(MAX_PLACEMENT_FINDINGS).map(health_checks::placement_finding));
-    findings.extend(app.health.findings(app, &cluster));
-    complete_findings(app, &cluster, &mut findings);
+    findings.extend(services.health().findings(services, &cluster));
+    complete_findings(services, &cluster, &mut findings);
     (cluster.notices, cluster.findings) =
         findings.into_iter().partition::<Vec<_>, _>(|finding| finding.severity == health_checks::NOTICE);
     cluster.healthy = cluster.findings.is_empty();
@@ -88,18 +98,23 @@ pub async fn collect_cluster_status(app: &App, venues_max: usize) -> ClusterStat
 }
 
 /// Adds start times and venue names, raises a recent loss of redundancy to a warning, and sorts by severity.
-fn complete_findings(app: &App, cluster: &ClusterStatusBody, findings: &mut [HealthFinding]) {
+fn complete_findings(
+    services: &dyn NodeServices,
+    cluster: &ClusterStatusBody,
+    findings: &mut [HealthFinding],
+) {
     for finding in findings.iter_mut().filter(|finding| finding.since.is_none()) {
-        finding.since = app.health.onset_ms(finding, cluster).map(format_timestamp);
+        finding.since = services.health().onset_ms(finding, cluster).map(format_timestamp);
     }
     for finding in findings.iter_mut().filter(|finding| finding.code == "two-voters") {
-        if finding.group.as_ref().is_some_and(|group| app.health.was_recently_redundant(group, app.now_ms()))
-        {
+        if finding.group.as_ref().is_some_and(|group| {
+            services.health().was_recently_redundant(group, services.replica().clock_ms())
+        }) {
             finding.severity = health_checks::WARNING.to_owned();
         }
     }
     let affected: BTreeSet<u32> = findings.iter().filter_map(|finding| finding.venue).collect();
-    let names = venue_names(app, &affected);
+    let names = venue_names(services, &affected);
     for finding in findings.iter_mut() {
         finding.venue_name = finding.venue.and_then(|venue| names.get(&venue).cloned());
     }
@@ -107,35 +122,38 @@ fn complete_findings(app: &App, cluster: &ClusterStatusBody, findings: &mut [Hea
         .sort_by_key(|finding| health_checks::SEVERITIES.iter().position(|name| *name == finding.severity));
 }
 
-fn venue_names(app: &App, numbers: &BTreeSet<u32>) -> BTreeMap<u32, String> {
+fn venue_names(services: &dyn NodeServices, numbers: &BTreeSet<u32>) -> BTreeMap<u32, String> {
     if numbers.is_empty() {
         return BTreeMap::new();
     }
-    let index = app.replica.catalog_cache().read();
+    let index = services.replica().catalog_cache().read();
     let venues = index.venues_all().filter(|venue| numbers.contains(&venue.id.partition()));
     venues.map(|venue| (venue.id.partition(), venue.facts.name.clone())).collect()
 }
 
 /// Compares the directory with the data of the groups whose leaders have just responded.
-async fn placement_problems(app: &App, groups: &[GroupStatusBody]) -> Vec<PlacementProblem> {
-    if app.net.is_none() || app.is_confined_box_office() {
+async fn placement_problems(
+    services: &dyn NodeServices,
+    groups: &[GroupStatusBody],
+) -> Vec<PlacementProblem> {
+    if services.cluster_network().is_none() || services.is_confined_box_office() {
         return Vec::new();
     }
     let can_answer =
         |group: &&GroupStatusBody| group.told_by == "home" && group.level >= levels::GROUP_HOLDINGS.0;
     let id = |group: &GroupStatusBody| group.id.strip_prefix('g')?.parse().ok().map(GroupId);
     let ids: Vec<GroupId> = groups.iter().filter(can_answer).filter_map(id).collect();
-    placement_check::check_running_cluster(app.replica.context(), &ids).boxed().await
+    placement_check::check_running_cluster(services.replica().context(), &ids).boxed().await
 }
 
 /// Returns the failing background workers of each node. Those of other nodes are learned through gossip.
-pub(super) fn failing_workers(app: &App) -> BTreeMap<NodeId, Vec<WorkerId>> {
+pub(super) fn failing_workers(services: &dyn NodeServices) -> BTreeMap<NodeId, Vec<WorkerId>> {
     let mut failing = BTreeMap::new();
-    if let Some(net) = &app.net {
+    if let Some(net) = services.cluster_network() {
         let gossip = net.gossip.watch_values().borrow().clone();
         failing.extend(gossip.iter().map(|(node, values)| (*node, workers::failing_in_gossip(values))));
     }
-    failing.insert(app.geo.local_node_id(), app.replica.context().workers.failing());
+    failing.insert(services.geo().local_node_id(), services.replica().context().workers.failing());
     failing
 }
 
@@ -155,10 +173,10 @@ fn mark_diverged_replicas(groups: &mut [GroupStatusBody], told: &BTreeMap<NodeId
     }
 }
 
-fn standalone_node_status(app: &App, own: NodeId) -> NodeStatusBody {
-    let all = app.geo.all_nodes();
+fn standalone_node_status(services: &dyn NodeServices, own: NodeId) -> NodeStatusBody {
+    let all = services.geo().all_nodes();
     let candidate = all.iter().find(|candidate| candidate.node == own);
-    let settings = &app.settings.node;
+    let settings = &services.settings().node;
     NodeStatusBody {
         id: own.to_string(),
         name: settings.name.to_string(),
@@ -172,9 +190,9 @@ fn standalone_node_status(app: &App, own: NodeId) -> NodeStatusBody {
     }
 }
 
-fn member_status(app: &App, node: &NodeRecord) -> NodeStatusBody {
-    let net = app.net.as_ref();
-    let is_own = node.id == app.geo.local_node_id();
+fn member_status(services: &dyn NodeServices, node: &NodeRecord) -> NodeStatusBody {
+    let net = services.cluster_network();
+    let is_own = node.id == services.geo().local_node_id();
     let told = net.map(|net| net.gossip.watch_values());
     let said = |key: &str| told.as_ref().and_then(|told| told.borrow().get(&node.id)?.get(key).cloned());
     let round_trip = net.filter(|_net| !is_own).and_then(|net| net.transport.round_trip(node.id));
@@ -190,7 +208,7 @@ fn member_status(app: &App, node: &NodeRecord) -> NodeStatusBody {
         liveness: liveness_name(net.and_then(|net| net.liveness(node.id))).to_owned(),
         round_trip_ms: round_trip.map(|trip| (trip.as_secs_f64() * 10_000.0).round() / 10.0),
         load_permille: said("load").and_then(|load| load.parse().ok()),
-        confined: app.replica.context().views.current().offices().contains_key(&node.id),
+        confined: services.replica().context().views.current().offices().contains_key(&node.id),
         version: said("version"),
         joined_at: Some(format_timestamp(node.joined_ms)),
         clock_ahead_seconds: said(CLOCK_OFFSET_GOSSIP_KEY).and_then(|ahead| ahead.parse().ok()),
@@ -214,10 +232,10 @@ const fn liveness_name(state: Option<Liveness>) -> &'static str {
 
 /// Returns the status of every group. A standalone node's group is not in the directory, so it is added here.
 async fn collect_groups(
-    app: &App,
+    services: &dyn NodeServices,
     view: &DirectoryView,
 ) -> (Vec<GroupStatusBody>, ConflictCounts, VoterCounts) {
-    let own = app.geo.local_node_id();
+    let own = services.geo().local_node_id();
     let records: Vec<GroupRecord> = match view.groups().is_empty() {
         true => {
             vec![GroupRecord {
@@ -229,7 +247,7 @@ async fn collect_groups(
         }
         false => view.groups().values().map(|group| GroupRecord::clone(group)).collect(),
     };
-    let context = app.replica.context();
+    let context = services.replica().context();
     let feed_heads = context.spread.feed().map(|feed| feed.heads());
     let told = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, LEADER_TIMEOUT).await;
@@ -237,7 +255,7 @@ async fn collect_groups(
         // Only the leader's conflict counts are reliable.
         let conflicts = status.as_ref().filter(|(_status, by_home)| *by_home);
         let conflicts = conflicts.map(|(status, _by_home)| status.conflicts.clone());
-        let quorum = GroupQuorum::fetch(app, &record, status.as_ref()).await;
+        let quorum = GroupQuorum::fetch(services, &record, status.as_ref()).await;
         (describe_group(&record, status, hint), conflicts, quorum)
     });
     let told: Vec<_> = told.buffered(MAX_CONCURRENT_QUERIES).collect().await;
@@ -262,9 +280,13 @@ async fn collect_groups(
 }
 
 /// Returns the takeovers that are in progress or have unresolved conflicts.
-fn collect_takeovers(app: &App, view: &DirectoryView, conflicts: &ConflictCounts) -> Vec<TakeoverBody> {
+fn collect_takeovers(
+    services: &dyn NodeServices,
+    view: &DirectoryView,
+    conflicts: &ConflictCounts,
+) -> Vec<TakeoverBody> {
     let seized: BTreeSet<u32> = view.takeovers().map(|placement| placement.venue).collect();
-    let names = venue_names(app, &seized);
+    let names = venue_names(services, &seized);
     let takeovers = view.takeovers().filter_map(|placement| {
         let told = conflicts.get(&placement.seizure?.from);
         let open = told.and_then(|told| told.get(&placement.venue)).copied();
@@ -275,7 +297,8 @@ fn collect_takeovers(app: &App, view: &DirectoryView, conflicts: &ConflictCounts
 
 /// Describes a venue's takeover, if it has one. `open` is the number of conflicts that the box office has
 /// reported.
-pub(super) fn describe_takeover(placement: Placement, name: &str, open: Option<u64>) -> Option<TakeoverBody> {
+#[must_use]
+pub fn describe_takeover(placement: Placement, name: &str, open: Option<u64>) -> Option<TakeoverBody> {
     let seizure = placement.seizure?;
     let state = match (placement.takeover_in_progress(), open) {
         (Some(_), _) => "under-way",
@@ -359,12 +382,12 @@ fn describe_replicas(record: &GroupRecord, status: &GroupStatus) -> Vec<ReplicaS
 
 /// Counts the venues of each group, and returns the total and the first `max` venues.
 fn collect_venues(
-    app: &App,
+    services: &dyn NodeServices,
     view: &DirectoryView,
     groups: &mut [GroupStatusBody],
     max: usize,
 ) -> (usize, Vec<VenuePlacementBody>) {
-    let index = app.replica.catalog_cache().read();
+    let index = services.replica().catalog_cache().read();
     let mut counts = BTreeMap::<String, usize>::new();
     let mut venues = Vec::new();
     let mut total = 0;

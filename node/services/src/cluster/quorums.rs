@@ -6,12 +6,12 @@ use std::collections::BTreeSet;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::rpc::GroupStatus;
+use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId, Quorum, VoterCount};
 use marquee_state::directory::{GroupKind, GroupRecord};
 
 use super::status_collection::{LEADER_TIMEOUT, MAX_CONCURRENT_QUERIES};
-use crate::problem::Problem;
-use crate::{App, kinds};
+use crate::{NodeServices, Problem, kinds};
 
 /// A leader that no quorum has acknowledged for longer than this has lost its quorum.
 const QUORUM_SILENCE_MS_MAX: u64 = 5_000;
@@ -29,21 +29,21 @@ impl GroupQuorum {
     /// Asks the group's replicas. `status` is the group's status, and whether it came from the leader. Returns `None`
     /// for a solo group, which needs only its own node, and on a standalone node.
     pub(super) async fn fetch(
-        app: &App,
+        services: &dyn NodeServices,
         record: &GroupRecord,
         status: Option<&(GroupStatus, bool)>,
     ) -> Option<Self> {
-        let net = app.net.as_ref().filter(|_net| record.kind == GroupKind::Shared)?;
-        let view = app.replica.context().views.current();
+        let net = services.cluster_network().filter(|_net| record.kind == GroupKind::Shared)?;
+        let view = services.replica().context().views.current();
         let mut alive: BTreeSet<NodeId> =
-            view.members().map(|node| node.id).filter(|node| app.is_peer_alive(*node)).collect();
-        alive.insert(app.geo.local_node_id());
+            view.members().map(|node| node.id).filter(|node| services.is_peer_alive(*node)).collect();
+        alive.insert(services.geo().local_node_id());
         let leader =
             status.filter(|(_status, is_from_leader)| *is_from_leader).and_then(|(status, _)| status.home);
         let status = status.map(|(status, _)| status).filter(|status| !status.voters.is_empty());
         let is_asked = |node: &&NodeId| match leader {
             // Other groups reject the Raft messages of a confined box office.
-            _ if app.is_confined_box_office() => false,
+            _ if services.is_confined_box_office() => false,
             Some(leader) => **node == leader,
             None => {
                 record.replicas.contains(node) || status.is_some_and(|status| status.voters.contains(node))
@@ -92,13 +92,14 @@ impl GroupQuorum {
 
 /// Fails if a group has no quorum without `node`. A removed node can never reconnect, and a group needs a quorum to
 /// replace a voter, so the removal could stop that group permanently.
-pub(super) async fn check_removal(app: &App, node: NodeId) -> Result<(), Problem> {
-    let context = app.replica.context();
+#[compile_once]
+pub async fn check_removal(services: &dyn NodeServices, node: NodeId) -> Result<(), Problem> {
+    let context = services.replica().context();
     let records: Vec<GroupRecord> =
         context.views.current().groups().values().map(|record| GroupRecord::clone(record)).collect();
     let checks = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, LEADER_TIMEOUT).await;
-        Some((record.id, GroupQuorum::fetch(app, &record, status.as_ref()).await?))
+        Some((record.id, GroupQuorum::fetch(services, &record, status.as_ref()).await?))
     });
     let quorums: Vec<_> =
         checks.buffered(MAX_CONCURRENT_QUERIES).filter_map(std::future::ready).collect().await;

@@ -101,7 +101,8 @@ pub(super) fn check_distribution(
 }
 
 /// Builds the finding for a group that does not meet its region's placement rule.
-pub(super) fn rule_finding(view: &DirectoryView, group: GroupId, violation: RuleViolation) -> HealthFinding {
+#[must_use]
+pub fn rule_finding(view: &DirectoryView, group: GroupId, violation: RuleViolation) -> HealthFinding {
     let id = group.to_string();
     let named = [("group", id.as_str()), ("region", view.region_of_group(group).unwrap_or_default())];
     let finding = match violation {

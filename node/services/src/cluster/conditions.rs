@@ -1,0 +1,345 @@
+//! Problems that only one node can observe, such as a failing payment gateway or a full disk.
+//!
+//! Each node publishes its [`Condition`]s to its [`HealthBoard`] and to gossip, so any node reports the whole
+//! cluster without sending a request. A condition has no free text, because it is printed on operators'
+//! terminals.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use marquee_ledger::OrderId;
+use marquee_replication::NodeId;
+use marquee_replication::membership::Liveness;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use super::CLOCK_OFFSET_GOSSIP_KEY;
+use super::health_checks::new_finding;
+use super::status_collection::failing_workers;
+use super::status_types::{ClusterStatusBody, HealthFinding, NodeStatusBody};
+use crate::NodeServices;
+use crate::timestamps::format_timestamp;
+
+/// The gossip key of a node's conditions, as a JSON array. It is absent if there are none.
+const CONDITIONS_GOSSIP_KEY: &str = "conditions";
+/// The gossip key of the Unix time in milliseconds of the last backup taken on a node.
+const BACKUP_GOSSIP_KEY: &str = "last-backup";
+/// Maximum number of conditions accepted from one node.
+const CONDITIONS_MAX: usize = 64;
+/// The time for which a group that has shrunk to two voters is expected to get a replacement.
+const REPLACEMENT_WINDOW_MS: u64 = 3_600_000;
+
+/// The kinds of [`Condition`]. Their names are gossiped, and a node ignores those that it does not know.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ConditionKind {
+    /// Calls to the payment gateway keep failing.
+    GatewayDown,
+    /// Charges wait a long time for the payment gateway.
+    GatewaySlow,
+    /// E-mails are queued, and no SMTP server is available.
+    EmailDown,
+    /// The disk is nearly full. The amount is the free space in MiB.
+    DiskLow,
+    /// Continuous backup is behind.
+    ArchiveBehind,
+    /// The HTTPS certificate expires soon. The amount is its expiry in Unix milliseconds.
+    HttpsCertificateExpiring,
+    /// The HTTPS certificate has expired. The amount is its expiry in Unix milliseconds.
+    HttpsCertificateExpired,
+    /// The amount is the number of e-mails that are overdue or keep failing.
+    EmailDelayed,
+    /// The amount is the number of payments and refunds that have been pending for a long time.
+    PaymentsStuck,
+    /// The amount is the number of failed refunds that are still owed.
+    RefundsFailed,
+    /// The amount is the number of orders with an open dispute.
+    DisputesOpen,
+}
+
+/// A problem that a node has observed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    /// The problem, which also defines the unit of `amount`.
+    pub kind: ConditionKind,
+    /// The time at which the problem began, in Unix milliseconds.
+    pub since_ms: u64,
+    /// The size of the problem, or 0 if its kind has none.
+    pub amount: u64,
+    /// The number of the affected venue. `None` if the problem is not limited to one venue.
+    pub venue: Option<u32>,
+    /// The order that has been affected the longest.
+    pub order: Option<OrderId>,
+}
+
+impl Condition {
+    /// Creates a condition that concerns no particular venue or order.
+    #[must_use]
+    pub const fn new(kind: ConditionKind, since_ms: u64, amount: u64) -> Self {
+        Self { kind, since_ms, amount, venue: None, order: None }
+    }
+
+    fn to_finding(self, node: &NodeStatusBody) -> HealthFinding {
+        let (code, key) = match self.kind {
+            ConditionKind::GatewayDown => ("gateway-down", "finding-gateway-down"),
+            ConditionKind::GatewaySlow => ("gateway-slow", "finding-gateway-slow"),
+            ConditionKind::EmailDown => ("email-down", "finding-email-down"),
+            ConditionKind::DiskLow => ("disk-low", "finding-disk-low"),
+            ConditionKind::ArchiveBehind => ("archive-behind", "finding-archive-behind"),
+            ConditionKind::HttpsCertificateExpiring => ("https-expiring", "finding-https-expiring"),
+            ConditionKind::HttpsCertificateExpired => ("https-expired", "finding-https-expired"),
+            ConditionKind::EmailDelayed => ("email-delayed", "finding-email-delayed"),
+            ConditionKind::PaymentsStuck => ("payments-stuck", "finding-payments-stuck"),
+            ConditionKind::RefundsFailed => ("refunds-failed", "finding-refunds-failed"),
+            ConditionKind::DisputesOpen => ("disputes-open", "finding-disputes-open"),
+        };
+        let (amount, until) = (self.amount.to_string(), format_timestamp(self.amount));
+        let order = self.order.map(|order| order.to_string()).unwrap_or_default();
+        let named = [
+            ("id", node.id.as_str()),
+            ("name", &node.name),
+            ("amount", &amount),
+            ("until", &until),
+            ("order", &order),
+        ];
+        HealthFinding {
+            node: Some(node.id.clone()),
+            venue: self.venue,
+            since: Some(format_timestamp(self.since_ms)),
+            ..new_finding(code, key, &named)
+        }
+    }
+}
+
+/// A lasting state of a node or group, identified by its id as text. It dates the findings about replication.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Symptom {
+    NodeDown(String),
+    ClockWrong(String),
+    /// The node and the worker.
+    WorkerFailing(String, String),
+    Leaderless(String),
+    /// The group and its number of replicas.
+    ReplicaCount(String, usize),
+}
+
+/// This node's latest observations for the cluster status.
+#[derive(Debug, Default)]
+pub struct HealthBoard {
+    conditions: Mutex<Vec<Condition>>,
+    /// The time at which this node first observed each current symptom, in Unix milliseconds.
+    onsets: Mutex<BTreeMap<Symptom, u64>>,
+    /// The time of the newest backup on any node, or 0. It is kept while that node is down.
+    last_backup_ms: AtomicU64,
+    /// The time at which this node last saw each group with three or more replicas, in Unix milliseconds.
+    redundant_at_ms: Mutex<BTreeMap<String, u64>>,
+}
+
+impl HealthBoard {
+    /// Replaces this node's conditions, and notes which nodes and groups are failing. `last_backup_ms` is the time
+    /// of the last backup taken on this node.
+    pub fn publish(
+        &self,
+        services: &dyn NodeServices,
+        conditions: Vec<Condition>,
+        last_backup_ms: Option<u64>,
+    ) {
+        let now_ms = services.replica().clock_ms();
+        let mut backups = Vec::from_iter(last_backup_ms);
+        if let Some(net) = services.cluster_network() {
+            match conditions.is_empty() {
+                true => net.gossip.remove(CONDITIONS_GOSSIP_KEY),
+                // Encoding numbers and ids cannot fail.
+                false => net
+                    .gossip
+                    .set(CONDITIONS_GOSSIP_KEY, serde_json::to_string(&conditions).unwrap_or_default()),
+            }
+            net.gossip_authenticated(BACKUP_GOSSIP_KEY, &last_backup_ms.unwrap_or(0).to_string());
+            let peers = net.authenticated_gossip(BACKUP_GOSSIP_KEY);
+            backups.extend(peers.iter().filter_map(|(_node, at_ms)| at_ms.parse::<u64>().ok()));
+        }
+        // A time in the future comes from a wrong clock, and would hide that backups have stopped.
+        let newest_ms = backups.into_iter().filter(|at_ms| *at_ms <= now_ms).max();
+        self.last_backup_ms.fetch_max(newest_ms.unwrap_or(0), Ordering::Relaxed);
+        *self.conditions.lock() = conditions;
+
+        self.record_symptoms(current_symptoms(services), now_ms);
+    }
+
+    fn record_symptoms(&self, symptoms: Vec<Symptom>, now_ms: u64) {
+        for symptom in &symptoms {
+            if let Symptom::ReplicaCount(group, 3..) = symptom {
+                self.redundant_at_ms.lock().insert(group.clone(), now_ms);
+            }
+        }
+        let mut onsets = self.onsets.lock();
+        let dated = symptoms.into_iter().map(|symptom| {
+            let since_ms = onsets.get(&symptom).copied().unwrap_or(now_ms);
+            (symptom, since_ms)
+        });
+        *onsets = dated.collect();
+    }
+
+    /// Returns whether the group had three or more replicas recently. Otherwise, its size counts as deliberate.
+    pub(super) fn was_recently_redundant(&self, group: &str, now_ms: u64) -> bool {
+        let at_ms = self.redundant_at_ms.lock().get(group).copied();
+        at_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < REPLACEMENT_WINDOW_MS)
+    }
+
+    /// Returns the findings for the conditions of all live nodes, and for missing backups.
+    pub(super) fn findings(
+        &self,
+        services: &dyn NodeServices,
+        cluster: &ClusterStatusBody,
+    ) -> Vec<HealthFinding> {
+        let mut reports = BTreeMap::<NodeId, Vec<Condition>>::new();
+        if let Some(net) = services.cluster_network() {
+            let gossip = Arc::clone(&net.gossip.watch_values().borrow());
+            reports.extend(gossip.iter().filter_map(|(node, values)| {
+                Some((*node, parse_conditions(values.get(CONDITIONS_GOSSIP_KEY)?)))
+            }));
+        }
+        reports.insert(services.geo().local_node_id(), self.conditions.lock().clone());
+        let mut findings = Vec::new();
+        for (id, conditions) in reports {
+            let id = id.to_string();
+            let Some(node) = cluster.nodes.iter().find(|node| node.id == id) else { continue };
+            findings.extend(conditions.into_iter().map(|condition| condition.to_finding(node)));
+        }
+        // A box office cannot back up the cluster, and continuous backup has its own condition.
+        if !services.is_confined_box_office() && services.settings().cluster.archive.location.is_none() {
+            let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+            findings.extend(check_backup_age(
+                self.last_backup_ms.load(Ordering::Relaxed),
+                millis(services.settings().storage.backup_max_age),
+                millis(services.uptime()),
+                services.replica().clock_ms(),
+            ));
+        }
+        findings
+    }
+
+    /// Returns the time at which a finding about replication, clocks or workers began, if this node knows it.
+    pub(super) fn onset_ms(&self, finding: &HealthFinding, cluster: &ClusterStatusBody) -> Option<u64> {
+        let onsets = self.onsets.lock();
+        let onset = |symptom: Symptom| onsets.get(&symptom).copied();
+        let group = cluster.groups.iter().find(|group| finding.group.as_ref() == Some(&group.id));
+        let last_loss = || {
+            let replicas = group?.replicas.iter();
+            replicas.filter_map(|replica| onset(Symptom::NodeDown(replica.node.clone()))).max()
+        };
+        match finding.code.as_str() {
+            "node-down" | "solo-away" | "home-silent" => onset(Symptom::NodeDown(finding.node.clone()?)),
+            "no-quorum" | "one-loss-away" => last_loss(),
+            "no-home" => onset(Symptom::Leaderless(finding.group.clone()?)).or_else(last_loss),
+            "two-voters" | "single-replica" | "too-few-replicas" => {
+                onset(Symptom::ReplicaCount(group?.id.clone(), group?.replicas.len()))
+            }
+            "clock-wrong" => onset(Symptom::ClockWrong(finding.node.clone()?)),
+            "worker-failing" => {
+                let mut arguments = finding.sentence.arguments.iter();
+                let (_name, worker) = arguments.find(|(name, _value)| *name == "worker")?;
+                onset(Symptom::WorkerFailing(finding.node.clone()?, worker.clone()))
+            }
+            _other => None,
+        }
+    }
+}
+
+fn current_symptoms(services: &dyn NodeServices) -> Vec<Symptom> {
+    let context = services.replica().context();
+    let mut symptoms = Vec::new();
+    if let Some(net) = services.cluster_network() {
+        let view = context.views.current();
+        let gossip = Arc::clone(&net.gossip.watch_values().borrow());
+        for node in view.members() {
+            if !net.liveness(node.id).is_some_and(Liveness::is_active) {
+                symptoms.push(Symptom::NodeDown(node.id.to_string()));
+            }
+            if gossip.get(&node.id).is_some_and(|values| values.contains_key(CLOCK_OFFSET_GOSSIP_KEY)) {
+                symptoms.push(Symptom::ClockWrong(node.id.to_string()));
+            }
+        }
+        for group in view.groups().values() {
+            symptoms.push(Symptom::ReplicaCount(group.id.to_string(), group.replicas.len()));
+        }
+    }
+    for (node, workers) in failing_workers(services) {
+        symptoms.extend(
+            workers.iter().map(|worker| Symptom::WorkerFailing(node.to_string(), worker.to_string())),
+        );
+    }
+    for replica in context.replicas() {
+        if replica.group().metrics().home.is_none() {
+            symptoms.push(Symptom::Leaderless(replica.id().to_string()));
+        }
+    }
+    symptoms
+}
+
+/// Reads another node's conditions. Entries that are malformed or of a later version are skipped.
+fn parse_conditions(text: &str) -> Vec<Condition> {
+    let entries: Vec<serde_json::Value> = serde_json::from_str(text).unwrap_or_default();
+    entries.into_iter().take(CONDITIONS_MAX).filter_map(|entry| serde_json::from_value(entry).ok()).collect()
+}
+
+/// Reports an outdated backup, or that there is none although the node is no longer new. `last_ms` is 0 without a
+/// backup, and `max_age_ms` is 0 if the check is off.
+fn check_backup_age(last_ms: u64, max_age_ms: u64, uptime_ms: u64, now_ms: u64) -> Option<HealthFinding> {
+    let age_ms = if last_ms == 0 { uptime_ms } else { now_ms.saturating_sub(last_ms) };
+    if max_age_ms == 0 || age_ms <= max_age_ms {
+        return None;
+    }
+    if last_ms == 0 {
+        return Some(new_finding("backup-none", "finding-backup-none", &[]));
+    }
+    let finding = new_finding("backup-old", "finding-backup-old", &[("at", &format_timestamp(last_ms))]);
+    Some(HealthFinding { since: Some(format_timestamp(last_ms + max_age_ms)), ..finding })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_and_malformed_conditions_are_skipped() {
+        let known = Condition {
+            venue: Some(3),
+            order: Some(OrderId(1 << 8)),
+            ..Condition::new(ConditionKind::DisputesOpen, 5, 2)
+        };
+        let entry = serde_json::to_string(&known).unwrap();
+        let text = format!(r#"[{{"kind":"later","since_ms":1,"amount":0}}, 7, {entry}]"#);
+        assert_eq!(parse_conditions(&text), [known]);
+        assert!(parse_conditions("no JSON").is_empty());
+        assert_eq!(
+            parse_conditions(&serde_json::to_string(&vec![known; 100]).unwrap()).len(),
+            CONDITIONS_MAX
+        );
+    }
+
+    #[test]
+    fn only_a_group_that_has_just_shrunk_awaits_a_replacement() {
+        let board = HealthBoard::default();
+        let count = |group: &str, replicas: usize| Symptom::ReplicaCount(group.to_owned(), replicas);
+        board.record_symptoms(vec![count("g1", 3), count("g2", 2)], 1_000);
+        board.record_symptoms(vec![count("g1", 2), count("g2", 2)], 3_000);
+        assert!(board.was_recently_redundant("g1", 3_000));
+        assert!(!board.was_recently_redundant("g2", 3_000));
+        assert!(!board.was_recently_redundant("g1", 1_000 + REPLACEMENT_WINDOW_MS));
+    }
+
+    #[test]
+    fn backups_are_reported_only_after_the_maximum_age() {
+        let code = |last_ms, max_age_ms, uptime_ms| {
+            check_backup_age(last_ms, max_age_ms, uptime_ms, 10_000).map(|finding| finding.code)
+        };
+        assert_eq!(code(0, 1_000, 1_000), None);
+        assert_eq!(code(0, 1_000, 1_001).as_deref(), Some("backup-none"));
+        assert_eq!(code(9_000, 1_000, 5_000), None);
+        assert_eq!(code(8_999, 1_000, 0).as_deref(), Some("backup-old"));
+        assert_eq!(code(1, 0, 5_000), None);
+    }
+}

@@ -1,0 +1,15 @@
+//! The cluster's status and health, for operators.
+
+mod conditions;
+mod health_checks;
+mod quorums;
+mod status_collection;
+pub mod status_types;
+
+pub use conditions::{Condition, ConditionKind, HealthBoard};
+pub use health_checks::rule_finding;
+pub use quorums::check_removal;
+pub use status_collection::{LEADER_TIMEOUT, collect_cluster_status, describe_takeover, read_status};
+
+/// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
+pub const CLOCK_OFFSET_GOSSIP_KEY: &str = "clock";
