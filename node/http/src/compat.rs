@@ -374,6 +374,7 @@ mod methods {
     use serde::de::DeserializeOwned;
     use utoipa::openapi::OpenApi;
 
+    use super::customer_use_cases::{account_context, guest_context};
     use crate::api::references::VenueReference;
     use crate::extract::{Caller, ETag, IfNoneMatch, PageCaller, Pagination, StorefrontUrl, VerifiedClaims};
     use crate::routing::{AccessRule, Route, Routes};
@@ -413,6 +414,13 @@ mod methods {
     }
 
     impl CallerLocation {
+        pub async fn infer(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
+            let context = match account {
+                Some(account) => account_context(app, account),
+                None => guest_context(app, marquee_texts::Language::English),
+            };
+            marquee_services::search::use_cases::locate_caller(&context.with_ip(address)).await.into()
+        }
         pub async fn find(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
             Self::infer(app, account, address).await
         }

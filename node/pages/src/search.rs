@@ -6,15 +6,15 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_http::api::price_text::order_fee_notice;
-use marquee_http::extract::{ClientIp, Query};
+use marquee_http::extract::Query;
 use marquee_http::search::body::{
     HighlightedText, ParsedQueryBody, SearchHitBody, SearchResultsBody, search_path,
 };
 use marquee_http::search::params::{CallerLocation, SearchParams, SearchRequest};
-use marquee_http::search::run_search;
 use marquee_http::{Problem, kinds::UNKNOWN_ZIP, search::locations};
 use marquee_search::document::Currency;
 use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
+use marquee_services::search::use_cases;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Aid;
 use marquee_texts::{FormattedTime, Texts};
@@ -140,22 +140,20 @@ const SORT_OPTIONS: [&str; 5] = ["relevance", "date", "distance", "price", "rati
 /// Shows the search results.
 pub(super) async fn show_search_results(
     page_context: PageContext,
-    ClientIp(address): ClientIp,
     headers: HeaderMap,
     Query(form): Query<SearchForm>,
 ) -> Result<Response, Problem> {
-    let account = page_context.caller.claims().map(|signed| signed.account);
-    let asker = match VisitorLocation::remembered(&page_context, &headers) {
+    let location = match VisitorLocation::remembered(&page_context, &headers) {
         Some(location) => CallerLocation::at(location.point),
-        None => CallerLocation::infer(&page_context.app, account, address).await,
+        None => CallerLocation::from(use_cases::locate_caller(&page_context.context()).await),
     };
-    let asker = asker.with_country(locations::location_parser(page_context.texts()).country);
-    let found = form.run_search(&page_context, &asker).await;
+    let location = location.with_country(locations::location_parser(page_context.texts()).country);
+    let found = form.run_search(&page_context, &location).await;
     let now_ms = page_context.app.now_ms();
     let frame = page_context.layout(NavItem::Elsewhere);
     let page = match found {
         Ok(found) => SearchPage {
-            farther: form.wider_radius_link(&page_context, &asker, &found).await,
+            farther: form.wider_radius_link(&page_context, &location, &found).await,
             ..form.into_results_page(&page_context, frame, found, now_ms)
         },
         Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
@@ -170,24 +168,25 @@ impl SearchForm {
     async fn run_search(
         &self,
         page_context: &PageContext,
-        asker: &CallerLocation,
+        location: &CallerLocation,
     ) -> Result<SearchResultsBody, Problem> {
-        let sought = SearchRequest::from_params(&page_context.app, &self.to_search_params(), asker)?
+        let request = SearchRequest::from_params(&page_context.app, &self.to_search_params(), location)?
             .with_max_price(&self.price_max)?;
-        run_search(&page_context.app, sought).await
+        let results = use_cases::search(&page_context.app, request.into()).await?;
+        Ok(SearchResultsBody::new(&page_context.app, results))
     }
 
     /// If nothing was found nearby, returns a link with the smallest radius that has a result.
     async fn wider_radius_link(
         &self,
         page_context: &PageContext,
-        asker: &CallerLocation,
+        location: &CallerLocation,
         found: &SearchResultsBody,
     ) -> Option<TextLink> {
         let place = found.understood.place.as_ref().filter(|_| found.total == 0)?;
         let widest =
             Self { radius_km: RADIUS_KM_MAX.to_string(), sort: "distance".to_owned(), ..self.clone() };
-        let nearest = widest.run_search(page_context, asker).await.ok()?.items.into_iter().next()?;
+        let nearest = widest.run_search(page_context, location).await.ok()?.items.into_iter().next()?;
         let (texts, km, country) =
             (page_context.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
         let radius_km = radius_steps_km(texts, country).into_iter().find(|radius_km| *radius_km > km)?;

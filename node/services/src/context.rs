@@ -25,6 +25,7 @@ use crate::catalog::images::ImageService;
 use crate::cluster::HealthBoard;
 use crate::organizations::OrganizationService;
 use crate::outbox::Outbox;
+use crate::search::SearchService;
 use crate::selling::SalesService;
 use crate::selling::permissions::{CallerCredentials, OrderRole};
 use crate::selling::unpaid_limit::ClientNetwork;
@@ -61,6 +62,8 @@ pub trait NodeServices: Send + Sync {
     fn uptime(&self) -> Duration;
     /// Returns the outbox, which calls the payment gateway.
     fn outbox(&self) -> &Outbox;
+    /// Returns the node's search index.
+    fn finder(&self) -> &Arc<SearchService>;
     /// Returns the service for images.
     fn pictures(&self) -> &ImageService;
     /// Returns the service for accounts and sessions.

@@ -28,11 +28,11 @@ pub(super) fn context(app: &App, by: &Claims) -> RequestContext {
     RequestContext::new(app.clone(), Some(*by))
 }
 
-fn account_context(app: &App, account: AccountId) -> RequestContext {
+pub(super) fn account_context(app: &App, account: AccountId) -> RequestContext {
     context(app, &Claims { account, session: SessionId(0), roles: Roles::default(), expires_ms: u64::MAX })
 }
 
-fn guest_context(app: &App, language: Language) -> RequestContext {
+pub(super) fn guest_context(app: &App, language: Language) -> RequestContext {
     RequestContext::new(app.clone(), None).with_language(language)
 }
 

@@ -1,6 +1,7 @@
 //! Builds the [`RequestContext`] of an API request.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -15,6 +16,7 @@ use marquee_services::catalog::images::ImageService;
 use marquee_services::cluster::HealthBoard;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
+use marquee_services::search::SearchService;
 use marquee_services::selling::SalesService;
 use marquee_services::selling::unpaid_limit::ClientNetwork;
 use marquee_services::selling::wallets::PassComposer;
@@ -94,6 +96,9 @@ impl NodeServices for App {
     }
     fn outbox(&self) -> &Outbox {
         &self.outbox
+    }
+    fn finder(&self) -> &Arc<SearchService> {
+        &self.finder
     }
     fn pictures(&self) -> &ImageService {
         &self.pictures

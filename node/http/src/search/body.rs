@@ -1,17 +1,15 @@
 //! JSON response types for search and suggestions.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_cluster::public_cache::{PublicCache, SeatAvailability};
-use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::document::{Currency, DocumentKey, EntityClass, Kind, PriceRange};
+use marquee_ledger::{EventId, VenueId};
+use marquee_search::document::{Currency, EntityClass, Kind, PriceRange};
 use marquee_search::query::{Facets, Hit, PriceBand, QueryInterpretation, Results, TextWithHighlights};
 use marquee_search::suggest::{Suggestion, SuggestionTarget};
+use marquee_services::search::availability::find_performance_by_start;
 use marquee_services::search::help::ARTICLES;
-use marquee_state::catalog::CatalogCache;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::Serialize;
@@ -220,51 +218,11 @@ pub(crate) struct SuggestionBody {
     path: String,
 }
 
-/// Ticket availability lookup for searches that run on another thread.
-pub(crate) struct AvailabilityLookup {
-    copy: Arc<CatalogCache>,
-    spread: Arc<PublicCache>,
-}
-
-impl AvailabilityLookup {
-    pub(crate) fn new(app: &App) -> Self {
-        Self {
-            copy: Arc::clone(app.replica.catalog_cache()),
-            spread: Arc::clone(&app.replica.context().spread),
-        }
-    }
-
-    /// Returns whether the performance of the indexed event and venue (`key`) that starts at `start` has
-    /// available tickets. Unknown availability counts as available.
-    pub(crate) fn is_available_at(&self, key: DocumentKey, start: Timestamp) -> bool {
-        let catalog = self.copy.read();
-        find_performance_by_start(&catalog, key, start)
-            .is_none_or(|performance| self.has_available_seats(performance.id))
-    }
-
-    pub(crate) fn has_available_seats(&self, performance: PerformanceId) -> bool {
-        self.spread
-            .availability(performance)
-            .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
-    }
-}
-
-/// Finds the performance of an indexed event and venue that starts at `start`.
-fn find_performance_by_start(
-    catalog: &CatalogIndex,
-    key: DocumentKey,
-    start: Timestamp,
-) -> Option<&Arc<Performance>> {
-    let start_s = u64::try_from(start.as_second()).ok()?;
-    let ahead = catalog.upcoming_for_event(EventId(key.id), start_s * 1_000);
-    // The search index stores times in seconds.
-    ahead
-        .take_while(|shown| shown.schedule.starts_at_ms / 1_000 == start_s)
-        .find(|shown| shown.venue.0 == key.at)
-}
-
 impl SearchResultsBody {
-    pub(crate) fn new(app: &App, found: Results, zone: &TimeZone) -> Self {
+    /// Adds current catalog data to the results of a search.
+    #[must_use]
+    pub fn new(app: &App, mut found: Results) -> Self {
+        let zone = found.understood.zone.take().unwrap_or(TimeZone::UTC);
         let catalog = app.replica.catalog_cache().read();
         let spread = &app.replica.context().spread;
         // Skip hits that were just deleted from the catalog but are still in the index.

@@ -1,25 +1,18 @@
 //! Parses search parameters from the query string.
 
-use std::net::IpAddr;
-use std::time::Duration;
-
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
-use marquee_cluster::geo::{IpPrefix, LocationSource};
-use marquee_compile_once::compile_once;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::amount::parse_amount_with_code;
-use marquee_ledger::AccountId;
 use marquee_search::document::{Accessibility, Currency, Kind};
 use marquee_search::places::{
     Country, LocalitySource, PlaceResolver, Point, ResolvedPlace, VenueLocations as _,
-    resolve_account_postal_code,
 };
 use marquee_search::query::{
     ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort, parse_amount,
 };
 use marquee_services::search::documents::accessibility_flag_for;
-use marquee_state::accounts::Account;
+use marquee_services::search::use_cases::{InferredLocation, Search};
 use marquee_state::catalog::entity::Aid;
 use serde::Deserialize;
 
@@ -31,8 +24,6 @@ use crate::search::locations;
 
 /// Default number of results per page.
 const DEFAULT_PAGE_SIZE: usize = 20;
-/// Timeout for looking up the account's postal code.
-const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// Search parameters.
 #[derive(Debug, Default, Clone, Deserialize, utoipa::IntoParams)]
@@ -89,26 +80,6 @@ pub struct CallerLocation {
 }
 
 impl CallerLocation {
-    /// Infers the location from the account's postal code, else from the IP address, else from the node's own
-    /// location. The account is ignored if its leader does not respond quickly, so that search never depends
-    /// on another node.
-    #[compile_once]
-    pub async fn infer(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
-        if let Some(account) = account {
-            let replica = &app.replica;
-            let asked = tokio::time::timeout(
-                ACCOUNT_LOOKUP_TIMEOUT,
-                replica.context().account(replica.id(), account),
-            );
-            let known = asked.await.ok().and_then(Result::ok).flatten();
-            if let Some(point) = known.as_ref().and_then(|known| account_location(app, known)) {
-                return Self { point: Some(point), is_own: true, country: None };
-            }
-        }
-        let origin = app.geo.geography().locate_ip(IpPrefix::from_ip(address));
-        Self { point: origin.point, is_own: origin.kind == LocationSource::AddressRange, country: None }
-    }
-
     /// Creates the location that a visitor has entered.
     #[must_use]
     pub const fn at(point: Point) -> Self {
@@ -122,12 +93,10 @@ impl CallerLocation {
     }
 }
 
-/// Returns the center of the account's postal code.
-pub(crate) fn account_location(app: &App, account: &Account) -> Option<Point> {
-    let code = account.zip.as_ref()?.as_str();
-    resolve_account_postal_code(code)
-        .or_else(|| Some(locations::resolve_zip(code, app.finder.index()).ok()?.place))?
-        .point
+impl From<InferredLocation> for CallerLocation {
+    fn from(location: InferredLocation) -> Self {
+        Self { point: location.point, is_own: location.is_own, country: None }
+    }
 }
 
 /// A parsed and validated search request.
@@ -142,63 +111,69 @@ pub struct SearchRequest {
     pub(crate) is_shared: bool,
 }
 
+impl From<SearchRequest> for Search {
+    fn from(request: SearchRequest) -> Self {
+        Self::new(request.query, request.place, request.wants_free)
+    }
+}
+
 impl SearchRequest {
     /// Parses the parameters. Without a location parameter, the caller's inferred location is used.
     ///
     /// # Errors
     /// `invalid-query` with the parameter's name.
-    pub fn from_params(app: &App, asked: &SearchParams, asker: &CallerLocation) -> Result<Self, Problem> {
+    pub fn from_params(app: &App, params: &SearchParams, location: &CallerLocation) -> Result<Self, Problem> {
         let now = Timestamp::now();
-        let mut query = Query::new(non_empty_param(&asked.q).unwrap_or_default(), now);
-        query.country = asker.country;
-        query.limit = parse_limit(asked)?;
-        query.sort = parse_sort(asked)?;
-        query.facets = parse_bool("facets", &asked.facets)?;
-        query.cursor = non_empty_param(&asked.cursor).map(str::to_owned);
+        let mut query = Query::new(non_empty_param(&params.q).unwrap_or_default(), now);
+        query.country = location.country;
+        query.limit = parse_limit(params)?;
+        query.sort = parse_sort(params)?;
+        query.facets = parse_bool("facets", &params.facets)?;
+        query.cursor = non_empty_param(&params.cursor).map(str::to_owned);
 
-        let radius_km = non_empty_param(&asked.radius_km).map(str::parse::<f64>).transpose();
+        let radius_km = non_empty_param(&params.radius_km).map(str::parse::<f64>).transpose();
         let radius_km = radius_km
             .map_err(|_no_number| invalid_param("radius_km", "enter a distance in kilometers, such as 40"))?;
-        let (place, located) = resolve_location(app, asked, asker, radius_km)?;
-        let country = match located.as_ref().filter(|_| non_empty_param(&asked.place).is_some()) {
+        let (place, located) = resolve_location(app, params, location, radius_km)?;
+        let country = match located.as_ref().filter(|_| non_empty_param(&params.place).is_some()) {
             Some(located) => Some(located.place.country),
-            None => asker.country.filter(|country| app.finder.index().countries().contains(country)),
+            None => location.country.filter(|country| app.finder.index().countries().contains(country)),
         };
-        query.currency = parse_currency(asked, country)?;
-        query.currency_by_place = non_empty_param(&asked.currency).is_none();
+        query.currency = parse_currency(params, country)?;
+        query.currency_by_place = non_empty_param(&params.currency).is_none();
         query.radius_km = radius_km;
         let filters = &mut query.filters;
         filters.place.clone_from(&place);
-        for word in split_comma_list(&asked.kind) {
+        for word in split_comma_list(&params.kind) {
             let kind = Kind::from_word(word);
             let words: Vec<_> = Kind::ALL.iter().map(|kind| kind.word()).collect();
             let kind =
                 kind.ok_or_else(|| invalid_param("kind", &format!("use one of: {}", words.join(" "))))?;
             filters.kinds.insert(kind);
         }
-        filters.genres = split_comma_list(&asked.genre).map(str::to_owned).collect();
-        filters.language = non_empty_param(&asked.language).map(str::to_owned);
-        filters.price_max = parse_max_price(asked, query.currency)?;
-        for word in split_comma_list(&asked.accessibility) {
+        filters.genres = split_comma_list(&params.genre).map(str::to_owned).collect();
+        filters.language = non_empty_param(&params.language).map(str::to_owned);
+        filters.price_max = parse_max_price(params, query.currency)?;
+        for word in split_comma_list(&params.accessibility) {
             filters.accessibility = filters.accessibility.with(parse_accessibility(word)?);
         }
 
-        let middle = parse_near(&asked.near)?.or_else(|| located.as_ref()?.place.point);
+        let middle = parse_near(&params.near)?.or_else(|| located.as_ref()?.place.point);
         // With an explicit location the response is shared between callers, so ignore the caller's own
         // location.
-        query.near = if place.is_some() { middle } else { asker.point };
+        query.near = if place.is_some() { middle } else { location.point };
         let middle = middle.or(query.near);
         let zone = located.as_ref().and_then(|located| TimeZone::get(located.place.zone.as_ref()?).ok());
         query.zone = zone.unwrap_or_else(|| app.finder.time_zone_near(middle));
-        query.filters.from = parse_time_bound("from", &asked.from, &query.zone, false)?;
-        query.filters.to = parse_time_bound("to", &asked.to, &query.zone, true)?;
+        query.filters.from = parse_time_bound("from", &params.from, &query.zone, false)?;
+        query.filters.to = parse_time_bound("to", &params.to, &query.zone, true)?;
         let around = located.filter(|_| matches!(place, Some(LocationConstraint::Point { .. })));
         Ok(Self {
             query,
             place: around
                 .and_then(|located| ExtractedPlace::new(&located, radius_km.unwrap_or(RADIUS_KM_DEFAULT))),
-            wants_free: parse_bool("available", &asked.available)?,
-            is_shared: place.is_some() || !asker.is_own,
+            wants_free: parse_bool("available", &params.available)?,
+            is_shared: place.is_some() || !location.is_own,
         })
     }
 
@@ -220,16 +195,16 @@ impl SearchRequest {
 /// location that it resolved to.
 fn resolve_location(
     app: &App,
-    asked: &SearchParams,
-    asker: &CallerLocation,
+    params: &SearchParams,
+    location: &CallerLocation,
     radius_km: Option<f64>,
 ) -> Result<(Option<LocationConstraint>, Option<ResolvedPlace>), Problem> {
-    let (reader, listed) = (PlaceResolver { country: asker.country, near: None }, app.finder.index());
+    let (reader, listed) = (PlaceResolver { country: location.country, near: None }, app.finder.index());
     let (parameter, located) = match (
-        non_empty_param(&asked.place),
-        non_empty_param(&asked.zip),
-        non_empty_param(&asked.city),
-        parse_near(&asked.near)?,
+        non_empty_param(&params.place),
+        non_empty_param(&params.zip),
+        non_empty_param(&params.city),
+        parse_near(&params.near)?,
     ) {
         (None, None, None, point) => {
             return Ok((point.map(|point| LocationConstraint::Point { point, radius_km }), None));
@@ -294,14 +269,14 @@ fn parse_bool(parameter: &str, text: &Option<String>) -> Result<bool, Problem> {
     }
 }
 
-fn parse_limit(asked: &SearchParams) -> Result<usize, Problem> {
-    let Some(text) = non_empty_param(&asked.limit) else { return Ok(DEFAULT_PAGE_SIZE) };
+fn parse_limit(params: &SearchParams) -> Result<usize, Problem> {
+    let Some(text) = non_empty_param(&params.limit) else { return Ok(DEFAULT_PAGE_SIZE) };
     let limit = text.parse().ok().filter(|limit| (1..=PAGE_SIZE_MAX).contains(limit));
     limit.ok_or_else(|| invalid_param("limit", &format!("enter a number from 1 to {PAGE_SIZE_MAX}")))
 }
 
-fn parse_sort(asked: &SearchParams) -> Result<Sort, Problem> {
-    Ok(match non_empty_param(&asked.sort) {
+fn parse_sort(params: &SearchParams) -> Result<Sort, Problem> {
+    Ok(match non_empty_param(&params.sort) {
         None | Some("relevance") => Sort::Relevance,
         Some("date") => Sort::Date,
         Some("distance") => Sort::Distance,
@@ -311,8 +286,8 @@ fn parse_sort(asked: &SearchParams) -> Result<Sort, Problem> {
     })
 }
 
-fn parse_currency(asked: &SearchParams, country: Option<Country>) -> Result<Currency, Problem> {
-    let Some(code) = non_empty_param(&asked.currency) else {
+fn parse_currency(params: &SearchParams, country: Option<Country>) -> Result<Currency, Problem> {
+    let Some(code) = non_empty_param(&params.currency) else {
         return Ok(country.and_then(Country::currency).unwrap_or(Currency::USD));
     };
     Currency::new(code)
@@ -320,8 +295,8 @@ fn parse_currency(asked: &SearchParams, country: Option<Country>) -> Result<Curr
 }
 
 /// Parses `price_max`, an amount in major units such as `50`, `49.50`, `19,50` or `$25`.
-fn parse_max_price(asked: &SearchParams, currency: Currency) -> Result<Option<Money>, Problem> {
-    let Some(text) = non_empty_param(&asked.price_max) else { return Ok(None) };
+fn parse_max_price(params: &SearchParams, currency: Currency) -> Result<Option<Money>, Problem> {
+    let Some(text) = non_empty_param(&params.price_max) else { return Ok(None) };
     let minor = parse_amount_with_code(text, currency.code())
         .map_err(|wrong| invalid_param("price_max", &wrong.to_string()))?;
     Ok(Some(Money { currency, minor: minor.unsigned_abs() }))

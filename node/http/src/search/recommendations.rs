@@ -4,28 +4,21 @@ use std::ops::RangeInclusive;
 
 use axum::extract::State;
 use axum::response::Response;
-use jiff::Timestamp;
 use marquee_cluster::geo::IpPrefix;
-use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
-use marquee_search::places::Point;
-use marquee_services::search::SearchError;
-use marquee_services::search::recommendations::{
-    Recommendation, RecommendationReason, SearchArea, TasteProfile,
-};
-use marquee_services::selling::order_lists::GROUP_TIMEOUT;
-use marquee_state::accounts::FollowTarget;
+use marquee_ledger::AccountId;
+use marquee_services::RequestContext;
+use marquee_services::search::feed::{self, DEFAULT_RADIUS_KM, FeedOptions, Recommendations};
+use marquee_services::search::recommendations::{Recommendation, RecommendationReason};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::body::{AvailabilityLookup, MatchingPerformance, PriceRangeBody};
-use super::params::{account_location, parse_near};
-use super::shutting_down_problem;
+use super::body::{MatchingPerformance, PriceRangeBody};
+use super::params::parse_near;
 use crate::api::references::VenueReference;
 use crate::catalog::reviews::RatingBody;
 use crate::catalog::venues::{invalid_param, non_empty_param};
 use crate::cluster::nearest::locate_zip;
-use crate::extract::{Caller, ClientIp, Query};
+use crate::extract::Query;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -35,12 +28,8 @@ use crate::{App, routes};
 /// Default number of feed items.
 const DEFAULT_FEED_SIZE: usize = 20;
 pub(crate) const FEED_SIZE_RANGE: RangeInclusive<usize> = 1..=100;
-/// Default radius, in kilometers.
-const DEFAULT_RADIUS_KM: f64 = 100.0;
 /// Allowed radius, in kilometers.
 pub(crate) const FEED_RADIUS_KM_RANGE: RangeInclusive<f64> = 1.0..=20_000.0;
-/// Number of recent bookings used to infer the caller's taste.
-const RECENT_BOOKINGS_LIMIT: usize = 30;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed))
@@ -122,13 +111,6 @@ struct RecommendationReasonBody {
     name: Option<String>,
 }
 
-/// A computed feed, with the location that it is based on.
-pub struct Recommendations {
-    pub picked: Vec<Recommendation>,
-    pub near: Option<(Point, &'static str)>,
-    pub personal: bool,
-}
-
 /// Get recommended events
 ///
 /// Followed events, venues and performers come first, at any distance. Next is a varied mix of events that
@@ -139,11 +121,10 @@ pub struct Recommendations {
 )]
 async fn read_feed(
     State(app): State<App>,
-    caller: Caller,
-    ClientIp(address): ClientIp,
+    context: RequestContext,
     Query(request): Query<FeedRequest>,
 ) -> Result<Response, Problem> {
-    let made = build_feed(&app, caller.account_id(), IpPrefix::from_ip(address), &request).await?;
+    let feed = feed::recommend(&context, parse_options(&app, &request)?).await?;
     let catalog = app.replica.catalog_cache().read();
     let spread = &app.replica.context().spread;
     let now_ms = app.now_ms();
@@ -178,22 +159,25 @@ async fn read_feed(
             because: RecommendationReasonBody { reason, name },
         }
     };
-    let near = made.near.map(|(point, by)| FeedLocation { lat: point.lat_deg(), lon: point.lon_deg(), by });
-    let items = made.picked.into_iter().map(item).collect();
-    private_response(&FeedBody { items, near, personal: made.personal })
+    let near = feed.near.map(|(point, by)| FeedLocation { lat: point.lat_deg(), lon: point.lon_deg(), by });
+    let items = feed.picked.into_iter().map(item).collect();
+    private_response(&FeedBody { items, near, personal: feed.personal })
 }
 
 /// Computes a feed. If the account's leader is unavailable, the feed is based on location only.
 ///
 /// # Errors
 /// `invalid-query` or `unknown-zip` for invalid parameters.
-#[compile_once]
 pub async fn build_feed(
     app: &App,
     account: Option<AccountId>,
-    sight: IpPrefix,
+    ip_prefix: IpPrefix,
     request: &FeedRequest,
 ) -> Result<Recommendations, Problem> {
+    feed::recommend_for(app, account, ip_prefix, parse_options(app, request)?).await
+}
+
+fn parse_options(app: &App, request: &FeedRequest) -> Result<FeedOptions, Problem> {
     let limit = match non_empty_param(&request.limit) {
         None => DEFAULT_FEED_SIZE,
         Some(text) => text.parse().ok().filter(|limit| FEED_SIZE_RANGE.contains(limit)).ok_or_else(|| {
@@ -217,72 +201,5 @@ pub async fn build_feed(
         (None, Some(zip)) => locate_zip(app, zip)?.map(|point| (point, "zip")),
         (None, None) => None,
     };
-    let replica = &app.replica;
-    let (mut follows, mut booked, mut own_place) = (Vec::new(), Vec::new(), None);
-    if let Some(account) = account {
-        let context = replica.context();
-        let recent = async {
-            let ids = context.account_order_ids(replica.id(), account, None, RECENT_BOOKINGS_LIMIT).await;
-            let ids = ids.unwrap_or_default();
-            context.reachable_orders(replica.id(), &ids, GROUP_TIMEOUT).await.orders
-        };
-        let locate_account = async {
-            if near.is_some() {
-                return None;
-            }
-            let known = context.account(replica.id(), account).await.ok().flatten()?;
-            account_location(app, &known)
-        };
-        let (located, followed, orders) =
-            tokio::join!(locate_account, context.account_follows(replica.id(), account), recent,);
-        own_place = located;
-        follows =
-            followed.unwrap_or_default().into_iter().map(|follow| follow.what).collect::<Vec<FollowTarget>>();
-        booked = orders.iter().map(|(order, _)| (order.event, order.performance)).collect();
-    }
-    let near = near.or_else(|| Some((own_place?, "account"))).or_else(|| {
-        let origin = app.geo.geography().locate_ip(sight);
-        Some((origin.point?, origin.kind.as_str()))
-    });
-    let personal = !follows.is_empty() || !booked.is_empty();
-    let picked =
-        pick_recommendations(app, &follows, &booked, near.map(|(point, _by)| point), radius_km, limit)
-            .await?;
-    Ok(Recommendations { picked, near, personal })
-}
-
-async fn pick_recommendations(
-    app: &App,
-    follows: &[FollowTarget],
-    booked: &[(EventId, PerformanceId)],
-    near: Option<Point>,
-    radius_km: f64,
-    limit: usize,
-) -> Result<Vec<Recommendation>, Problem> {
-    let taste = TasteProfile::new(&app.replica.catalog_cache().read(), follows, booked);
-    // If nothing is nearby, retry without a radius. Distance then affects only the ranking.
-    for radius_km in [radius_km, 0.0] {
-        let from = SearchArea { point: near, radius_km };
-        let interests = taste.interests(from, Timestamp::now(), limit);
-        let candidates = app.finder.feed_candidates(interests).await.map_err(|unfound| match &*unfound {
-            SearchError::Stopping => shutting_down_problem(),
-            SearchError::Index(failed) => Problem::internal(failed),
-        })?;
-        let availability = AvailabilityLookup::new(app);
-        let catalog = app.replica.catalog_cache().read();
-        let candidates = taste.with_followed(
-            &catalog,
-            &candidates,
-            near,
-            |id| availability.has_available_seats(id),
-            app.now_ms(),
-        );
-        let picked =
-            taste.recommend(&catalog, &candidates, from, |id| availability.has_available_seats(id), limit);
-        let is_near = |one: &Recommendation| one.distance_km.is_none_or(|km| km <= radius_km);
-        if picked.iter().any(is_near) || radius_km == 0.0 {
-            return Ok(picked);
-        }
-    }
-    Ok(Vec::new())
+    Ok(FeedOptions::new(near, radius_km, limit))
 }

@@ -1,11 +1,9 @@
 //! The top of the home page: one featured event, and themed shelves (rows of event cards, such as "Tonight").
 
 use std::borrow::Cow;
-use std::net::IpAddr;
 
-use marquee_cluster::geo::IpPrefix;
-use marquee_http::search::{FeedRequest, build_feed};
 use marquee_search::places::Point;
+use marquee_services::search::feed::{DEFAULT_RADIUS_KM, FeedOptions, recommend};
 use marquee_services::search::recommendations::{Recommendation, RecommendationReason};
 use marquee_services::search::themed_lists::MAX_EVENTS_PER_LIST;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -45,21 +43,12 @@ pub(crate) struct EventShelf {
 impl HomeHighlights {
     /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
     /// Without an `entered` location, the account's postal code or the IP address is used.
-    pub(crate) async fn load(
-        page_context: &PageContext,
-        address: IpAddr,
-        entered: Option<Point>,
-        now_ms: u64,
-    ) -> Self {
+    pub(crate) async fn load(page_context: &PageContext, entered: Option<Point>, now_ms: u64) -> Self {
         let (app, texts) = (&page_context.app, page_context.texts());
-        let request = FeedRequest {
-            near: entered.map(|point| format!("{},{}", point.lat_deg(), point.lon_deg())),
-            limit: Some(FEED_EVENT_COUNT.to_string()),
-            ..FeedRequest::default()
-        };
-        let account = page_context.caller.claims().map(|signed| signed.account);
-        let made = build_feed(app, account, IpPrefix::from_ip(address), &request).await;
-        let (picked, near) = made.map(|made| (made.picked, made.near)).unwrap_or_default();
+        let options =
+            FeedOptions::new(entered.map(|point| (point, "point")), DEFAULT_RADIUS_KM, FEED_EVENT_COUNT);
+        let feed = recommend(&page_context.context(), options).await;
+        let (picked, near) = feed.map(|feed| (feed.picked, feed.near)).unwrap_or_default();
         let around = app.finder.themed_lists(entered.or(near.map(|(point, _by)| point)), now_ms).await;
 
         let catalog = app.replica.catalog_cache().read();

@@ -5,7 +5,7 @@ use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::Response;
 use marquee_formats::datetime::parse_date;
 use marquee_http::Problem;
-use marquee_http::extract::{ClientIp, Pagination, Query, encode_cursor};
+use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::web::cookies;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_search::places::PlaceResolver;
@@ -72,7 +72,6 @@ struct KindFilterLink {
 /// Lists upcoming events. A `place` parameter replaces the remembered location, and an empty one clears it.
 pub(crate) async fn list_events(
     page_context: PageContext,
-    ClientIp(address): ClientIp,
     uri: Uri,
     headers: HeaderMap,
     Query(filter): Query<EventListQuery>,
@@ -113,7 +112,7 @@ pub(crate) async fn list_events(
         && filter.date.is_empty()
         && (point.is_some() || filter.place.trim().is_empty());
     let billboard = match is_unfiltered && cursor.is_none() {
-        true => HomeHighlights::load(&page_context, address, point, now_ms).await,
+        true => HomeHighlights::load(&page_context, point, now_ms).await,
         false => HomeHighlights::default(),
     };
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };

@@ -11,6 +11,7 @@
 //!
 //! | module | responsibility |
 //! |---|---|
+//! | [`use_cases`], [`feed`] | serve searches, suggestions and the recommendation feed |
 //! | [`documents`] | builds the documents for events, venues and performers |
 //! | [`indexer`] | keeps the index in sync with the catalog |
 //! | [`nearby`] | caches feed candidates by location |
@@ -21,12 +22,15 @@
 //! **Architecture invariant**: the index can always be rebuilt, so losing it loses no data. It contains only
 //! public data.
 
+pub mod availability;
 pub mod documents;
+pub mod feed;
 pub mod help;
 pub mod indexer;
 pub mod nearby;
 pub mod recommendations;
 pub mod themed_lists;
+pub mod use_cases;
 
 use std::path::Path;
 use std::sync::Arc;

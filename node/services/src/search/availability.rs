@@ -1,0 +1,57 @@
+//! Seat availability of search results, which changes too often to be indexed.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use marquee_cluster::public_cache::PublicCache;
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_search::document::DocumentKey;
+use marquee_state::catalog::CatalogCache;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+
+use crate::NodeServices;
+
+/// Ticket availability lookup for searches that run on another thread.
+pub(super) struct AvailabilityLookup {
+    copy: Arc<CatalogCache>,
+    spread: Arc<PublicCache>,
+}
+
+impl AvailabilityLookup {
+    pub(super) fn new(node: &dyn NodeServices) -> Self {
+        Self {
+            copy: Arc::clone(node.replica().catalog_cache()),
+            spread: Arc::clone(&node.replica().context().spread),
+        }
+    }
+
+    /// Returns whether the performance of the indexed event and venue (`key`) that starts at `start` has
+    /// available tickets. Unknown availability counts as available.
+    pub(super) fn is_available_at(&self, key: DocumentKey, start: Timestamp) -> bool {
+        let catalog = self.copy.read();
+        find_performance_by_start(&catalog, key, start)
+            .is_none_or(|performance| self.has_available_seats(performance.id))
+    }
+
+    pub(super) fn has_available_seats(&self, performance: PerformanceId) -> bool {
+        self.spread
+            .availability(performance)
+            .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
+    }
+}
+
+/// Finds the performance of an indexed event and venue that starts at `start`.
+#[must_use]
+pub fn find_performance_by_start(
+    catalog: &CatalogIndex,
+    key: DocumentKey,
+    start: Timestamp,
+) -> Option<&Arc<Performance>> {
+    let start_s = u64::try_from(start.as_second()).ok()?;
+    let ahead = catalog.upcoming_for_event(EventId(key.id), start_s * 1_000);
+    // The search index stores times in seconds.
+    ahead
+        .take_while(|shown| shown.schedule.starts_at_ms / 1_000 == start_s)
+        .find(|shown| shown.venue.0 == key.at)
+}

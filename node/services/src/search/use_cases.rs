@@ -1,0 +1,130 @@
+//! Searches and suggestions. They return only public data, so they need no permission.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use marquee_cluster::geo::{IpPrefix, LocationSource};
+use marquee_compile_once::compile_once;
+use marquee_search::places::{PlaceResolver, Point, resolve_account_postal_code};
+use marquee_search::query::{ExtractedPlace, Query, Refusal, Results, SearchError};
+use marquee_search::suggest::Suggestion;
+use marquee_state::accounts::Account;
+
+use super::availability::AvailabilityLookup;
+use crate::report_params::invalid_param;
+use crate::{NodeServices, Problem, RequestContext, kinds};
+
+/// Timeout for looking up the account's postal code.
+const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// The location of a caller who has not entered one.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct InferredLocation {
+    /// `None` if even the node's own location is unknown.
+    pub point: Option<Point>,
+    /// Whether the location is specific to this caller, so that results must not be shared.
+    pub is_own: bool,
+}
+
+/// The input of [`search`].
+#[derive(Debug)]
+pub struct Search {
+    query: Query,
+    place: Option<ExtractedPlace>,
+    only_available: bool,
+}
+
+impl Search {
+    /// `place` names the query's location filter in the results.
+    #[must_use]
+    pub const fn new(query: Query, place: Option<ExtractedPlace>, only_available: bool) -> Self {
+        Self { query, place, only_available }
+    }
+}
+
+/// Infers the location from the account's postal code, else from the IP address, else from the node's own
+/// location. The account is ignored if its leader does not respond quickly, so that search never depends
+/// on another node.
+#[compile_once]
+pub async fn locate_caller(context: &RequestContext) -> InferredLocation {
+    if let Some(id) = context.account_id() {
+        let replica = context.replica();
+        let lookup =
+            tokio::time::timeout(ACCOUNT_LOOKUP_TIMEOUT, replica.context().account(replica.id(), id));
+        let account = lookup.await.ok().and_then(Result::ok).flatten();
+        if let Some(point) = account.and_then(|account| account_location(context.node(), &account)) {
+            return InferredLocation { point: Some(point), is_own: true };
+        }
+    }
+    let origin = context.geo().geography().locate_ip(IpPrefix::from_ip(context.ip));
+    InferredLocation { point: origin.point, is_own: origin.kind == LocationSource::AddressRange }
+}
+
+/// Runs a search. The results always name the time zone in which dates were interpreted.
+///
+/// # Errors
+/// `invalid-query`, `unknown-zip` or `invalid-cursor`.
+#[compile_once]
+pub async fn search(node: &dyn NodeServices, request: Search) -> Result<Results, Problem> {
+    let Search { query, place, only_available } = request;
+    let zone = query.zone.clone();
+    let availability = AvailabilityLookup::new(node);
+    let mut found = node
+        .finder()
+        .run_search(move |index| {
+            let is_free = |key, start| availability.is_available_at(key, start);
+            index.search(&query, only_available.then_some(&is_free as marquee_search::AvailabilityCheck<'_>))
+        })
+        .await
+        .ok_or_else(|| Problem::new(kinds::STOPPING))?
+        .map_err(search_error_problem)?;
+    found.understood.place = place.or(found.understood.place);
+    found.understood.zone.get_or_insert(zone);
+    Ok(found)
+}
+
+/// Returns names that start with the text, allowing for typos.
+///
+/// # Errors
+/// `invalid-query` if the text is too long.
+#[compile_once]
+pub async fn suggest(
+    node: &dyn NodeServices,
+    text: String,
+    near: Option<Point>,
+) -> Result<Vec<Suggestion>, Problem> {
+    let found = node.finder().run_search(move |index| index.suggest(&text, near, Timestamp::now())).await;
+    found.ok_or_else(|| Problem::new(kinds::STOPPING))?.map_err(search_error_problem)
+}
+
+/// Returns the center of the account's postal code.
+pub(super) fn account_location(node: &dyn NodeServices, account: &Account) -> Option<Point> {
+    let code = account.zip.as_ref()?.as_str();
+    resolve_account_postal_code(code)
+        .or_else(|| {
+            Some(PlaceResolver::default().resolve_postal_code(code, node.finder().index()).ok()?.place)
+        })?
+        .point
+}
+
+/// Converts a search error into a problem.
+fn search_error_problem(error: SearchError) -> Problem {
+    let detail = error.to_string();
+    let of = |parameter: &str| invalid_param(parameter, &detail);
+    match error {
+        SearchError::Index(failed) => Problem::internal(&failed),
+        SearchError::Refused(refusal) => match refusal {
+            Refusal::Text(_) => of("q"),
+            Refusal::UnknownZip(unknown) => {
+                let near: Vec<_> = unknown.near.iter().map(ToString::to_string).collect();
+                Problem::new(kinds::UNKNOWN_ZIP).detail(detail).with_extension("near", near)
+            }
+            Refusal::NowhereZip(_) => of("zip"),
+            Refusal::Radius => of("radius_km"),
+            Refusal::Dates => of("to"),
+            Refusal::Cursor => Problem::new(kinds::INVALID_CURSOR),
+            Refusal::SortWithoutPlace => of("sort"),
+        },
+    }
+}
