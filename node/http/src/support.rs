@@ -412,7 +412,6 @@ pub(crate) struct ExportedConversation(ConversationBody);
 
 impl ExportedConversation {
     pub(crate) fn new(conversation: Conversation, lines: Vec<SupportMessage>) -> Self {
-        let lines = lines.into_iter().filter(|line| !matches!(line.by, Author::Note(_))).collect();
         Self(ConversationBody::with_messages(&ConversationThread { conversation, lines }, false))
     }
 }

@@ -7,14 +7,12 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream::{self, Stream, StreamExt};
-use marquee_cluster::replica::Failure;
-use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, OrderId};
-use marquee_services::messaging::preferences;
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+use marquee_services::accounts::export::{self, AccountData};
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::CallerCredentials;
-use marquee_state::messages::notifications::RETAINED_PER_ACCOUNT_MAX;
 use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -26,7 +24,9 @@ use crate::accounts::sessions::SessionInfoBody;
 use crate::accounts::{AccountBody, account_body};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::reviews::ReviewBody;
-use crate::extract::{Caller, VerifiedClaims};
+#[doc(hidden)]
+pub use crate::compat::customer_use_cases::export_response;
+use crate::extract::VerifiedClaims;
 use crate::messaging::announcements::AnnouncementBody;
 use crate::messaging::notifications::{EmailPreferencesBody, NotificationBody};
 use crate::messaging::preferences::{PhoneBody, PreferencesBody};
@@ -41,11 +41,6 @@ use crate::support::ExportedConversation;
 use crate::web::streaming::{self, HeaderFooter};
 use crate::webhooks::endpoints::EndpointBody;
 use crate::{App, routes};
-
-/// Number of orders read per batch.
-const ORDER_BATCH_SIZE: usize = 100;
-/// Maximum number of reviews exported. Exceeding it would take one review a day for years.
-const REVIEWS_MAX: usize = 2_000;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ACCOUNT_EXPORT, routes!(export_account))
@@ -114,36 +109,39 @@ struct ExportedReview {
     get, operation_id = "export", path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
     responses((status = 200, description = "The exported data", body = AccountExport)),
 )]
-async fn export_account(State(app): State<App>, caller: Caller) -> Result<Response, Problem> {
-    export_response(&app, caller.account()?).await
+async fn export_account(State(app): State<App>, context: RequestContext) -> Result<Response, Problem> {
+    render_export(&app, &context, export::load_account_data(&context).await?)
 }
 
-/// Returns the export as a streamed file download.
+/// Returns the export as a file download that begins with `data` and streams the caller's remaining history.
 ///
 /// # Errors
-/// If a leader is unavailable before the response begins.
-#[compile_once]
-pub async fn export_response(app: &App, by: &VerifiedClaims) -> Result<Response, Problem> {
+/// If a booking cannot be rendered.
+pub fn render_export(
+    app: &App,
+    context: &RequestContext,
+    mut data: AccountData,
+) -> Result<Response, Problem> {
+    let by = context.account()?;
     let headers = [
         (header::CONTENT_TYPE, "application/json"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"marquee-account.json\""),
         (header::CACHE_CONTROL, "private, no-store"),
     ];
-    let first =
-        app.selling.list_account_orders(by.account, OrderFilter::Bought, None, ORDER_BATCH_SIZE).await?;
-    let mut head = to_json(&collect_account_data(app, by, &first.orders).await?)?;
+    let first = &mut data.orders;
+    let unavailable: UnavailableOrders =
+        Arc::new(Mutex::new(std::mem::take(&mut first.unavailable).into_iter().collect()));
+    let rest = first.next.map(|last| OrderCursor { before: Some(last), is_first: first.orders.is_empty() });
+    let mut head = to_json(&render_account_data(app, by, data)?)?;
     let tail = [TICKETS_START_JSON, CONVERSATIONS_START_JSON, UNAVAILABLE_START_JSON, DOCUMENT_END_JSON];
     head.truncate(head.len() - tail.concat().len());
-    let unavailable: UnavailableOrders = Arc::new(Mutex::new(first.unavailable.into_iter().collect()));
-    let orders =
-        |filter, start| stream_orders(app.clone(), by.account, filter, start, Arc::clone(&unavailable));
-    let rest = first.next.map(|last| OrderCursor { before: Some(last), is_first: first.orders.is_empty() });
+    let orders = |filter, start| stream_orders(context.clone(), filter, start, Arc::clone(&unavailable));
     let bought = orders(OrderFilter::Bought, rest);
     let received = orders(OrderFilter::Received, Some(OrderCursor { before: None, is_first: true }));
     let begins_tickets = stream::iter([Ok(vec![ExportItem::BeginsTickets])]);
     let begins_conversations = stream::iter([Ok(vec![ExportItem::BeginsConversations])]);
     let rows = bought.chain(begins_tickets).chain(received);
-    let rows = rows.chain(begins_conversations).chain(stream_conversations(app.clone(), by.account));
+    let rows = rows.chain(begins_conversations).chain(stream_conversations(context.clone()));
     let rows = rows.chain(stream::iter([Ok(vec![ExportItem::Unavailable(unavailable)])]));
     let (writer, by) = (app.clone(), *by);
     let write = move |rows: Vec<ExportItem>| {
@@ -189,22 +187,22 @@ enum ExportItem {
     Given(OrderWithReceipt, bool),
     BeginsConversations,
     /// A conversation, and whether it is the first one.
-    Said(Box<ExportedConversation>, bool),
+    Conversation(Box<ExportedConversation>, bool),
     Unavailable(UnavailableOrders),
 }
 
 impl ExportItem {
     fn write_json(&self, app: &App, by: &VerifiedClaims, piece: &mut String) -> Result<(), Problem> {
         match self {
-            Self::Bought(proved, is_first) => {
+            Self::Bought(booking, is_first) => {
                 if !is_first {
                     piece.push(',');
                 }
-                piece.push_str(&to_json(&render_booking(app, by, proved)?)?);
+                piece.push_str(&to_json(&render_booking(app, by, booking)?)?);
             }
             Self::BeginsTickets => piece.push_str(TICKETS_START_JSON),
-            Self::Given(proved, is_first) => {
-                for (nth, ticket) in render_received_tickets(app, &proved.order, by)?.iter().enumerate() {
+            Self::Given(booking, is_first) => {
+                for (nth, ticket) in render_received_tickets(app, &booking.order, by)?.iter().enumerate() {
                     if nth > 0 || !is_first {
                         piece.push(',');
                     }
@@ -212,7 +210,7 @@ impl ExportItem {
                 }
             }
             Self::BeginsConversations => piece.push_str(CONVERSATIONS_START_JSON),
-            Self::Said(conversation, is_first) => {
+            Self::Conversation(conversation, is_first) => {
                 if !is_first {
                     piece.push(',');
                 }
@@ -228,36 +226,24 @@ impl ExportItem {
     }
 }
 
-async fn collect_account_data(
-    app: &App,
-    by: &VerifiedClaims,
-    orders: &[OrderWithReceipt],
-) -> Result<AccountExport, Problem> {
-    let (account, id) = (app.accounts().read(by, by.account)?, by.account);
-    let snapshot = app.replica.snapshot()?;
-    let sessions = snapshot.accounts().sessions(id).map_err(Failure::from)?;
-    let lists = snapshot.accounts().lists(id).map_err(Failure::from)?;
-    let follows = snapshot.accounts().follows(id).map_err(Failure::from)?;
-    let reviewed = snapshot.accounts().reviewed_events(id, REVIEWS_MAX).map_err(Failure::from)?;
-    let stored =
-        snapshot.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX).map_err(Failure::from)?;
-    let announced = snapshot.messages().announcements(id).map_err(Failure::from)?;
-    let timed = snapshot.messages().scheduled_messages(id).map_err(Failure::from)?;
-    let endpoints = snapshot.webhooks().endpoints(id).map_err(Failure::from)?;
-    drop(snapshot);
-    let bookings = orders.iter().map(|proved| render_booking(app, by, proved)).collect::<Result<_, _>>()?;
-    let reviews = app.replica.context().reviews_by(app.replica.id(), id, reviewed).await?;
-    let letters = preferences::load_email_opt_outs(&app.context(&Caller::Account(*by))).await?.into();
-    let (profile, short) = preferences::load_profile(app, by)?;
+fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Result<AccountExport, Problem> {
+    let bookings = data
+        .orders
+        .orders
+        .iter()
+        .map(|booking| render_booking(app, by, booking))
+        .collect::<Result<_, _>>()?;
     let english = Texts::for_language(Language::English);
-    let notifications = stored.iter().map(|stored| NotificationBody::new(app, english, stored)).collect();
+    let notifications =
+        data.notifications.iter().map(|stored| NotificationBody::new(app, english, stored)).collect();
     let catalog = app.replica.catalog_cache().read();
     let title = |event| catalog.event(event).map(|event| event.facts.title.clone());
     Ok(AccountExport {
         exported_at: format_timestamp(app.now_ms()),
-        account: account_body(&account),
-        sessions: sessions.iter().map(|session| SessionInfoBody::new(session, by)).collect(),
-        reviews: reviews
+        account: account_body(&data.account),
+        sessions: data.sessions.iter().map(|session| SessionInfoBody::new(session, by)).collect(),
+        reviews: data
+            .reviews
             .into_iter()
             .map(|review| ExportedReview {
                 event_id: review.event.to_string(),
@@ -265,18 +251,19 @@ async fn collect_account_data(
                 review: review.into(),
             })
             .collect(),
-        lists: lists.into_iter().map(|list| EventListBody::new(id, list)).collect(),
-        follows: follows.into_iter().map(|follow| FollowBody::new(&catalog, follow)).collect(),
+        lists: data.lists.into_iter().map(|list| EventListBody::new(by.account, list)).collect(),
+        follows: data.follows.into_iter().map(|follow| FollowBody::new(&catalog, follow)).collect(),
         notifications,
-        preferences: (&profile.preferences).into(),
-        phone: PhoneBody::new(app, &profile, &short),
-        announcements: announced.into_iter().map(AnnouncementBody::from).collect(),
-        timed_messages: timed
+        preferences: (&data.profile.preferences).into(),
+        phone: PhoneBody::new(app, &data.profile, &data.phone_messages),
+        announcements: data.announcements.into_iter().map(AnnouncementBody::from).collect(),
+        timed_messages: data
+            .scheduled_messages
             .iter()
             .map(|message| ScheduledMessageBody::new(&catalog, message, app.now_ms()))
             .collect(),
-        webhook_endpoints: endpoints.into_iter().map(EndpointBody::from).collect(),
-        letters,
+        webhook_endpoints: data.endpoints.into_iter().map(EndpointBody::from).collect(),
+        letters: data.opt_outs.into(),
         bookings,
         tickets: Vec::new(),
         conversations: Vec::new(),
@@ -284,46 +271,45 @@ async fn collect_account_data(
     })
 }
 
-fn render_booking(app: &App, by: &VerifiedClaims, proved: &OrderWithReceipt) -> Result<OrderBody, Problem> {
-    let asker = CallerCredentials::from_claims(by);
-    OrderRenderer::for_performance(app, proved.order.performance)?.render_order(proved, &asker, false)
+fn render_booking(app: &App, by: &VerifiedClaims, booking: &OrderWithReceipt) -> Result<OrderBody, Problem> {
+    let credentials = CallerCredentials::from_claims(by);
+    OrderRenderer::for_performance(app, booking.order.performance)?.render_order(booking, &credentials, false)
 }
 
 /// Streams the account's orders from `start`, and adds those that cannot be read to `unavailable`.
 fn stream_orders(
-    app: App,
-    account: AccountId,
+    context: RequestContext,
     filter: OrderFilter,
     start: Option<OrderCursor>,
     unavailable: UnavailableOrders,
 ) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
     let item = if filter == OrderFilter::Bought { ExportItem::Bought } else { ExportItem::Given };
-    stream::try_unfold((app, start, unavailable), move |(app, cursor, unavailable)| async move {
+    stream::try_unfold((context, start, unavailable), move |(context, cursor, unavailable)| async move {
         let Some(OrderCursor { before, is_first }) = cursor else { return Ok(None) };
-        let page = app.selling.list_account_orders(account, filter, before, ORDER_BATCH_SIZE).await?;
+        let page = export::next_orders(&context, filter, before).await?;
         unavailable.lock().extend(page.unavailable);
         let rows =
-            page.orders.into_iter().enumerate().map(|(nth, proved)| item(proved, is_first && nth == 0));
+            page.orders.into_iter().enumerate().map(|(nth, booking)| item(booking, is_first && nth == 0));
         let rows: Vec<ExportItem> = rows.collect();
         let next =
             page.next.map(|last| OrderCursor { before: Some(last), is_first: is_first && rows.is_empty() });
-        Ok(Some((rows, (app, next, unavailable))))
+        Ok(Some((rows, (context, next, unavailable))))
     })
 }
 
 /// Streams the account's support conversations one at a time, because each can be long.
 fn stream_conversations(
-    app: App,
-    account: AccountId,
+    context: RequestContext,
 ) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
-    stream::try_unfold((app, None), move |(app, before)| async move {
-        let snapshot = app.replica.snapshot()?;
-        let latest = snapshot.support().account_conversations(account, before, 1).map_err(Failure::from)?;
-        let Some(conversation) = latest.into_iter().next() else { return Ok(None) };
+    stream::try_unfold((context, None), move |(context, before)| async move {
+        let Some((conversation, messages)) = export::next_conversation(&context, before)? else {
+            return Ok(None);
+        };
         let id = conversation.id;
-        let lines = snapshot.support().conversation_messages(id).map_err(Failure::from)?;
-        let row =
-            ExportItem::Said(Box::new(ExportedConversation::new(conversation, lines)), before.is_none());
-        Ok(Some((vec![row], (app, Some(id)))))
+        let row = ExportItem::Conversation(
+            Box::new(ExportedConversation::new(conversation, messages)),
+            before.is_none(),
+        );
+        Ok(Some((vec![row], (context, Some(id)))))
     })
 }

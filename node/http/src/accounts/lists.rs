@@ -10,13 +10,11 @@ use marquee_services::RequestContext;
 use marquee_services::accounts::interests;
 use marquee_state::accounts::event_lists::{EventList, ListEdit};
 use marquee_state::keys::random_bytes;
-use marquee_state::levels;
-use marquee_state::partition::Partition;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 #[doc(hidden)]
-pub use crate::compat::customer_use_cases::edit_list;
+pub use crate::compat::customer_use_cases::{can_query_lists, edit_list};
 use crate::extract::{Caller, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;
@@ -56,22 +54,6 @@ impl EventListBody {
 #[must_use]
 pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
     list.link.map(|link| format!("/lists/{account}?key={}", guest_tokens::encode(link)))
-}
-
-/// Returns whether this node can query an account's event lists. It cannot if it is a confined box office, or
-/// if the account's leader runs an older version without lists.
-#[must_use]
-pub fn can_query_lists(app: &App, account: AccountId) -> bool {
-    let context = app.replica.context();
-    let home = context
-        .home_client
-        .leader_of(context.owning_group(Partition::Shard(account.partition()), app.replica.id()));
-    let level = app
-        .net
-        .as_ref()
-        .zip(home)
-        .and_then(|(net, (home, _term))| levels::announced_by_node(&net.gossip, home));
-    !app.is_confined_box_office() && level.is_none_or(|level| level >= levels::EVENT_LISTS)
 }
 
 /// Returns the edit that shares a list under an unguessable link.

@@ -1,11 +1,12 @@
 //! Released functions for accounts, notifications and support, which are now in `marquee_services`.
 
 use axum::http::HeaderMap;
+use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, RequestKey};
 use marquee_services::RequestContext;
-use marquee_services::accounts::{SessionTokens, emails, interests};
+use marquee_services::accounts::{SessionTokens, emails, export, interests};
 use marquee_services::messaging::inbox::{self, NotificationCursor};
 use marquee_services::messaging::preferences;
 use marquee_services::selling::unpaid_limit::ClientNetwork;
@@ -84,6 +85,13 @@ pub fn start_password_attempt(
 }
 pub fn follower_email_language(app: &App, language: Language) -> String {
     interests::follower_email_language(&guest_context(app, language))
+}
+pub async fn export_response(app: &App, by: &VerifiedClaims) -> Result<Response, Problem> {
+    let context = context(app, by);
+    crate::accounts::export::render_export(app, &context, export::load_account_data(&context).await?)
+}
+pub fn can_query_lists(app: &App, account: AccountId) -> bool {
+    interests::can_query_lists(app, account)
 }
 pub async fn edit_list(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
     interests::edit_list(&account_context(app, account), typed, edit).await

@@ -4,7 +4,6 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
-use marquee_http::accounts::lists::can_query_lists;
 use marquee_http::extract::Id;
 use marquee_http::search::performer_path;
 use marquee_ledger::EventId;
@@ -82,7 +81,7 @@ pub(crate) async fn load_follows(page_context: &PageContext) -> Option<Vec<Follo
         return Some(Vec::new());
     };
     // Hide the button on a confined box office node, and while the account's leader runs an older version.
-    if !can_query_lists(&page_context.app, signed.account) {
+    if !interests::can_query_lists(&page_context.app, signed.account) {
         return None;
     }
     let follows = ok_within_timeout(replica.context().account_follows(replica.id(), signed.account)).await?;

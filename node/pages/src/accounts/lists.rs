@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::accounts::lists::{can_query_lists, new_share_edit, parse_event_id, shared_path};
+use marquee_http::accounts::lists::{new_share_edit, parse_event_id, shared_path};
 use marquee_http::extract::Query;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::EventId;
@@ -78,7 +78,7 @@ impl ListMembership {
         let signed = page_context
             .caller
             .claims()
-            .filter(|signed| can_query_lists(&page_context.app, signed.account))?;
+            .filter(|signed| interests::can_query_lists(&page_context.app, signed.account))?;
         let lists = ok_within_timeout(replica.context().event_lists(replica.id(), signed.account)).await?;
         let is_watched = lists.iter().any(|list| list.name == WATCHLIST_NAME && list.events.contains(&event));
         let others = lists.into_iter().filter(|list| list.name != WATCHLIST_NAME);
@@ -112,17 +112,10 @@ pub(crate) async fn show_shared_list(
     Path(account): Path<String>,
     Query(SharedListQuery { key }): Query<SharedListQuery>,
 ) -> Result<Response, Problem> {
-    let unknown = || Problem::not_found("list");
-    let (account, link) = account
-        .parse()
-        .ok()
-        .filter(|account| can_query_lists(&page_context.app, *account))
-        .zip(guest_tokens::decode(&key))
-        .ok_or_else(unknown)?;
-    let replica = &page_context.app.replica;
-    let lists = replica.context().event_lists(replica.id(), account).await?;
-    let list = lists.iter().find(|list| list.link == Some(link)).ok_or_else(unknown)?;
-    let mut page = build_page(&page_context, NavItem::Elsewhere, list);
+    let (account, link) =
+        account.parse().ok().zip(guest_tokens::decode(&key)).ok_or_else(|| Problem::not_found("list"))?;
+    let list = interests::shared_list(&page_context.app, account, link).await?;
+    let mut page = build_page(&page_context, NavItem::Elsewhere, &list);
     page.entries.retain(|(_event, card)| card.is_some());
     page_context.render(&page)
 }

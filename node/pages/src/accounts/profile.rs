@@ -111,8 +111,9 @@ fn session_view(page_context: &PageContext, by: &Claims, session: &Session) -> S
 
 /// Downloads all data stored about the signed-in account.
 pub(crate) async fn export_account_data(page_context: PageContext) -> Result<Response, Problem> {
-    let signed = *page_context.caller.caller().account()?;
-    marquee_http::accounts::export::export_response(&page_context.app, &signed).await
+    let context = page_context.context();
+    let data = marquee_services::accounts::export::load_account_data(&context).await?;
+    marquee_http::accounts::export::render_export(&page_context.app, &context, data)
 }
 
 /// Form with the profile details.

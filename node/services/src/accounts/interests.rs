@@ -1,13 +1,16 @@
-//! Changes to the caller's follows and event lists.
+//! Follows and event lists.
 
 use marquee_compile_once::compile_once;
-use marquee_state::accounts::event_lists::{LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST_NAME};
+use marquee_ledger::AccountId;
+use marquee_ledger::command::Secret;
+use marquee_state::accounts::event_lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST_NAME};
 use marquee_state::accounts::{Command, FollowTarget};
 use marquee_state::levels;
 use marquee_state::organizations::{Capability, Resource};
+use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible;
 
-use crate::{Problem, RequestContext, kinds};
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Follows an item. Notifications about new performances use the caller's language.
 ///
@@ -95,4 +98,36 @@ pub async fn edit_list(context: &RequestContext, typed: &str, edit: ListEdit) ->
     }
     context.replica().submit_accounts(None, Command::EditList { account, name, edit }).await??;
     Ok(())
+}
+
+/// Returns the list that an account has shared under `link`.
+///
+/// # Errors
+/// `not-found` if there is none, or if this node cannot query the account's lists.
+#[compile_once]
+pub async fn shared_list(
+    node: &dyn NodeServices,
+    account: AccountId,
+    link: Secret,
+) -> Result<EventList, Problem> {
+    if !can_query_lists(node, account) {
+        return Err(Problem::not_found("list"));
+    }
+    let lists = node.replica().context().event_lists(node.replica().id(), account).await?;
+    lists.into_iter().find(|list| list.link == Some(link)).ok_or_else(|| Problem::not_found("list"))
+}
+
+/// Returns whether this node can query an account's event lists. It cannot if it is a confined box office, or
+/// if the account's leader runs an older version without lists.
+#[must_use]
+pub fn can_query_lists(node: &dyn NodeServices, account: AccountId) -> bool {
+    let context = node.replica().context();
+    let home = context
+        .home_client
+        .leader_of(context.owning_group(Partition::Shard(account.partition()), node.replica().id()));
+    let level = node
+        .cluster_network()
+        .zip(home)
+        .and_then(|(net, (home, _term))| levels::announced_by_node(&net.gossip, home));
+    !node.is_confined_box_office() && level.is_none_or(|level| level >= levels::EVENT_LISTS)
 }

@@ -3,6 +3,7 @@
 pub mod authentication;
 pub mod email_change;
 pub mod emails;
+pub mod export;
 pub mod interests;
 pub mod new_device_alerts;
 pub mod recovery;

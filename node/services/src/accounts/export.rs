@@ -1,0 +1,115 @@
+//! Reads the caller's personal data for an export. Long histories are read in batches.
+
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{ConversationId, OrderId};
+use marquee_state::accounts::event_lists::EventList;
+use marquee_state::accounts::{Account, Follow, Session};
+use marquee_state::messages::notifications::RETAINED_PER_ACCOUNT_MAX;
+use marquee_state::messages::sms_push::{PhoneMessage, PhoneProfile};
+use marquee_state::messages::{Announcement, Notification, OptOuts, ScheduledMessage};
+use marquee_state::reviews::entity::Review;
+use marquee_state::support::{Author, Conversation, SupportMessage};
+use marquee_state::webhooks::Endpoint;
+
+use crate::messaging::preferences;
+use crate::selling::order_lists::{OrderFilter, OrderPage};
+use crate::{Problem, RequestContext};
+
+/// Number of orders read per batch.
+const ORDER_BATCH_SIZE: usize = 100;
+/// Maximum number of reviews exported. Exceeding it would take one review a day for years.
+const REVIEWS_MAX: usize = 2_000;
+
+/// The part of an export whose size is bounded. The stored records contain secrets, which must not be rendered.
+#[non_exhaustive]
+pub struct AccountData {
+    /// The caller's account.
+    pub account: Account,
+    /// Current and recently ended sessions.
+    pub sessions: Vec<Session>,
+    /// The watchlist and other lists.
+    pub lists: Vec<EventList>,
+    /// Followed events, venues and performers.
+    pub follows: Vec<Follow>,
+    /// Recent notifications.
+    pub notifications: Vec<Notification>,
+    /// Recent announcements sent to ticket holders.
+    pub announcements: Vec<Announcement>,
+    /// Scheduled messages to ticket holders.
+    pub scheduled_messages: Vec<ScheduledMessage>,
+    /// Registered webhook endpoints.
+    pub endpoints: Vec<Endpoint>,
+    /// Reviews written by the account.
+    pub reviews: Vec<Review>,
+    /// Unwanted e-mail topics.
+    pub opt_outs: OptOuts,
+    /// The mobile number, and SMS, push and reminder preferences.
+    pub profile: PhoneProfile,
+    /// Recent SMS and push messages.
+    pub phone_messages: Vec<PhoneMessage>,
+    /// The first batch of bought orders.
+    pub orders: OrderPage,
+}
+
+/// Begins an export. [`next_orders`] and [`next_conversation`] return the rest.
+///
+/// # Errors
+/// `unauthenticated`, or if a leader is unavailable.
+#[compile_once]
+pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, Problem> {
+    let claims = context.account()?;
+    let (replica, id) = (context.replica(), claims.account);
+    let orders = next_orders(context, OrderFilter::Bought, None).await?;
+    let account = context.accounts().read(claims, id)?;
+    let reviewed = replica.snapshot()?.accounts().reviewed_events(id, REVIEWS_MAX).map_err(Failure::from)?;
+    let reviews = replica.context().reviews_by(replica.id(), id, reviewed).await?;
+    let opt_outs = preferences::load_email_opt_outs(context).await?;
+    let (profile, phone_messages) = preferences::load_profile(context.node(), claims)?;
+    let snapshot = replica.snapshot()?;
+    let (accounts, messages) = (snapshot.accounts(), snapshot.messages());
+    Ok(AccountData {
+        account,
+        sessions: accounts.sessions(id).map_err(Failure::from)?,
+        lists: accounts.lists(id).map_err(Failure::from)?,
+        follows: accounts.follows(id).map_err(Failure::from)?,
+        notifications: messages.notifications(id, None, RETAINED_PER_ACCOUNT_MAX).map_err(Failure::from)?,
+        announcements: messages.announcements(id).map_err(Failure::from)?,
+        scheduled_messages: messages.scheduled_messages(id).map_err(Failure::from)?,
+        endpoints: snapshot.webhooks().endpoints(id).map_err(Failure::from)?,
+        reviews,
+        opt_outs,
+        profile,
+        phone_messages,
+        orders,
+    })
+}
+
+/// Returns the batch of the caller's orders that precedes `before`.
+///
+/// # Errors
+/// `unauthenticated`, or if the account's leader is unavailable.
+pub async fn next_orders(
+    context: &RequestContext,
+    filter: OrderFilter,
+    before: Option<OrderId>,
+) -> Result<OrderPage, Problem> {
+    let account = context.account()?.account;
+    Ok(context.selling().list_account_orders(account, filter, before, ORDER_BATCH_SIZE).await?)
+}
+
+/// Returns the caller's latest support conversation that precedes `before`, without internal notes.
+///
+/// # Errors
+/// `unauthenticated`, or if the state cannot be read.
+pub fn next_conversation(
+    context: &RequestContext,
+    before: Option<ConversationId>,
+) -> Result<Option<(Conversation, Vec<SupportMessage>)>, Problem> {
+    let (account, snapshot) = (context.account()?.account, context.replica().snapshot()?);
+    let latest = snapshot.support().account_conversations(account, before, 1).map_err(Failure::from)?;
+    let Some(conversation) = latest.into_iter().next() else { return Ok(None) };
+    let mut messages = snapshot.support().conversation_messages(conversation.id).map_err(Failure::from)?;
+    messages.retain(|message| !matches!(message.by, Author::Note(_)));
+    Ok(Some((conversation, messages)))
+}
