@@ -1,12 +1,16 @@
 //! Tests of the organizations part.
 
+mod model;
+
+use std::sync::Arc;
+
 use marquee_ledger::{AccountId, LogPosition, VenueId};
-use redb::{Database, ReadableDatabase as _};
+use redb::Database;
 
 use super::command::{INVITATION_LIFETIME_MS, ORGANIZATIONS_PER_ACCOUNT_MAX};
 use super::*;
-use crate::levels;
 use crate::part::{EntryContext, NoDependencies, Part};
+use crate::{catalog, levels};
 
 const ANN: AccountId = AccountId::from_parts(1, 3, 1);
 const BOB: AccountId = AccountId::from_parts(1, 4, 2);
@@ -53,14 +57,31 @@ impl Fixture {
     }
 
     fn apply(&mut self, command: &Command) -> Result<Outcome, Refusal> {
+        self.commit(|part, entry, changes| part.apply(entry, command, changes).unwrap())
+    }
+
+    /// Runs `action` in a transaction, and publishes the records that it reports.
+    fn commit<T, E>(
+        &mut self,
+        action: impl FnOnce(
+            &mut Organizations,
+            &mut EntryContext<'_>,
+            &mut Vec<Arc<Organization>>,
+        ) -> Result<T, E>,
+    ) -> Result<T, E> {
         let (write, mut changes) = (self.state.begin_write().unwrap(), Vec::new());
         let (at, level) = (LogPosition { index: self.now_ms, now_ms: self.now_ms }, levels::LATEST);
         let mut entry =
             EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
-        let answer = self.part.apply(&mut entry, command, &mut changes).unwrap();
+        let answer = action(&mut self.part, &mut entry, &mut changes);
         write.commit().unwrap();
         assert!(answer.is_ok() || changes.is_empty(), "a refused command changes nothing");
-        changes.into_iter().for_each(|record| self.index.insert(record));
+        let extensions = self.part.take_extensions();
+        for record in changes {
+            let change = catalog::Change::Organization(Arc::clone(&record));
+            self.index.set_extension(record.id, extensions.organization(&change).cloned());
+            self.index.insert(record);
+        }
         answer
     }
 
@@ -171,30 +192,4 @@ fn delayed_edit_neither_replaces_a_gateway_account_nor_makes_it_unready() {
     assert_eq!(connect("acct_2", false), ("acct_1".to_owned(), false));
     connect("acct_1", true);
     assert_eq!(connect("acct_1", false), ("acct_1".to_owned(), true));
-}
-
-#[test]
-fn random_team_changes_keep_an_owner_and_publish_the_stored_record() {
-    let (mut fixture, mut changed) = (Fixture::new(), 0);
-    fixture.add_member(BOB, Membership::OWNER);
-    for step in 0..500_u32 {
-        let random = *blake3::hash(&step.to_be_bytes()).as_bytes();
-        let [by, account] = [0, 1].map(|nth| [ANN, BOB, EVE][usize::from(random[nth]) % 3]);
-        let membership = role([MemberRole::Owner, MemberRole::Manager][usize::from(random[2]) % 2]);
-        let command = match random[3] % 4 {
-            0 => change(Some(by), invite(account, membership)),
-            1 => accept(account, account),
-            2 => change(Some(by), Edit::SetMembership(account, membership)),
-            _ => change(Some(by), Edit::RemoveMember(account)),
-        };
-        changed += u32::from(fixture.apply(&command).is_ok());
-        let stored = Snapshot::new(&fixture.state.begin_read().unwrap(), "g1").all().unwrap().remove(0);
-        assert_eq!(fixture.index.get(THEATER), Some(&stored), "step {step}");
-        assert!(stored.members.iter().any(|member| member.membership == Membership::OWNER), "step {step}");
-        assert!(stored.members.iter().filter(|member| member.account == account).count() <= 1, "step {step}");
-    }
-    assert!(changed > 50, "only {changed} commands succeeded");
-    let mut reloaded = Vec::new();
-    fixture.part.open(&fixture.state.begin_write().unwrap(), &mut reloaded).unwrap();
-    assert_eq!(reloaded.first(), fixture.index.get(THEATER));
 }
