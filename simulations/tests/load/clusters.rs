@@ -62,6 +62,8 @@ scripts! {
     a_late_retry_returns_the_expired_hold: "late-retry",
     a_charge_follows_its_venue_through_an_interrupted_move: "interrupted-move",
     the_last_edit_of_an_entry_reaches_every_node: "batched-edits",
+    aliases_share_a_ticket_limit_through_an_upgrade_and_an_erasure: "ticket-limit",
+    withdrawn_rights_reach_a_disconnected_node: "withdrawn-rights",
     no_seat_is_sold_twice_after_a_crash_at_any_step_of_an_allotment: "allotment-crashes" =>
         [" 1 at branches", "crashes in {Allot, Accept, Report, Relinquish, Reclaim, Settle}"],
     a_venue_does_not_sell_the_seats_of_a_disconnected_branch: "unanswered-recall" =>
@@ -95,6 +97,11 @@ fn a_double_sale_is_caught_if_a_venue_seizes_an_allotment_after_a_timeout() {
     let (code, output) = run_seed("1", &["--sabotage", "seized-by-timeout"]);
     assert!(code == Some(1) && output.contains("a seat was sold twice"), "{output}");
     assert!(output.contains("--first-seed 1 --trace --sabotage seized-by-timeout"), "{output}");
+}
+
+#[test]
+fn aliases_share_a_ticket_limit_with_another_schedule() {
+    run_passing_seed("2", &["--script", "ticket-limit"]);
 }
 
 #[test]

@@ -11,11 +11,15 @@
 //! | `disks` | Power cuts, corruption and outdated disks |
 //! | `divergence` | Replicas whose states differ |
 //! | `sales` | Expired holds, venue moves and batched edits |
+//! | `people` | The ticket limit per person, and erasure |
+//! | `organizations` | Suspension, takedowns, share terms and revocation |
 
 mod disks;
 mod divergence;
 mod leaders;
 mod members;
+mod organizations;
+mod people;
 mod sales;
 mod steps;
 
@@ -67,6 +71,8 @@ impl Script {
         "late-retry": sales::retry_expired_hold => [ExpiredHoldReported],
         "interrupted-move": sales::interrupt_move => [FrozenVenueReopened, ChargeMovedWithVenue],
         "batched-edits": sales::batch_edits => [RecordChangedTwiceInEntry],
+        "ticket-limit": people::race_for_ticket_limit => [PowerCut],
+        "withdrawn-rights": organizations::withdraw_rights_during_partition => [PowerCut],
         "allotment-crashes": office::scripts::crash_at_every_step => [],
         "unanswered-recall": office::scripts::recall_during_partition => [],
         "promotion": office::scripts::sell_on_both_sides_of_promotion => [],

@@ -67,6 +67,14 @@ impl World {
         Some(())
     }
 
+    /// Records a violation unless the expectation is met.
+    pub(super) fn require(&self, is_met: bool, expectation: &str) -> Option<()> {
+        if !is_met {
+            self.auditor.record_violation(format!("expected that {expectation}"));
+        }
+        is_met.then_some(())
+    }
+
     pub(super) fn wait_for_preferred_leader(&mut self) -> Option<()> {
         self.wait_until("the preferred node leads", |world| world.leader() == Some(LEADER))
     }
