@@ -32,7 +32,7 @@ use self::entry::CalendarEntry;
 pub use crate::compat::calendar::*;
 use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
-use crate::import::{CheckedImport, Diagnostic, VALUE_BYTES_MAX};
+use crate::import::{CheckedImport, Diagnostic, VALUE_BYTES_MAX, scale_limit};
 use crate::time_zones;
 
 /// Maximum length of a performance key, in characters.
@@ -95,7 +95,7 @@ pub(crate) fn read_into(
         intake.add_error(&position(1, ""), "calendar files contain no prices: specify a currency and prices");
         return intake.finish();
     };
-    let values_max = if intake.is_upload() { UPLOAD_VALUES_MAX } else { usize::MAX };
+    let values_max = scale_limit(UPLOAD_VALUES_MAX, text);
     let lines = match parse_lines(text, values_max) {
         Ok(lines) => lines,
         Err(line) => {

@@ -8,9 +8,9 @@ use std::fmt;
 
 use marquee_state::quoted::abbreviate;
 use serde::de::{self, Deserialize, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_json::Number;
+use serde_json::{Map, Number, Value};
 
-use crate::import::VALUE_BYTES_MAX;
+use crate::import::{VALUE_BYTES_MAX, scale_limit};
 
 const NULL: u8 = 0;
 const BOOLEAN: u8 = 1;
@@ -25,6 +25,10 @@ const LENGTH_BYTES: usize = 4;
 /// copies left by repeated doubling do.
 const SMALL_BYTES: usize = 1 << 20;
 const LARGE_BYTES: usize = 40 << 20;
+/// Limits for [`JsonValue::to_tree`], which fit the largest hall with each seat listed. An object takes about 20 times
+/// the memory of another value.
+const TREE_OBJECTS_MAX: usize = 200_000;
+const TREE_VALUES_MAX: usize = 2_000_000;
 
 /// A parsed document. Strings above [`VALUE_BYTES_MAX`], such as embedded images, are abbreviated.
 #[derive(Debug)]
@@ -49,7 +53,14 @@ pub(crate) struct JsonValue<'d> {
 impl JsonLimits {
     pub(crate) const NONE: Self =
         Self { values: usize::MAX, list_items: usize::MAX, object_members: usize::MAX };
-    pub(crate) const UPLOAD: Self = Self { values: 400_000, list_items: 100_000, object_members: 10_000 };
+
+    pub(crate) fn for_text(text: &str) -> Self {
+        Self {
+            values: scale_limit(400_000, text),
+            list_items: scale_limit(100_000, text),
+            object_members: 10_000,
+        }
+    }
 }
 
 impl JsonDocument {
@@ -119,6 +130,40 @@ impl<'d> JsonValue<'d> {
             }
         }
         found
+    }
+
+    /// Returns the names and values of an object, and nothing for any other value.
+    pub(crate) fn members(self) -> impl Iterator<Item = (&'d str, Self)> {
+        let mut parts = split_values(if self.is_object() { self.content } else { &[] });
+        std::iter::from_fn(move || Some((parts.next()?.as_str()?, parts.next()?)))
+    }
+
+    /// Copies the value without its member `omitted`, and stops at the first object or value over a limit.
+    pub(crate) fn to_tree(self, omitted: Option<&str>) -> serde_json::Result<Value> {
+        self.build_tree(omitted, &mut 0, &mut 0)
+    }
+
+    fn build_tree(
+        self,
+        omitted: Option<&str>,
+        objects: &mut usize,
+        values: &mut usize,
+    ) -> serde_json::Result<Value> {
+        increment::<serde_json::Error>(values, TREE_VALUES_MAX, "values per entry")?;
+        match self.kind {
+            BOOLEAN => Ok(Value::Bool(self.content == [1])),
+            STRING => Ok(Value::from(self.as_str().unwrap_or_default())),
+            LIST => self.items().map(|item| item.build_tree(None, objects, values)).collect(),
+            OBJECT => {
+                increment::<serde_json::Error>(objects, TREE_OBJECTS_MAX, "objects per entry")?;
+                let mut object = Map::new();
+                for (name, value) in self.members().filter(|(name, _value)| Some(*name) != omitted) {
+                    object.insert(name.to_owned(), value.build_tree(None, objects, values)?);
+                }
+                Ok(Value::Object(object))
+            }
+            _other => Ok(self.as_number().map_or(Value::Null, Value::Number)),
+        }
     }
 }
 
@@ -244,16 +289,27 @@ mod tests {
     #[test]
     fn values_of_every_kind_are_read_back() {
         let text = r#"{"a": 0, "b": "a", "\u0061": [7, -7, 2.50, "8 bytes\n", true, null, [1], {"a": 1}]}"#;
-        let document = JsonDocument::parse(text, JsonLimits::UPLOAD).unwrap();
+        let document = JsonDocument::parse(text, JsonLimits::NONE).unwrap();
         let list = document.root().get("a").unwrap();
         let items: Vec<String> = list.items().map(|item| item.to_string()).collect();
         assert_eq!(items, ["7", "-7", "2.5", "8 bytes\n", "true", "null", "[…]", "{…}"]);
         assert!(list.get("8 bytes\n").is_none() && document.root().items().next().is_none());
+        assert_eq!(document.root().to_tree(None).unwrap(), serde_json::from_str::<Value>(text).unwrap());
+    }
+
+    #[test]
+    fn limits_grow_with_the_text() {
+        let parse = |item: &str| {
+            let text = format!("[{}0]", item.repeat(100_000));
+            JsonDocument::parse(&text, JsonLimits::for_text(&text))
+        };
+        assert!(parse("{},").unwrap_err().to_string().contains("100000 items"));
+        parse(r#"{"@type":"Event","name":"Gala","startDate":"2099-05-01T19:30"},"#).unwrap();
     }
 
     #[test]
     fn small_objects_take_at_most_four_times_their_text() {
         let text = format!("[{}0]", r#"{"a":0},"#.repeat(1_000));
-        assert!(JsonDocument::parse(&text, JsonLimits::UPLOAD).unwrap().0.len() <= 4 * text.len());
+        assert!(JsonDocument::parse(&text, JsonLimits::NONE).unwrap().0.len() <= 4 * text.len());
     }
 }

@@ -15,7 +15,7 @@ use marquee_state::quoted::QuotedText;
 use marquee_state::sanitize::strip_invisible_in_place;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::diagnostic::{Diagnostic, ErrorCollector};
 use super::document::{HallEntry, PerformanceEntry, TOP_LEVEL_LISTS, VERSION};
@@ -26,7 +26,7 @@ use super::start_time::StartTime;
 pub use crate::compat::import::check::*;
 use crate::drawing::build_seat_map;
 use crate::forms::{EventForm, TermsForm, VenueForm, deserialize};
-use crate::json_document::JsonDocument;
+use crate::json_document::{JsonDocument, JsonLimits, JsonValue};
 
 /// Maximum number of performances per import.
 const PERFORMANCES_MAX: usize = 100_000;
@@ -113,7 +113,7 @@ impl CheckedImport {
 /// # Errors
 /// Returns all errors, up to [`DIAGNOSTICS_MAX`](super::diagnostic::DIAGNOSTICS_MAX), in document order.
 pub fn check(sources: &[SourceFile], selling: &SalesDefaults) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let mut desk = DocumentValidator {
+    let mut validator = DocumentValidator {
         mistakes: ErrorCollector::new(sources),
         selling,
         names: BTreeMap::new(),
@@ -122,19 +122,25 @@ pub fn check(sources: &[SourceFile], selling: &SalesDefaults) -> Result<CheckedI
         is_cut: false,
         checked: CheckedImport::default(),
     };
-    let mut documents: Vec<Map<String, Value>> = Vec::new();
+    let mut documents: Vec<(usize, JsonDocument)> = Vec::new();
     for (index, source) in sources.iter().enumerate() {
-        documents.push(desk.parse_document(index, source));
+        documents.extend(validator.parse_document(index, source).map(|document| (index, document)));
     }
     // Read the venues of all documents first, then all offers, and so on, so that every object is known
     // before it is referenced.
     for list in TOP_LEVEL_LISTS {
-        for (index, document) in documents.iter_mut().enumerate() {
-            desk.read_list(index, list, document.remove(list));
+        for (index, document) in &documents {
+            let at = ItemPath { source: *index, pointer: String::new() };
+            validator.read_list(&at, document.root(), list, |validator, at, entry| match list {
+                "venues" => validator.read_venue(at, entry),
+                "offers" => validator.read_offer(at, entry),
+                "events" => validator.read_event(at, entry),
+                _performances => validator.read_performance(at, entry),
+            });
         }
     }
-    desk.mistakes.finish()?;
-    Ok(desk.checked)
+    validator.mistakes.finish()?;
+    Ok(validator.checked)
 }
 
 /// Validation state shared by all documents of an import.
@@ -153,67 +159,68 @@ struct DocumentValidator<'s> {
 }
 
 impl DocumentValidator<'_> {
-    /// Parses a document and returns its top-level members. Returns an empty map if it is not a catalog
-    /// document.
-    fn parse_document(&mut self, index: usize, source: &SourceFile) -> Map<String, Value> {
-        let value: Value = match serde_json::from_str(&source.text) {
-            Ok(value) => value,
+    /// Returns `None` if the text is not a catalog document.
+    fn parse_document(&mut self, index: usize, source: &SourceFile) -> Option<JsonDocument> {
+        // Lists of seats are too dense for limits on the whole text. Each entry is counted instead.
+        let document = match JsonDocument::parse(&source.text, JsonLimits::NONE) {
+            Ok(document) => document,
             Err(error) => {
                 self.mistakes.add_syntax_error(index, &error);
-                return Map::new();
+                return None;
             }
         };
-        let Value::Object(mut document) = value else {
+        let root = document.root();
+        if !root.is_object() {
             self.mistakes.add_at_pointer(index, "", "a catalog document must be a JSON object");
-            return Map::new();
-        };
-        match document.remove("marquee_catalog") {
+            return None;
+        }
+        match root.get("marquee_catalog").and_then(|version| version.to_tree(None).ok()) {
             Some(version) if version == VERSION => {}
             Some(version) => {
                 let words =
                     format!("only version {VERSION} of catalog documents is supported, not {version}");
                 self.mistakes.add_at_pointer(index, "/marquee_catalog", words);
-                return Map::new();
+                return None;
             }
             None => {
                 let words =
                     format!("this is not a catalog document: it must have \"marquee_catalog\": {VERSION}");
                 self.mistakes.add_at_pointer(index, "", words);
-                return Map::new();
+                return None;
             }
         }
-        for name in document.keys().filter(|name| !TOP_LEVEL_LISTS.contains(&name.as_str())) {
+        let names = root.members().map(|(name, _value)| name);
+        for name in names.filter(|name| *name != "marquee_catalog" && !TOP_LEVEL_LISTS.contains(name)) {
             let words = format!("unknown field; expected one of: {}", TOP_LEVEL_LISTS.join(", "));
             self.mistakes.add_at_pointer(index, &format!("/{}", escape_pointer_segment(name)), words);
         }
-        document
+        Some(document)
     }
 
-    fn read_list(&mut self, source: usize, list: &'static str, value: Option<Value>) {
-        let items = match value {
-            None => return,
-            Some(Value::Array(items)) => items,
-            Some(_other) => {
-                return self.mistakes.add_at_pointer(source, &format!("/{list}"), "must be a list");
-            }
-        };
-        for (nth, item) in items.into_iter().enumerate() {
+    /// Calls `read` for each entry of the list `name` in `parent`, if there is one.
+    fn read_list(
+        &mut self,
+        at: &ItemPath,
+        parent: JsonValue<'_>,
+        name: &str,
+        read: impl Fn(&mut Self, &ItemPath, JsonValue<'_>),
+    ) {
+        let Some(list) = parent.get(name) else { return };
+        let at = at.join(&format!("/{name}"));
+        if !list.is_list() {
+            self.mistakes.add_at_pointer(at.source, &at.pointer, "must be a list");
+        }
+        for (nth, entry) in list.items().enumerate() {
             if self.mistakes.is_full() {
                 return;
             }
-            let at = ItemPath { source, pointer: format!("/{list}/{nth}") };
-            match list {
-                "venues" => self.read_venue(&at, item),
-                "offers" => self.read_offer(&at, item),
-                "events" => self.read_event(&at, item),
-                _performances => self.read_performance(&at, item),
-            }
+            read(self, &at.join(&format!("/{nth}")), entry);
         }
     }
 
-    fn read_venue(&mut self, at: &ItemPath, mut item: Value) {
+    fn read_venue(&mut self, at: &ItemPath, entry: JsonValue<'_>) {
+        let Some(mut item) = self.expand(at, entry, Some("halls")) else { return };
         self.read_image(at, ImportedItem::Venue(self.checked.venues.len()), &mut item);
-        let halls = item.as_object_mut().and_then(|item| item.remove("halls"));
         let form = self.deserialize_form::<VenueForm>(at, item);
         let key = form.as_ref().and_then(|form| self.require_key(at, form.key.clone()));
         let facts = form.and_then(|form| self.run_validation(at, |faults| form.validate(faults)));
@@ -228,20 +235,13 @@ impl DocumentValidator<'_> {
         if let Some(((key, facts), zone)) = whole {
             self.checked.venues.push(CheckedVenue { key, facts, zone, known: None });
         }
-        match halls {
-            None => {}
-            Some(Value::Array(halls)) => {
-                for (nth, hall) in halls.into_iter().enumerate() {
-                    self.read_hall(&at.join(&format!("/halls/{nth}")), hall, is_whole.then_some(index));
-                }
-            }
-            Some(_other) => {
-                self.mistakes.add_at_pointer(at.source, &format!("{}/halls", at.pointer), "must be a list")
-            }
-        }
+        self.read_list(at, entry, "halls", |validator, at, hall| {
+            validator.read_hall(at, hall, is_whole.then_some(index));
+        });
     }
 
-    fn read_hall(&mut self, at: &ItemPath, item: Value, venue: Option<usize>) {
+    fn read_hall(&mut self, at: &ItemPath, entry: JsonValue<'_>, venue: Option<usize>) {
+        let Some(item) = self.expand(at, entry, None) else { return };
         let Some(mut entry) = self.deserialize_form::<HallEntry>(at, item) else { return };
         strip_invisible_in_place(&mut entry.name);
         let map = self.run_validation(at, |faults| {
@@ -259,7 +259,8 @@ impl DocumentValidator<'_> {
         }
     }
 
-    fn read_offer(&mut self, at: &ItemPath, mut item: Value) {
+    fn read_offer(&mut self, at: &ItemPath, entry: JsonValue<'_>) {
+        let Some(mut item) = self.expand(at, entry, None) else { return };
         let key = item.as_object_mut().and_then(|item| item.remove("key"));
         let key = key.and_then(|key| key.as_str().map(str::to_owned));
         let key = self.require_key(at, key);
@@ -289,7 +290,8 @@ impl DocumentValidator<'_> {
         }
     }
 
-    fn read_event(&mut self, at: &ItemPath, mut item: Value) {
+    fn read_event(&mut self, at: &ItemPath, entry: JsonValue<'_>) {
+        let Some(mut item) = self.expand(at, entry, None) else { return };
         self.read_image(at, ImportedItem::Event(self.checked.events.len()), &mut item);
         let Some(form) = self.deserialize_form::<EventForm>(at, item) else { return };
         let key = self.require_key(at, form.key.clone());
@@ -305,7 +307,8 @@ impl DocumentValidator<'_> {
         }));
     }
 
-    fn read_performance(&mut self, at: &ItemPath, item: Value) {
+    fn read_performance(&mut self, at: &ItemPath, entry: JsonValue<'_>) {
+        let Some(item) = self.expand(at, entry, None) else { return };
         let Some(entry) = self.deserialize_form::<PerformanceEntry>(at, item) else { return };
         let event = self.resolve_key(at, "event", &entry.event);
         let hall = self.resolve_key(at, "hall", &entry.hall);
@@ -403,6 +406,14 @@ impl DocumentValidator<'_> {
     }
 
     // Helpers shared by all lists.
+
+    /// Builds the tree of one entry. That of a whole document could take gigabytes.
+    fn expand(&mut self, at: &ItemPath, entry: JsonValue<'_>, omitted: Option<&str>) -> Option<Value> {
+        entry
+            .to_tree(omitted)
+            .map_err(|error| self.mistakes.add_at_pointer(at.source, &at.pointer, error.to_string()))
+            .ok()
+    }
 
     fn deserialize_form<T: DeserializeOwned>(&mut self, at: &ItemPath, item: Value) -> Option<T> {
         deserialize::deserialize_form(item).map_err(|fault| self.report_error(at, &fault)).ok()

@@ -68,4 +68,5 @@ pub use plan::{
 };
 pub(crate) use source::VALUE_BYTES_MAX;
 pub use source::{SourceError, SourceFile};
+pub(crate) use upload::scale_limit;
 pub use upload::{UPLOAD_BYTES_MAX, UPLOAD_ITEMS_MAX};

@@ -26,6 +26,11 @@ const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// response take about four times as much.
 const EXPANDED_BYTES_MAX: usize = 16 << 20;
 
+/// Scales a limit for uploads to the size of a text, so that the memory to parse a local file is proportional to its size.
+pub(crate) fn scale_limit(upload_limit: usize, text: &str) -> usize {
+    upload_limit * text.len().div_ceil(UPLOAD_BYTES_MAX).max(1)
+}
+
 impl ImportInput {
     /// Like [`Self::check`], within the upload limits. Objects that `grant` does not cover are reported as if
     /// they did not exist.

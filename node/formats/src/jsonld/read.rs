@@ -62,13 +62,13 @@ pub(crate) fn read_into(
     given: &JsonLdParams,
     mut intake: ImportBuilder<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
+    let limits = JsonLimits::for_text(text);
     let data = is_html_page(text).then(|| extract_json_ld(text));
     let Some(text) = data.as_ref().map_or(Some(text), Option::as_deref) else {
         let words = "this page has no structured event data (a script of type application/ld+json)";
         intake.add_error(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         return intake.finish();
     };
-    let limits = if intake.is_upload() { JsonLimits::UPLOAD } else { JsonLimits::NONE };
     let document = match JsonDocument::parse(text, limits) {
         Ok(document) => document,
         Err(error) => {

@@ -44,7 +44,7 @@ fn a_catalog_may_be_spread_over_documents_in_any_order() {
     assert_eq!((whole.venues.len(), whole.halls.len(), whole.events.len()), (1, 1, 1));
     assert_eq!(whole.performances[0].key, "hamlet/main/+3d 19:30");
     assert_eq!(whole.halls[0].map.seats.len(), 15);
-    let document: Map<String, Value> = serde_json::from_str(SAMPLE_DOCUMENT).unwrap();
+    let document: Value = serde_json::from_str(SAMPLE_DOCUMENT).unwrap();
     let parts: Vec<String> = TOP_LEVEL_LISTS
         .iter()
         .rev()
@@ -53,6 +53,15 @@ fn a_catalog_may_be_spread_over_documents_in_any_order() {
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let spread = check(&to_sources(&parts), &SalesDefaults::default()).unwrap();
     assert_eq!(format!("{spread:?}"), format!("{whole:?}"));
+}
+
+#[test]
+fn objects_are_counted_per_hall() {
+    let objects = format!(r#""unknown": [{}0], "seat_map""#, "{},".repeat(200_000));
+    let sources = to_sources(&[&SAMPLE_DOCUMENT.replace(r#""seat_map""#, &objects)]);
+    let error = check(&sources, &SalesDefaults::default()).unwrap_err().remove(0);
+    assert_eq!(error.pointer, "/venues/0/halls/0");
+    assert_eq!(error.detail, "the file exceeds the limit of 200000 objects per entry");
 }
 
 #[test]
