@@ -339,6 +339,7 @@ async fn send_test_event(
     context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
+    _harmless_twice: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     use_cases::send_test_event(&context, grant.organization, parse_endpoint_id(&id)?).await?;
     Ok(StatusCode::ACCEPTED)
@@ -384,6 +385,7 @@ async fn replay_delivery(
     context: RequestContext,
     Path((id, delivery)): Path<(String, String)>,
     Access(grant): Access,
+    _harmless_twice: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     use_cases::replay(&context, grant.organization, parse_endpoint_id(&id)?, &delivery).await?;
     Ok(StatusCode::ACCEPTED)
@@ -401,6 +403,7 @@ async fn replay_deliveries_since(
     context: RequestContext,
     Path(id): Path<String>,
     Access(grant): Access,
+    _harmless_twice: IdempotencyKey,
     Json(form): Json<ReplayForm>,
 ) -> Result<(StatusCode, axum::Json<ReplayResultBody>), Problem> {
     let since: Timestamp = form.since.parse().map_err(|_no_instant| {
