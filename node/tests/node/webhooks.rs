@@ -31,7 +31,7 @@ use crate::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 
 /// Timeout for any step, long enough for a busy machine.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
-const ENDPOINTS_PATH: &str = "/v1/webhook-endpoints";
+pub(crate) const ENDPOINTS_PATH: &str = "/v1/webhook-endpoints";
 
 /// A scripted response to a delivery.
 pub(crate) enum ScriptedResponse {
@@ -100,7 +100,7 @@ pub(crate) fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
 }
 
 /// Starts a node that may deliver webhooks to loopback. Also returns the organizer's bearer token.
-async fn start_node() -> (SalesFixture, String) {
+pub(crate) async fn start_node() -> (SalesFixture, String) {
     let mut settings = Settings::default();
     settings.cluster.webhooks.receivers = AllowedEndpoints::Any;
     settings.cluster.webhooks.timeout = Duration::from_secs(2);
@@ -111,7 +111,7 @@ async fn start_node() -> (SalesFixture, String) {
 
 /// Registers an endpoint for all event types except `*scheduled`, because such events from the fixture's
 /// setup may still be in flight.
-async fn add_endpoint(show: &SalesFixture, by: &str, url: &str) -> Value {
+pub(crate) async fn add_endpoint(show: &SalesFixture, by: &str, url: &str) -> Value {
     let kinds: Vec<&str> = WebhookEventType::ALL
         .map(WebhookEventType::as_str)
         .into_iter()

@@ -1,10 +1,15 @@
 //! Fixtures that let each request get as far as validation, and the ids that refer to them.
 
+use axum::http::Request;
+use bytes::Bytes;
+use http_body_util::Full;
 use marquee_ledger::AccountId;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::sales_fixture::{PASSWORD, SalesFixture};
+use crate::test_node::TestResponse;
+use crate::webhooks::{self, ENDPOINTS_PATH, MockEndpoint};
 
 /// Concessions per price category, chosen so that the maximum number of prices can be reached.
 const CONCESSION_COUNT: usize = 20;
@@ -22,6 +27,11 @@ pub(super) struct ApiFixture {
     seats: Value,
     hold: Value,
     order: Value,
+    /// Serves the webhook routes. Enabling webhooks in `show` would also let it download images from example URLs.
+    webhook_node: SalesFixture,
+    webhook_bearer: String,
+    receiver: MockEndpoint,
+    endpoint: Value,
 }
 
 impl ApiFixture {
@@ -52,7 +62,56 @@ impl ApiFixture {
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
         let seats = show.seat_map().await;
-        Self { account, venue, hall, movie, performance, seats, hold, order, show }
+        let (webhook_node, webhook_bearer) = webhooks::start_node().await;
+        let receiver = MockEndpoint::start(Vec::new()).await;
+        let endpoint = webhooks::add_endpoint(&webhook_node, &webhook_bearer, &receiver.url).await;
+        Self {
+            account,
+            venue,
+            hall,
+            movie,
+            performance,
+            seats,
+            hold,
+            order,
+            show,
+            webhook_node,
+            webhook_bearer,
+            receiver,
+            endpoint,
+        }
+    }
+
+    pub(super) async fn close(self) {
+        self.show.close().await;
+        self.webhook_node.close().await;
+    }
+
+    /// Returns the OpenAPI document, with the mock receiver as the example of a webhook URL.
+    pub(super) async fn document(&self) -> Value {
+        let mut document = self.show.get("/openapi.json", &[]).await.json();
+        for schema in ["WebhookEndpointForm", "WebhookEndpointPatch"] {
+            let example = format!("/components/schemas/{schema}/properties/url/example");
+            *document.pointer_mut(&example).unwrap() = json!(self.receiver.url);
+        }
+        document
+    }
+
+    /// Sends a request to the node that serves its route.
+    pub(super) async fn send(&self, mut request: Request<Full<Bytes>>) -> TestResponse {
+        if !request.uri().path().starts_with(ENDPOINTS_PATH) {
+            return self.show.house.send(request).await;
+        }
+        request.headers_mut().insert("authorization", self.webhook_bearer.parse().unwrap());
+        let response = self.webhook_node.house.send(request).await;
+        // Delete each new endpoint, to stay within the limit per organization.
+        if response.status == 201 {
+            let headers = [("authorization", self.webhook_bearer.as_str())];
+            let deleted =
+                self.webhook_node.send("DELETE", response.header("location"), &headers, &Value::Null).await;
+            assert_eq!(deleted.status, 204, "{deleted:?}");
+        }
+        response
     }
 
     /// Returns an `Authorization` value for a new session, because some tested operations end sessions.
@@ -84,6 +143,7 @@ impl ApiFixture {
             ("id", "holds") => self.hold["id"].clone(),
             ("id", "bookings") => self.order["id"].clone(),
             ("id", "tickets") => self.order["tickets"][0]["id"].clone(),
+            ("id", "webhook-endpoints") => self.endpoint["id"].clone(),
             ("id", _) => json!("1"),
             ("gateway", _) => json!("sandbox"),
             ("If-Match", _) => json!("*"),

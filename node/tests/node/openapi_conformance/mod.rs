@@ -85,6 +85,8 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("PriceRowsForm", "rows and categories must exist"),
     ("PriceSeatsForm", "rows, seats and categories must exist"),
     ("SeatsForm", "rows and seats must exist"),
+    ("WebhookEndpointForm/url", "the configuration decides which URLs are allowed"),
+    ("WebhookEndpointPatch/url", "the configuration decides which URLs are allowed"),
 ];
 
 /// Returns the entry of `SCHEMA_EXCEPTIONS` that covers a field or parameter, if any.
@@ -160,8 +162,8 @@ fn find_mismatch(edge: &BoundaryValue, answer: &TestResponse) -> Option<&'static
 
 #[tokio::test]
 async fn validation_matches_the_openapi_document() {
-    let world = ApiFixture::open().await;
-    let document = world.show.get("/openapi.json", &[]).await.json();
+    let world = Box::pin(ApiFixture::open()).await;
+    let document = world.document().await;
     let mut maker = ValueGenerator::new(&document, &world);
     let operations = document["paths"].as_object().unwrap().iter().flat_map(|(path, item)| {
         item.as_object()
@@ -247,7 +249,7 @@ async fn validation_matches_the_openapi_document() {
             let Some(request) = at.to_request(&method.to_uppercase(), path, &world.bearer()) else {
                 continue;
             };
-            let answer = world.show.house.send(request).await;
+            let answer = world.send(request).await;
             asked += 1;
             let Some(what) = find_mismatch(&edge, &answer) else { continue };
             if let Some(rule) = find_exception(method, &edge.of) {
@@ -270,5 +272,5 @@ async fn validation_matches_the_openapi_document() {
     );
     let idle: Vec<_> = SCHEMA_EXCEPTIONS.iter().filter(|(of, _why)| !excused.contains(of)).collect();
     assert!(idle.is_empty(), "these exceptions are no longer needed: {idle:?}");
-    world.show.close().await;
+    world.close().await;
 }
