@@ -5,6 +5,9 @@ use std::time::Duration;
 use marquee_config::{Retention, Settings};
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
+use marquee_node::backup;
+use marquee_node::http::routes;
+use marquee_node::node::store_options;
 use marquee_replication::{Machine, MachineError, TableVisitor};
 use marquee_services::messaging::queueing::queue_messages;
 use marquee_services::selling::retention::{ReceiptCursors, apply_retention};
@@ -13,8 +16,11 @@ use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value};
 use serde_json::json;
 
+use crate::cluster::CERTIFICATE_LIFETIME;
+use crate::images::write_backup;
 use crate::pages::{Browser, body_text};
 use crate::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
+use crate::test_node::TestNode;
 use crate::transactional_email::{start_with_mail, wait_for_email};
 
 /// Collects the names of the tables in which a key or value contains a lowercase word, ignoring case.
@@ -222,5 +228,38 @@ async fn page_and_api_report_the_ticket_count_that_outlasts_an_erasure() {
     assert_eq!((&report["status"], &report["retained"]), (&json!("erased"), &json!(["ticket_count"])));
     assert_eq!(buy(&show, "pageguest+2", 1, None).await["code"], "ticket-limit");
     wait_until_erased(&show, &["pageguest"]).await;
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restore_keeps_an_erasure_and_its_ticket_count() {
+    let mut show =
+        SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 1 }, Settings::default()).await;
+    let order = buy(&show, "erasedguest", 0, None).await;
+    buy(&show, "retainedguest", 1, None).await;
+    let [id, token] = ["id", "token"].map(|name| order[name].as_str().unwrap());
+    let (booking, buyer) = (format!("/v1/bookings/{id}"), [("x-order-token", token)]);
+    let report = show.post(&format!("{booking}/erasure"), &buyer, &json!(null)).await.json();
+    assert_eq!(report["retained"], json!(["ticket_count"]));
+    wait_until_erased(&show, &["erasedguest"]).await;
+
+    let [backups, data] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let key = write_backup(&show.house.app, backups.path()).await;
+    let mut settings = show.house.app.settings.clone();
+    show.house.close().await;
+    settings.storage.data_dir = data.path().to_owned();
+    let options = store_options(&settings).unwrap();
+    backup::restore(&[(backups.path().join("backup"), key)], &options, CERTIFICATE_LIFETIME).unwrap();
+    show.house = TestNode::start_in(data, settings, None, |_app, router| router).await;
+
+    assert_eq!(tables_with(&show, "erasedguest"), Vec::<String>::new());
+    assert!(tables_with(&show, "retainedguest").iter().any(|table| table.ends_with("ledger_orders")));
+    assert_eq!(show.get(&booking, &buyer).await.json()["tickets"][0]["status"], "valid");
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let reopened =
+        show.post(routes::SALES_REOPENING.path, &[("authorization", &operator)], &json!(null)).await;
+    assert_eq!(reopened.status, 200, "{reopened:?}");
+    assert_eq!(buy(&show, "erasedguest+2", 2, None).await["code"], "ticket-limit");
+    assert_eq!(buy(&show, "newguest", 3, None).await["status"], "booked");
     show.close().await;
 }

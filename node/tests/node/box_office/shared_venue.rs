@@ -1,17 +1,20 @@
 //! The terms between a venue's host and a guest organization.
 
 use marquee_config::Settings;
-use marquee_ledger::OrganizationId;
-use marquee_node::accounts::Role;
+use marquee_ledger::{EventId, OrganizationId, PerformanceId};
+use marquee_node::accounts::{Role, Roles, SessionId};
+use marquee_node::http::App;
 use marquee_state::levels;
-use marquee_state::organizations::{Command, Edit, Organizations, VenueShare, share_terms};
+use marquee_state::organizations::{Command, Edit, Organizations, Resource, VenueShare, share_terms};
 use serde_json::{Value, json};
 
+use super::branches::operator_client;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::organizations::call_ok;
 use crate::organizer::signed_in_browser;
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::unpaid_seat_limits::SellingFixture;
+use crate::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 struct Share {
     guest: OfficeClient,
@@ -86,6 +89,69 @@ async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_s
         .await
         .assert_problem(403, "guest-consent-required");
     show.close().await;
+}
+
+/// Like [`share_venue`] for a box office node's venue. Returns the guest's client for node 1.
+async fn share_office_venue(cluster: &mut BoxOfficeCluster, share: VenueShare) -> OfficeClient {
+    let (trio, app) = (&cluster.trio, cluster.trio.town.app(1));
+    let [host, guest] = [ORGANIZER, STRANGER].map(|account| {
+        let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
+        let (token, _claims) = app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms);
+        OfficeClient { at: trio.town.address(1), bearer: format!("Bearer {token}") }
+    });
+    let event = guest.post("events", json!({"title": "Hamlet", "kind": "theatre"})).await;
+    let event_id: EventId = expect_str(&event["id"]).parse().unwrap();
+    let has_event =
+        |app: &App| Resource::Event(event_id).organization(&app.replica.catalog_cache().read()).is_some();
+    trio.wait_until("the event is known", has_event).await;
+    let shares = format!("organizations/{}/shares", OrganizationId::from_owner(ORGANIZER));
+    host.post(&shares, json!({"venue_id": share.venue.to_string(), "organization_id": share.guest})).await;
+    let has_terms = |app: &App| !share_terms(&app.replica.catalog_cache().read(), share).allows_overlap;
+    trio.wait_until("the share is known", has_terms).await;
+    let hosted = host.get(&format!("performances/{}", cluster.on_sale.performance)).await;
+    let form = json!({
+        "event_id": event["id"], "hall_id": hosted["hall"]["id"], "starts_at": "2099-06-10T19:30",
+        "currency": "USD", "prices": [{"category": "best", "amount": 4_500}],
+    });
+    let performance: PerformanceId =
+        expect_str(&guest.post("performances", form).await["id"]).parse().unwrap();
+    trio.wait_until("the performance is known", |app| app.selling.performance_details(performance).is_some())
+        .await;
+    cluster.on_sale.performance = performance;
+    guest
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_offline_box_office_enforces_the_terms_after_a_restart() {
+    let mut cluster = Box::pin(BoxOfficeCluster::open_confined()).await;
+    let share = VenueShare { venue: cluster.on_sale.venue, guest: OrganizationId::from_owner(STRANGER) };
+    let guest = share_office_venue(&mut cluster, share).await;
+    let (performance, office) = (cluster.on_sale.performance, cluster.on_sale.performance.office());
+    let online = cluster.buy(1, 0).await;
+    let mut trio = cluster.trio;
+    operator_client(&trio, 1).add_clerk(office).await;
+    // This consent differs both from the default and from the rights of a share without terms.
+    let consent = format!("organizations/{}/till-consents/{}", share.guest, share.venue);
+    guest.send_ok("PUT", &consent, json!({"refunds": false, "comps": true})).await;
+    let has_consent = |app: &App| share_terms(&app.replica.catalog_cache().read(), share).consent.comps;
+    trio.wait_until("the consent is known", has_consent).await;
+
+    for node in [1, 2, BOX_OFFICE_NODE] {
+        trio.town.stop(node).await;
+    }
+    trio.town.start(BOX_OFFICE_NODE).await;
+    let clerk = operator_client(&trio, BOX_OFFICE_NODE).begin_shift(office).await;
+    let (trades, sale) = (till_path(office, "/trades"), best_seats_sale(performance, 1));
+    let refund = |order: &str| json!({"return": {"booking_id": order, "reason": "Ill"}, "tender": "cash"});
+    let exchange =
+        json!({"return": refund(&online.id)["return"], "sale": sale, "is_exchange": true, "tender": "cash"});
+    for trade in [refund(&online.id), exchange] {
+        clerk.send("POST", &trades, trade).await.assert_problem(403, "guest-consent-required");
+    }
+    clerk.post(&trades, json!({"sale": sale, "tender": "free", "note": "Press"})).await;
+    let sold = clerk.sell(office, performance, 1).await;
+    clerk.post(&trades, refund(expect_str(&sold["id"]))).await;
+    trio.close().await;
 }
 
 #[tokio::test]
