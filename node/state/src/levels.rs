@@ -194,6 +194,8 @@ pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
 pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
 /// A confined box office receives access tokens that only it accepts. Nothing is stored, but older nodes reject them.
 pub const SCOPED_TOKENS: Level = Level(13);
+/// Each team member gets a separate booking link. Nothing is stored, but older nodes reject these links.
+pub const MEMBER_LINKS: Level = Level(13);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -1,7 +1,9 @@
 //! Extended commands, queries and organization records, between nodes and during a rolling upgrade.
 
 use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
-use marquee_ledger::{AccountId, OrganizationId, RequestKey};
+use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::{AccountId, Command, OrganizationId, Outcome, Request, RequestKey};
 use marquee_node::replica::{Failure, Replica};
 use marquee_state::organizations::{
     Edit, ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Membership,
@@ -10,6 +12,7 @@ use marquee_state::partition::Partition;
 use marquee_state::webhooks::{self, EndpointId, WebhookEventType};
 use marquee_state::{levels, organizations};
 
+use crate::sales_fixture::{BUYER, ORGANIZER};
 use crate::test_cluster::TestCluster;
 use crate::unpaid_seat_limits::SellingFixture;
 
@@ -100,6 +103,39 @@ async fn group_below_the_feature_level_applies_the_fallback() {
     let created = fixture.replica.submit_extended(None, with_creator(create_key())).await.unwrap();
     assert!(matches!(created, Ok(ExtendedOutcome::Base(outcome)) if outcome.api_key.is_some()));
     assert!(key_creators(&fixture.replica).is_empty());
+}
+
+#[tokio::test]
+async fn members_get_separate_booking_links_only_once_every_replica_accepts_them() {
+    for (level, is_separate) in [(levels::ORDER_LINES, false), (levels::MEMBER_LINKS, true)] {
+        let fixture = SellingFixture::at_level(level).await;
+        let hold = HoldRequest {
+            performance: fixture.performance,
+            holder: Holder::Guest(1),
+            selection: Selection::Seats(vec![(0, 0), (1, 0)]),
+            secret: Secret(1),
+            options: None,
+        };
+        let buyer = Buyer { email: "ann@example.org".to_owned(), ..Buyer::default() };
+        let payment = PaymentChoice {
+            gateway: "sandbox".to_owned(),
+            method: "card_ok".to_owned(),
+            return_url: String::new(),
+            seller: String::new(),
+            connected: None,
+            marketing: None,
+            checkout: None,
+        };
+        let request = Request { key: None, command: Command::Buy { hold, buyer, payment } };
+        let bought = fixture.replica.submit_ledger(request).await.unwrap().result;
+        let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
+        let order = fixture.replica.snapshot().unwrap().ledger().unwrap().order(order).unwrap().unwrap();
+
+        let token = fixture.selling.member_link_token(&order, ORGANIZER).unwrap();
+        assert_eq!(token != order.secret, is_separate, "level {level}");
+        assert_eq!(fixture.selling.is_member_link(&order, token), is_separate, "level {level}");
+        assert!(fixture.selling.member_link_token(&order, BUYER).is_none());
+    }
 }
 
 #[tokio::test]
