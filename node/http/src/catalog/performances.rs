@@ -16,7 +16,7 @@ use marquee_formats::forms::{RulesForm, TermsForm, TimesForm};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{EventId, HallId, PerformanceId};
-use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::{CatalogWriter, strict_times};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, Schedule};
@@ -31,7 +31,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
-use crate::extract::{Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json};
+use crate::extract::{Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, Query};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -385,6 +385,22 @@ impl Availability {
     }
 }
 
+/// Options for a write that sets a performance's times.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct TimesQuery {
+    /// Whether to reject a new start in the past, and a sale that ends more than a day after the start.
+    strict_times: Option<bool>,
+}
+
+impl TimesQuery {
+    fn check(&self, app: &App, schedule: &Schedule, current_start_ms: Option<u64>, faults: &mut FieldFaults) {
+        if self.strict_times == Some(true) {
+            strict_times::check(schedule, current_start_ms, app.now_ms(), faults);
+        }
+    }
+}
+
 impl PerformanceForm {
     fn to_times_form(&self) -> TimesForm {
         TimesForm {
@@ -500,11 +516,13 @@ async fn read_performance(
 #[utoipa::path(
     operation_id = "create_performance",
     post, path = routes::PERFORMANCES.path, tag = "organizing", request_body = PerformanceForm,
+    params(TimesQuery),
     responses((status = 201, description = "The new performance", body = PerformanceBody)),
 )]
 async fn create_performance(
     State(app): State<App>,
     Access(grant): Access,
+    Query(query): Query<TimesQuery>,
     key: IdempotencyKey,
     Json(form): Json<PerformanceForm>,
 ) -> Result<Response, Problem> {
@@ -517,6 +535,7 @@ async fn create_performance(
     let offer = validate_form(|faults| {
         faults.check_external_key(form.key.as_deref());
         form.validate(&app, hall, app.now_ms(), faults)
+            .inspect(|offer| query.check(&app, &offer.schedule, None, faults))
     })?;
     let created = writer
         .create(key.key(), Action::CreatePerformance { key: form.key, event, event_owner: None, hall, offer })
@@ -540,7 +559,7 @@ fn parse_required_id<T: std::str::FromStr<Err: std::fmt::Display>>(
 #[utoipa::path(
     operation_id = "update_performance",
     put, path = routes::PERFORMANCE_PUT.path, tag = "organizing", request_body = PerformanceForm,
-    params(("id" = String, Path, description = "The performance's id"), ("If-Match" = String, Header, description = "The performance's current ETag")),
+    params(TimesQuery, ("id" = String, Path, description = "The performance's id"), ("If-Match" = String, Header, description = "The performance's current ETag")),
     responses((status = 200, description = "The updated performance", body = PerformanceBody)),
 )]
 async fn update_performance(
@@ -548,6 +567,7 @@ async fn update_performance(
     Id(id): Id<PerformanceId>,
     Access(grant): Access,
     if_match: IfMatch,
+    Query(query): Query<TimesQuery>,
     key: IdempotencyKey,
     Json(form): Json<PerformanceForm>,
 ) -> Result<Response, Problem> {
@@ -564,6 +584,7 @@ async fn update_performance(
             }
         }
         form.validate(&app, known.hall, known.schedule.on_sale_from_ms, faults)
+            .inspect(|offer| query.check(&app, &offer.schedule, Some(known.schedule.starts_at_ms), faults))
     })?;
     let action = Action::UpdatePerformance { performance: id, version: if_match.version(), offer };
     writer.write(key.key(), action).await?;
@@ -624,7 +645,7 @@ async fn cancel_performance(
 /// sales is omitted, it moves by the same amount as the start.
 #[utoipa::path(
     post, operation_id = "reschedule", path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
-    params(("id" = String, Path, description = "The performance's id")),
+    params(TimesQuery, ("id" = String, Path, description = "The performance's id")),
     responses((status = 200, description = "The rescheduled performance", body = PerformanceBody)),
 )]
 async fn reschedule_performance(
@@ -632,13 +653,17 @@ async fn reschedule_performance(
     Id(id): Id<PerformanceId>,
     Access(grant): Access,
     if_match: Option<IfMatch>,
+    Query(query): Query<TimesQuery>,
     key: IdempotencyKey,
     Json(form): Json<TimesForm>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let known = find_performance(&app, id)?;
     let zone = app.replica.catalog_cache().read().time_zone(known.venue);
-    let schedule = validate_form(|faults| form.reschedule(known.schedule, &zone, faults))?;
+    let schedule = validate_form(|faults| {
+        form.reschedule(known.schedule, &zone, faults)
+            .inspect(|schedule| query.check(&app, schedule, None, faults))
+    })?;
     let action = Action::Reschedule { performance: id, version: expected_version(if_match), schedule };
     writer.write(key.key(), action).await?;
     let body = PerformanceBody::load(&app, id)?;

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::TimesForm;
-use marquee_formats::forms::series::{check_not_past, format_local_minute};
+use marquee_formats::forms::series::format_local_minute;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::catalog::strict_times;
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::{Action, CreatedEntity, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Performance, Schedule};
@@ -73,7 +74,7 @@ pub(super) async fn create_performance(
     };
     let now_ms = organizer.localizer.now_ms();
     let (key, hall) = (filled.fields.get_non_empty("key"), stage.hall.id);
-    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, now_ms, |at_ms| at_ms <= now_ms);
+    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, now_ms, None);
     let action = offer.map(|mut offer| {
         copy_rules(&organizer, id, hall, &mut offer);
         Action::CreatePerformance { key, event: id, event_owner: None, hall, offer }
@@ -90,15 +91,14 @@ pub(super) async fn create_performance(
     }
 }
 
-/// Parses the performance's times and sales terms, and records every error at its field. `is_past` decides
-/// which start times are rejected.
+/// Parses the performance's times and sales terms, and records every error at its field.
 fn parse_offer(
     organizer: &OrganizerContext,
     filled: &mut FormState,
     stage: &SelectedHall,
     typed: &SubmittedTerms,
     from_ms: u64,
-    is_past: impl Fn(u64) -> bool,
+    current_start_ms: Option<u64>,
 ) -> Option<PerformanceOffer> {
     let FormState { fields, faulty, .. } = filled;
     let house = &organizer.page_context.app.settings.cluster.selling;
@@ -110,15 +110,8 @@ fn parse_offer(
     };
     let mut faults = FieldFaults::default();
     let schedule = times.to_schedule(&stage.zone, from_ms, house.sale_ends_before, &mut faults);
-    if let Some(schedule) = schedule.filter(|schedule| is_past(schedule.starts_at_ms)) {
-        check_not_past("/starts_at", schedule.starts_at_ms, schedule.starts_at_ms, &mut faults);
-    }
-    if let Some(schedule) = schedule.filter(|schedule| schedule.on_sale_until_ms > schedule.starts_at_ms) {
-        let late = schedule.on_sale_until_ms - schedule.starts_at_ms;
-        // Sales may continue for up to a day after the start.
-        if late > SALE_AFTER_START_MAX_MS {
-            faults.add("/on_sale_until", "must be within a day of the start");
-        }
+    if let Some(schedule) = &schedule {
+        strict_times::check(schedule, current_start_ms, organizer.localizer.now_ms(), &mut faults);
     }
     // Validate the terms even if the times are invalid, so that all errors are reported at once.
     let nominal = Schedule::PLACEHOLDER;
@@ -126,8 +119,6 @@ fn parse_offer(
     faulty.add_faults(faults, |pointer| typed.field_for_pointer(pointer));
     schedule.and(offer)
 }
-
-const SALE_AFTER_START_MAX_MS: u64 = 24 * 3_600_000;
 
 fn build_new_page(
     organizer: &OrganizerContext,
@@ -240,14 +231,10 @@ pub(super) async fn update_performance(
     let Some(typed) = terms_form::parse_submission(&mut filled, &stage) else {
         return organizer.page_context.render(&build_edit_page(&organizer, &showing, &stage, &filled)?);
     };
-    let now_ms = organizer.localizer.now_ms();
-    // A start in the past is allowed if it is unchanged.
-    let is_past = |at_ms: u64| {
-        at_ms <= now_ms && format_local_minute(at_ms, &showing.zone) != start_field_value(&showing)
-    };
+    let start_ms = showing.performance.schedule.starts_at_ms;
     let from_ms = showing.performance.schedule.on_sale_from_ms;
     let version = filled.version();
-    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, from_ms, is_past);
+    let offer = parse_offer(&organizer, &mut filled, &stage, &typed, from_ms, Some(start_ms));
     let action = offer.map(|offer| Action::UpdatePerformance { performance: id, version, offer });
     match organizer
         .submit_action(&posted, &mut filled, action, |pointer| typed.field_for_pointer(pointer))
@@ -264,10 +251,6 @@ pub(super) async fn update_performance(
 fn has_orders(organizer: &OrganizerContext, showing: &PerformanceDetails) -> Result<bool, Problem> {
     let sold = organizer.page_context.app.selling.ledger_performance(showing.performance.id)?;
     Ok(sold.is_some_and(|sold| sold.has_orders))
-}
-
-fn start_field_value(showing: &PerformanceDetails) -> String {
-    format_local_minute(showing.performance.schedule.starts_at_ms, &showing.zone)
 }
 
 fn build_edit_page(

@@ -8,7 +8,7 @@ use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::revenue::for_each_order;
 use marquee_formats::forms::TimesForm;
-use marquee_formats::forms::series::{check_not_past, format_local_minute};
+use marquee_formats::forms::series::format_local_minute;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::command::CancellingParty;
@@ -16,6 +16,7 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::quote::refund_quote;
 use marquee_ledger::rules::{self, Party};
 use marquee_ledger::{Order, PerformanceId, TicketId};
+use marquee_services::catalog::strict_times;
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Schedule;
@@ -133,7 +134,7 @@ fn parse_new_schedule(
     let mut faults = FieldFaults::default();
     let schedule = form.reschedule(before, &showing.zone, &mut faults);
     if let Some(schedule) = schedule {
-        check_not_past("/starts_at", schedule.starts_at_ms, organizer.localizer.now_ms(), &mut faults);
+        strict_times::check(&schedule, None, organizer.localizer.now_ms(), &mut faults);
     }
     faulty.add_faults(faults, first_pointer_segment);
     schedule.filter(|_schedule| faulty.is_empty())

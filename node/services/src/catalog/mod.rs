@@ -8,6 +8,7 @@ pub mod publishing;
 pub mod quotas;
 mod restrictions;
 pub mod reviews;
+pub mod strict_times;
 
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
