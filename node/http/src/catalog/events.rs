@@ -557,12 +557,20 @@ async fn update_movie(
     update_event(State(app), Id(id), Access(grant), if_match, key, form).await
 }
 
+/// Options for deleting an event.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct DeletionQuery {
+    /// Whether to delete its performances too. Fails if one ever had an order, or if there are more than 5,000.
+    with_performances: Option<bool>,
+}
+
 /// Delete an event
 ///
-/// Fails while the event has performances.
+/// Fails while the event has performances, unless `with_performances` is set.
 #[utoipa::path(
     operation_id = "delete_event",
-    delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The event's id")),
+    delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(DeletionQuery, ("id" = String, Path, description = "The event's id")),
     responses((status = 204, description = "The event was deleted")),
 )]
 async fn delete_event(
@@ -570,18 +578,21 @@ async fn delete_event(
     Id(id): Id<EventId>,
     Access(grant): Access,
     if_match: Option<IfMatch>,
+    Query(query): Query<DeletionQuery>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    let delete = Action::DeleteEvent { event: id, version: expected_version(if_match) };
-    CatalogWriter::for_grant(&app.replica, &grant).write(key.key(), delete).await?;
+    let (version, with_performances) = (expected_version(if_match), query.with_performances == Some(true));
+    CatalogWriter::for_grant(&app.replica, &grant)
+        .delete_event(key.key(), id, version, with_performances)
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Delete a movie
 ///
-/// Fails while the movie has performances.
+/// Fails while the movie has performances, unless `with_performances` is set.
 #[utoipa::path(
-    delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The movie's id")),
+    delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(DeletionQuery, ("id" = String, Path, description = "The movie's id")),
     responses((status = 204, description = "The movie was deleted")),
 )]
 async fn delete_movie(
@@ -589,8 +600,9 @@ async fn delete_movie(
     Id(id): Id<EventId>,
     Access(grant): Access,
     if_match: Option<IfMatch>,
+    Query(query): Query<DeletionQuery>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
     EventBody::load(&app, id, Some(EventKind::Movie))?;
-    delete_event(State(app), Id(id), Access(grant), if_match, key).await
+    delete_event(State(app), Id(id), Access(grant), if_match, Query(query), key).await
 }

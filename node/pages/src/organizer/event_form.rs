@@ -4,8 +4,8 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::EventForm;
 use marquee_http::extract::Id;
-use marquee_http::{Problem, kinds, routes};
-use marquee_ledger::{EventId, PerformanceId};
+use marquee_http::{Problem, routes};
+use marquee_ledger::EventId;
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::command::{Action, CreatedEntity};
 use marquee_state::catalog::entity::{Event, EventDetails};
@@ -14,15 +14,11 @@ use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, FieldFaults, TRA
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 use super::access::OrganizerContext;
-use super::bulk_actions::run_actions;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_json::{self, JsonValueKind};
 use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::view_models::Breadcrumb;
-
-/// Maximum number of performances deleted along with their event.
-const CASCADE_DELETE_MAX: usize = 5_000;
 
 #[derive(Template)]
 #[template(path = "organizer/event_form.html")]
@@ -128,50 +124,12 @@ pub(super) async fn delete_event(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
-    let removed = async {
-        for performance in deletable_performances(&organizer, id)?.chunks(500) {
-            let actions = performance
-                .iter()
-                .map(|performance| Action::DeletePerformance { performance: *performance, version: None });
-            if let (_done, Some(problem)) = run_actions(&organizer.writer, None, actions.collect()).await {
-                return Err(problem);
-            }
-        }
-        organizer
-            .writer
-            .write(posted.idempotency_key(), Action::DeleteEvent { event: id, version: None })
-            .await?;
-        Ok::<(), Problem>(())
-    };
+    let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
     let mut filled = FormState::from_fields(event_to_fields(&organizer.localizer, &event));
-    match filled.record_result(removed.await, field_for_pointer)? {
+    match filled.record_result(result, field_for_pointer)? {
         Some(()) => Ok(redirect_to("/organizer")),
         None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled)),
     }
-}
-
-/// Returns the event's performances after checking that all can be deleted, so that a failure does not leave
-/// the event half deleted.
-fn deletable_performances(
-    organizer: &OrganizerContext,
-    event: EventId,
-) -> Result<Vec<PerformanceId>, Problem> {
-    let all: Vec<PerformanceId> = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        catalog.performances_of(event).map(|performance| performance.id).collect()
-    };
-    if all.len() > CASCADE_DELETE_MAX {
-        return Err(Problem::new(kinds::HAS_PERFORMANCES));
-    }
-    for performance in &all {
-        // If this node has no replica of the performance, the node that owns it checks for orders on
-        // deletion.
-        let sold = organizer.page_context.app.selling.ledger_performance(*performance)?;
-        if sold.is_some_and(|sold| sold.has_orders) {
-            return Err(Problem::new(kinds::HAS_ORDERS));
-        }
-    }
-    Ok(all)
 }
 
 fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {

@@ -3,6 +3,7 @@
 //! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
 //! from the API, a web page or an import.
 
+mod deletion;
 pub mod images;
 pub mod publishing;
 pub mod quotas;

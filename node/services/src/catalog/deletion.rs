@@ -1,0 +1,81 @@
+//! Deleting an event, optionally with its performances.
+
+use futures_util::future::try_join_all;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_state::catalog::command::Action;
+use marquee_state::partition::Partition;
+
+use super::{CatalogWriter, WriteError};
+use crate::{Problem, kinds};
+
+/// Maximum number of performances deleted along with their event.
+const PERFORMANCES_MAX: usize = 5_000;
+/// Maximum number of deletions in flight. The Raft leader commits them in one batch.
+const IN_FLIGHT_MAX: usize = 128;
+
+impl CatalogWriter {
+    /// Deletes an event, and first its performances if `with_performances` is set.
+    ///
+    /// # Errors
+    /// `has-orders` if one of those ever had an order. See also [`write`](Self::write).
+    #[compile_once]
+    pub async fn delete_event(
+        &self,
+        key: Option<RequestKey>,
+        event: EventId,
+        version: Option<u64>,
+        with_performances: bool,
+    ) -> Result<(), Problem> {
+        let action = Action::DeleteEvent { event, version };
+        if with_performances {
+            self.authorize(&action).map_err(WriteError::Refused)?;
+            let performances = self.deletable_performances(event, version)?;
+            for batch in performances.chunks(IN_FLIGHT_MAX) {
+                let mut writes = Vec::new();
+                for &performance in batch {
+                    writes.push(self.write(None, Action::DeletePerformance { performance, version: None }));
+                }
+                try_join_all(writes).await?;
+            }
+        }
+        self.write(key, action).await?;
+        Ok(())
+    }
+
+    /// Checks all performances in advance, so that a refusal does not leave the event half deleted. Returns none for
+    /// an outdated `version`, which the event's deletion then reports.
+    fn deletable_performances(
+        &self,
+        event: EventId,
+        version: Option<u64>,
+    ) -> Result<Vec<PerformanceId>, Problem> {
+        let performances: Vec<PerformanceId> = {
+            let catalog = self.replica.catalog_cache().read();
+            if version.is_some() && version != catalog.event_or_draft(event).map(|known| known.stamp.version)
+            {
+                return Ok(Vec::new());
+            }
+            catalog.performances_of(event).map(|performance| performance.id).collect()
+        };
+        if performances.len() > PERFORMANCES_MAX {
+            return Err(Problem::new(kinds::HAS_PERFORMANCES));
+        }
+        for performance in &performances {
+            if self.has_known_orders(*performance)? {
+                return Err(Problem::new(kinds::HAS_ORDERS));
+            }
+        }
+        Ok(performances)
+    }
+
+    /// If this node has no replica of the performance, its leader checks for orders on deletion.
+    fn has_known_orders(&self, id: PerformanceId) -> Result<bool, Failure> {
+        let Some(replica) = self.replica.replica_for(Partition::Venue(id.partition())) else {
+            return Ok(false);
+        };
+        let performance = replica.snapshot()?.ledger()?.performance(id)?;
+        Ok(performance.is_some_and(|performance| performance.has_orders))
+    }
+}
