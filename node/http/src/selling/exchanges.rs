@@ -43,6 +43,9 @@ struct ExchangeForm {
     /// Whether to discount the new tickets so that the buyer pays nothing more. For the event's organizer and support.
     #[serde(default)]
     waive_difference: bool,
+    /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
+    #[serde(default)]
+    as_seller: bool,
 }
 
 /// The tickets that a hold or order replaces, and the resulting payment or refund.
@@ -139,8 +142,16 @@ async fn start_exchange(
         Ok((selection, pass_from(&app, &headers, performance)))
     };
     let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
-    let (performance, held) =
-        use_cases::start_exchange(&context, key, secret, id, ActingAs::Either, input, &select).await?;
+    let (performance, held) = use_cases::start_exchange(
+        &context,
+        key,
+        secret,
+        id,
+        ActingAs::seller_if(body.as_seller),
+        input,
+        &select,
+    )
+    .await?;
     let resolver = SeatResolver::for_published(&app, performance)?;
     created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }

@@ -4,12 +4,21 @@ use axum::extract::State;
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::selling::use_cases::{self, ActingAs};
+use serde::Deserialize;
 
 use super::body::OrderBody;
 use super::order_response;
-use crate::extract::{Id, IdempotencyKey};
+use crate::extract::{Id, IdempotencyKey, Query};
 use crate::problem::Problem;
 use crate::{App, routes};
+
+/// Options for withdrawing consent.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct WithdrawalQuery {
+    /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
+    as_seller: Option<bool>,
+}
 
 /// Withdraw marketing consent
 ///
@@ -18,6 +27,7 @@ use crate::{App, routes};
 #[utoipa::path(
     post, operation_id = "withdraw_marketing_consent", path = routes::BOOKING_CONSENT_WITHDRAWAL.path, tag = "selling",
     params(
+        WithdrawalQuery,
         ("id" = String, Path, description = "The order"),
         ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
     ),
@@ -27,8 +37,9 @@ pub(super) async fn withdraw_consent(
     State(app): State<App>,
     Id(id): Id<OrderId>,
     context: RequestContext,
+    Query(query): Query<WithdrawalQuery>,
     _idempotency: IdempotencyKey,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    use_cases::withdraw_consent(&context, id, ActingAs::Either).await?;
+    use_cases::withdraw_consent(&context, id, ActingAs::seller_if(query.as_seller == Some(true))).await?;
     order_response(&app, id, &context)
 }

@@ -171,6 +171,9 @@ struct CancelTicketsForm {
     /// because somebody may be sitting there. For the event's organizer and support.
     #[serde(default)]
     free_used_seats: bool,
+    /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
+    #[serde(default)]
+    as_seller: bool,
 }
 
 /// A refund to issue.
@@ -344,7 +347,7 @@ async fn cancel_booking(
         &context,
         key,
         id,
-        ActingAs::Either,
+        ActingAs::seller_if(body.as_seller),
         body.tickets,
         reason,
         body.free_used_seats,

@@ -20,6 +20,14 @@ pub enum ActingAs {
     Either,
 }
 
+impl ActingAs {
+    /// Converts the API's `as_seller` option.
+    #[must_use]
+    pub const fn seller_if(as_seller: bool) -> Self {
+        if as_seller { Self::Seller } else { Self::Either }
+    }
+}
+
 /// Loads an order and the role in which the caller acts. A member who acts for the seller needs all `permissions`.
 ///
 /// # Errors
