@@ -29,7 +29,7 @@ impl Contact {
         Self { email, name, is_from_page: false }
     }
 
-    /// Takes the fields of a page's form, which requires both. The form asks only guests about themselves.
+    /// Takes the fields of a page's form, which requires both. A signed-in caller may leave them empty.
     #[must_use]
     pub fn from_page(email: &str, name: &str) -> Self {
         Self { email: Some(email.to_owned()), name: Some(name.to_owned()), is_from_page: true }
@@ -41,10 +41,12 @@ impl Contact {
     /// `invalid` with a pointer to the field.
     pub async fn into_caller(self, context: &RequestContext) -> Result<Buyer, Problem> {
         let account = context.account_id();
-        let Some(id) = account.filter(|_id| self.is_from_page || self.email.is_none()) else {
+        // A form cannot tell an empty field from a missing one.
+        let has_email = self.email.as_deref().is_some_and(|email| !(self.is_from_page && email.is_empty()));
+        let Some(id) = account.filter(|_id| !has_email) else {
             return Ok(Buyer { account, ..self.into_recipient(context)? });
         };
-        let name = self.name.filter(|_name| !self.is_from_page);
+        let name = self.name.filter(|name| !(self.is_from_page && name.is_empty()));
         let name = name.map(|name| validate_line(&name, "/name", NAME_CHARS_MAX)).transpose()?;
         let buyer = context.selling().default_buyer(id, name).await?;
         if self.is_from_page && buyer.email.is_empty() {
