@@ -10,7 +10,7 @@ use marquee_services::organizations::shares;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::validation::DESCRIPTION_CHARS_MAX;
 use marquee_state::organizations::{
-    Edit, Permission, ProfileField, SecurityPolicy, ShareTerms, TillConsent, VenueShare,
+    Capability, Edit, Permission, ProfileField, Resource, SecurityPolicy, ShareTerms, TillConsent, VenueShare,
 };
 use marquee_texts::FormattedTime;
 
@@ -34,9 +34,10 @@ struct SettingsPage {
     problem: Option<ProblemView>,
     is_saved: bool,
     organization_id: String,
-    profile_form: FormView,
+    profile_form: Option<FormView>,
     policy_form: Option<FormView>,
     share_form: Option<FormView>,
+    may_edit_shares: bool,
     shares: Vec<ShareRow>,
     guest_performances: Vec<GuestPerformance>,
 }
@@ -163,6 +164,10 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
             organization_name(&organizer.page_context.app.replica.catalog_cache().read(), share.guest);
         ShareRow { ids: share, terms, is_host: share.guest != record.id, venue, guest }
     };
+    let is_allowed = |permission| context.caller.is_allowed(permission, Resource::Organization(record.id));
+    let may_edit_shares = is_allowed(Permission::EditCatalog);
+    let may_share =
+        may_edit_shares && (organizer.grant.is_operator() || record.status.allows(Capability::Publish));
     SettingsPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
@@ -170,12 +175,11 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
         problem: rejected.and_then(|form| form.1.problem_view()),
         is_saved: false,
         organization_id: record.id.to_string(),
-        profile_form: profile_form(context, state(Section::Profile)),
-        policy_form: organizer
-            .grant
-            .has(Permission::ManageTeam)
-            .then(|| policy_form(context, state(Section::Policy))),
-        share_form: share_form(context, state(Section::Share)),
+        profile_form: is_allowed(Permission::EditProfile)
+            .then(|| profile_form(context, state(Section::Profile))),
+        policy_form: is_allowed(Permission::ManageTeam).then(|| policy_form(context, state(Section::Policy))),
+        share_form: share_form(context, state(Section::Share)).filter(|_form| may_share),
+        may_edit_shares,
         shares: shares::list(&context.caller, record.id).into_iter().flatten().map(share_row).collect(),
         guest_performances: guest_performances(context),
     }
