@@ -3,8 +3,8 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_config::SignUpMode;
-use marquee_http::{Problem, routes};
-use marquee_services::organizations::use_cases;
+use marquee_http::{Problem, kinds, routes};
+use marquee_services::organizations::{applications, use_cases};
 use marquee_state::organizations::ProfileField;
 use serde::Deserialize;
 
@@ -37,12 +37,13 @@ pub(crate) struct OrganizationForm {
 /// Shows the introduction with the visitor's next step: creating an account, confirming its e-mail address, the
 /// form, or the checklist.
 pub(crate) async fn show_sign_up(page_context: PageContext) -> Result<Response, Problem> {
-    let sends_email = !page_context.context().email_language().is_empty();
+    let check = applications::require_confirmed_email(&page_context.context()).await;
     // If the account is unavailable, the form is shown. Submitting it checks the e-mail address.
-    let account = page_context.load_account().await.ok().flatten();
-    let unconfirmed_email = account
-        .filter(|account| sends_email && !account.address.is_proved)
-        .map(|account| account.email.to_string());
+    let unconfirmed_email = if check.is_err_and(|problem| problem.code() == kinds::ADDRESS_UNPROVED.code) {
+        page_context.load_account().await.ok().flatten().map(|account| account.email.to_string())
+    } else {
+        None
+    };
     let page = build_page(&page_context, OrganizationForm::default(), None);
     page_context.render(&SellPage { unconfirmed_email, ..page })
 }

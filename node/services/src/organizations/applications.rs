@@ -82,7 +82,11 @@ pub async fn end_abandoned(replica: &Replica, now_ms: u64, sends_email: bool) ->
 }
 
 /// Checks that the caller has confirmed their e-mail address, if the cluster sends e-mail. Operators are exempt.
-pub(super) async fn require_confirmed_email(context: &RequestContext) -> Result<(), Problem> {
+///
+/// # Errors
+/// `address-unproved`, or if the caller is not a signed-in person.
+#[compile_once]
+pub async fn require_confirmed_email(context: &RequestContext) -> Result<(), Problem> {
     context.refuse_api_key()?;
     let (by, replica) = (context.account()?, context.replica());
     if context.email_language().is_empty() || by.roles.contains(Role::Operator) {

@@ -86,6 +86,30 @@ async fn audit_entries(scenario: &mut Scenario, request_ids: [&str; 2]) -> [Vec<
     found
 }
 
+/// Returns the body of a response that the caller must be allowed to get.
+async fn read(scenario: &mut Scenario, caller: &str, request: &str) -> String {
+    let outcome = scenario.call(caller, request).await.unwrap();
+    assert_eq!(outcome.response.status, 200, "{request}: {}", outcome.describe());
+    String::from_utf8_lossy(&outcome.response.body).into_owned()
+}
+
+#[tokio::test]
+async fn pages_offer_what_their_use_cases_accept() {
+    let mut scenario = Box::pin(Scenario::open("active")).await;
+    for (caller, request, text, is_offered) in [
+        ("Customer", "GET /sell", "name=\"legal_name\"", false),
+        ("verified", "GET /sell", "name=\"legal_name\"", true),
+        ("Owner", "GET /organizer/settings", "\"profile-form\"", true),
+        ("Reader", "GET /organizer/settings", "action=\"/organizer/settings", false),
+        ("Owner@suspended", "GET /organizer/settings", "\"profile-form\"", false),
+        ("Owner@suspended", "GET /organizer/settings", "\"policy-form\"", true),
+    ] {
+        let page = read(&mut scenario, caller, request).await;
+        assert_eq!(page.contains(text), is_offered, "{caller}: {request}: {text}");
+    }
+    scenario.close().await;
+}
+
 #[test]
 fn every_form_is_paired_or_has_a_reason_not_to_be() {
     let route_of = |request: &str| {
