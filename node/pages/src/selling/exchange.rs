@@ -2,6 +2,7 @@
 //!
 //! The result is a hold, which the buyer reviews at the checkout. Staff use the same steps from the order page.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use askama::Template;
@@ -14,7 +15,7 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use marquee_state::catalog::entity::Performance;
@@ -69,6 +70,8 @@ struct ExchangePage {
     problem: Option<ProblemView>,
     tickets: Vec<ChoiceView>,
     dates: Vec<ChoiceView>,
+    /// The title and URL of each other event that the visitor can exchange for.
+    other_events: Vec<(String, String)>,
     is_staff: bool,
     waives_difference: bool,
     request: String,
@@ -217,22 +220,55 @@ impl<'v> ExchangeFlow<'v> {
         selling.performance_details(self.order.performance).ok_or_else(|| Problem::not_found("order"))
     }
 
-    /// Returns the event's performances at the same venue that the visitor can exchange for, earliest first.
-    fn targets(&self, current: &Performance) -> Vec<Arc<Performance>> {
-        let now_ms = self.page_context.app.now_ms();
-        let is_open = |other: &Performance| match self.by {
+    /// Returns whether to offer a performance. The use case and the ledger enforce these conditions.
+    fn is_target(&self, other: &Performance) -> bool {
+        let (selling, now_ms) = (&self.page_context.app.selling, self.page_context.app.now_ms());
+        let is_open = match self.by {
             Some(_staff) => now_ms < other.schedule.ticket_expiry_ms(),
             None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
         };
-        let catalog = self.page_context.app.replica.catalog_cache().read();
-        let mut targets: Vec<Arc<Performance>> = catalog
-            .performances_of(current.event)
-            .filter(|other| other.venue == current.venue && other.sale.currency == self.order.currency)
-            .filter(|other| other.status == PerformanceStatus::Scheduled && is_open(other))
+        is_open
+            && other.status == PerformanceStatus::Scheduled
+            && other.id.partition() == self.order.id.partition()
+            && other.sale.currency == self.order.currency
+            && selling.have_same_seller(self.order.performance, other.id)
+    }
+
+    fn chosen_target(&self, choices: &ExchangeChoices) -> Option<Arc<Performance>> {
+        self.page_context
+            .app
+            .selling
+            .performance(choices.performance?)
+            .filter(|target| self.is_target(target))
+    }
+
+    /// Returns an event's performances that the visitor can exchange for, earliest first.
+    fn targets(&self, event: EventId) -> Vec<Arc<Performance>> {
+        let mut targets: Vec<Arc<Performance>> =
+            self.page_context.app.replica.catalog_cache().read().performances_of(event).cloned().collect();
+        targets.retain(|other| self.is_target(other));
+        targets
+    }
+
+    /// Links to the next performance of each event at the venue, except for the event of `shown`.
+    fn other_events(&self, choices: &ExchangeChoices, shown: &Performance) -> Vec<(String, String)> {
+        let app = &self.page_context.app;
+        let upcoming: Vec<Arc<Performance>> = app
+            .replica
+            .catalog_cache()
+            .read()
+            .upcoming_at_venue(shown.venue, app.now_ms())
             .cloned()
             .collect();
-        targets.sort_by_key(|other| (other.schedule.starts_at_ms, other.id));
-        targets
+        let mut listed = BTreeSet::from([shown.event]);
+        upcoming
+            .iter()
+            .filter(|other| {
+                !listed.contains(&other.event) && self.is_target(other) && listed.insert(other.event)
+            })
+            .filter_map(|other| app.selling.performance_details(other.id))
+            .map(|details| (details.event.facts.title.clone(), self.url(choices, details.performance.id)))
+            .collect()
     }
 
     /// Checks the choices and returns the new performance. The ledger checks the rules again.
@@ -244,9 +280,7 @@ impl<'v> ExchangeFlow<'v> {
         if !choices.tickets.iter().all(|index| allowed.contains(index)) {
             return Err(Problem::new(kinds::EXCHANGE_OUTDATED));
         }
-        let targets = self.targets(&self.current_performance()?.performance);
-        let target = targets.into_iter().find(|target| Some(target.id) == choices.performance);
-        target.ok_or_else(|| Problem::new(kinds::EXCHANGE_OTHER_PERFORMANCE))
+        self.chosen_target(choices).ok_or_else(|| Problem::new(kinds::EXCHANGE_OTHER_PERFORMANCE))
     }
 
     fn build_page(
@@ -269,11 +303,15 @@ impl<'v> ExchangeFlow<'v> {
                 is_chosen: choices.tickets.is_empty() || choices.tickets.contains(&index),
             }
         });
-        let targets = self.targets(&current.performance);
+        let shown = self.chosen_target(choices).unwrap_or_else(|| Arc::clone(&current.performance));
+        let targets = self.targets(shown.event);
         let sold_out = selling.sold_out_performances(targets.iter().map(|target| target.id))?;
         let dates = targets.iter().map(|target| {
             let details = selling.performance_details(target.id);
             let mut notes = vec![details.as_ref().map(distinct_hall_name).unwrap_or_default()];
+            if let Some(details) = details.filter(|details| details.event.id != current.event.id) {
+                notes.insert(0, details.event.facts.title.clone());
+            }
             if target.id == self.order.performance {
                 notes.push(texts.t("exchange-current-date").into_owned());
             }
@@ -295,6 +333,7 @@ impl<'v> ExchangeFlow<'v> {
             problem: problem.map(ProblemView::new),
             tickets: tickets.collect(),
             dates: dates.collect(),
+            other_events: self.other_events(choices, &shown),
             is_staff: self.by.is_some(),
             waives_difference: choices.waives_difference,
             request: random_token(),

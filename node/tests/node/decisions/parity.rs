@@ -103,6 +103,7 @@ async fn pages_offer_what_their_use_cases_accept() {
         ("Reader", "GET /organizer/settings", "action=\"/organizer/settings", false),
         ("Owner@suspended", "GET /organizer/settings", "\"profile-form\"", false),
         ("Owner@suspended", "GET /organizer/settings", "\"policy-form\"", true),
+        ("Buyer", "GET /bookings/<booking.id>/exchange", "exchange-other-events", true),
     ] {
         let page = read(&mut scenario, caller, request).await;
         assert_eq!(page.contains(text), is_offered, "{caller}: {request}: {text}");

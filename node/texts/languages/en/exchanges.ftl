@@ -29,6 +29,7 @@ exchange-title = Exchange tickets
 exchange-unavailable = These tickets cannot be exchanged at the moment.
 exchange-which-tickets = Tickets to exchange
 exchange-which-date = Date of the new tickets
+exchange-other-events = Choose another event
 exchange-current-date = Current date
 exchange-waive = Waive the difference if the new tickets cost more
 exchange-use-map = Choose seats and ticket types

@@ -29,6 +29,7 @@ exchange-title = Cambiar entradas
 exchange-unavailable = Estas entradas no se pueden cambiar en este momento.
 exchange-which-tickets = Entradas que se cambian
 exchange-which-date = Fecha de las entradas nuevas
+exchange-other-events = Elegir otro evento
 exchange-current-date = Fecha actual
 exchange-waive = No cobrar la diferencia si las entradas nuevas cuestan más
 exchange-use-map = Elegir asientos y tipos de entrada
