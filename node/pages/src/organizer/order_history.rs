@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::office::door::TicketAttendance;
+use marquee_ledger::office::door::{GatePassage, TicketAttendance};
 use marquee_ledger::order::{GatewayRefundState, Posting, Refund, RefundId, RefundStatus};
-use marquee_ledger::rules::Channel;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
+use marquee_services::selling::order_history::{OrderEvent, sum};
+use marquee_services::selling::order_view::OrderView;
 
 use super::super::selling::booking::{till_payment_key, translate_reason};
 use super::localizer::Localizer;
@@ -63,30 +64,37 @@ impl HistoryEntry {
 impl OrderHistory<'_> {
     /// Returns all entries, oldest first.
     pub(super) fn entries(&self) -> Vec<HistoryEntry> {
-        let order = self.order;
-        let placed_by = if order.channel() == Channel::Online && !order.is_comp() {
-            Some(&Actor::Buyer)
-        } else {
-            order.sold_by()
-        };
-        let placed = self.localizer.t("org-history-placed");
-        let mut entries = vec![HistoryEntry::new(order.placed_at_ms, placed, &[self.actor(placed_by, None)])];
-        // A posting names no actor, so it takes reason and actor from the refund that it created.
-        let mut refunds: Vec<&Refund> = order.refunds.iter().collect();
-        for (index, posting) in order.postings.iter().enumerate() {
-            entries.extend(match &posting.remark {
-                Some(remark) => self.remark_entry(posting.at_ms, remark),
-                None if order.postings.get(index + 1).is_some_and(explains_previous_posting) => None,
-                None => self.posting_entry(posting, &mut refunds),
-            });
-        }
-        entries.extend(refunds.into_iter().filter_map(|refund| self.refund_entry(refund)));
+        let events = OrderView::new(self.order).history(self.attendance);
+        let mut entries: Vec<_> =
+            events.iter().filter_map(|(at_ms, event)| self.entry(*at_ms, event)).collect();
         entries.extend(self.calls.iter().map(|call| self.gateway_call_entry(call)));
-        for (index, attendance) in (0..).zip(self.attendance) {
-            self.push_scan_entries(index, attendance, &mut entries);
-        }
         entries.sort_by_key(|entry| entry.at_ms);
         entries
+    }
+
+    fn entry(&self, at_ms: u64, event: &OrderEvent<'_>) -> Option<HistoryEntry> {
+        match *event {
+            OrderEvent::Placed(by) => Some(HistoryEntry::new(
+                at_ms,
+                self.localizer.t("org-history-placed"),
+                &[self.actor(by, None)],
+            )),
+            OrderEvent::Remark(remark) => self.remark_entry(at_ms, remark),
+            OrderEvent::Posting(posting, refund) => self.posting_entry(posting, refund),
+            OrderEvent::Refund { refund, has_posting, .. } => {
+                self.refund_entry(refund).filter(|_entry| !has_posting)
+            }
+            OrderEvent::Scan { ticket, scan, is_undone, is_undoable } => Some(HistoryEntry {
+                undoable_scan: is_undoable.then(|| (self.order.id.ticket(ticket), scan.key)),
+                ..self.scan_entry(ticket, scan, is_undone)
+            }),
+            OrderEvent::ScanUndone { ticket, by, .. } => Some(HistoryEntry::new(
+                at_ms,
+                self.with_seat("org-history-undo", ticket),
+                &[self.staff_name(by)],
+            )),
+            _ => None,
+        }
     }
 
     /// Describes who acted. Records from below feature level 9 have at most an account, `by`. Returns an empty
@@ -199,20 +207,14 @@ impl OrderHistory<'_> {
         Some(HistoryEntry::new(at_ms, text, &[self.remark_details(remark)]))
     }
 
-    /// Describes a posting, and removes the refund that it created from `refunds`. Returns `None` for a posting
+    /// Describes a posting and the refund that it created. Returns `None` for a posting
     /// that a remark or refund describes. The ledger's `apply::refunds` and `apply::disputes` list the postings.
-    fn posting_entry(&self, posting: &Posting, refunds: &mut Vec<&Refund>) -> Option<HistoryEntry> {
+    fn posting_entry(&self, posting: &Posting, refund: Option<&Refund>) -> Option<HistoryEntry> {
         let order = self.order;
         let (gateway, sales) = (sum(posting, PostingAccount::Gateway), sum(posting, PostingAccount::Sales));
         let (owed, chargebacks) =
             (sum(posting, PostingAccount::Owed), sum(posting, PostingAccount::Chargebacks));
-        let mut take_refund_details = || {
-            let index = refunds.iter().position(|refund| {
-                (refund.requested_at_ms, refund.amount) == (posting.at_ms, -owed)
-                    && refund.status.gateway_state().is_none()
-            })?;
-            Some(self.refund_details(refunds.remove(index)))
-        };
+        let refund_details = refund.map(|refund| self.refund_details(refund));
         let by_gateway = vec![self.actor((!order.is_paid_at_counter()).then_some(&Actor::Gateway), None)];
         let is_capture = order.capture_posting().is_some_and(|capture| std::ptr::eq(capture, posting));
         let (text, details) = match (gateway, sales, chargebacks) {
@@ -228,8 +230,8 @@ impl OrderHistory<'_> {
             (1.., _, _) => (self.with_amount("org-history-chargeback-reversed", gateway), by_gateway),
             (..=-1, _, 0) => (self.with_amount("org-history-refunded", -gateway), by_gateway),
             (..=-1, _, _) => (self.with_amount("org-history-charged-back", -gateway), by_gateway),
-            (0, 1.., 0) => (self.describe_cancellation(posting), take_refund_details().unwrap_or_default()),
-            (0, 0, 0) if owed < 0 => (self.with_amount("org-history-granted", -owed), take_refund_details()?),
+            (0, 1.., 0) => (self.describe_cancellation(posting), refund_details.unwrap_or_default()),
+            (0, 0, 0) if owed < 0 => (self.with_amount("org-history-granted", -owed), refund_details?),
             // Below feature level 9, a failed refund has the same posting as a dropped refund.
             (0, 0, _) if owed > 0 => {
                 let is_dropped = order.refunds.iter().any(|refund| refund.status == RefundStatus::Dropped);
@@ -284,27 +286,15 @@ impl OrderHistory<'_> {
         HistoryEntry::new(call.at_ms, text, &[])
     }
 
-    fn push_scan_entries(&self, ticket: u8, attendance: &TicketAttendance, entries: &mut Vec<HistoryEntry>) {
-        // Scans are undone newest first, because an entry cannot be undone before its exit.
-        let latest = attendance.passages.last().map(|scan| scan.key);
-        for (scan, undone) in attendance.scans() {
-            let key = if scan.is_exit { "org-history-exit" } else { "org-history-entry" };
-            let gate =
-                (!scan.gate.is_empty()).then(|| self.localizer.with("org-history-gate", "gate", &scan.gate));
-            let objection = scan.objection.map(|_denial| self.localizer.t("org-history-objection"));
-            let state = undone.map(|_undone| self.localizer.t("org-history-scan-undone"));
-            let details =
-                [gate, Some(self.staff_name(&scan.by)), objection, state].map(Option::unwrap_or_default);
-            let is_undoable = undone.is_none() && latest == Some(scan.key);
-            entries.push(HistoryEntry {
-                undoable_scan: is_undoable.then(|| (self.order.id.ticket(ticket), scan.key)),
-                ..HistoryEntry::new(scan.at_ms, self.with_seat(key, ticket), &details)
-            });
-            if let Some(undone) = undone {
-                let text = self.with_seat("org-history-undo", ticket);
-                entries.push(HistoryEntry::new(undone.at_ms, text, &[self.staff_name(&undone.by)]));
-            }
-        }
+    fn scan_entry(&self, ticket: u8, scan: &GatePassage, is_undone: bool) -> HistoryEntry {
+        let key = if scan.is_exit { "org-history-exit" } else { "org-history-entry" };
+        let gate =
+            (!scan.gate.is_empty()).then(|| self.localizer.with("org-history-gate", "gate", &scan.gate));
+        let objection = scan.objection.map(|_denial| self.localizer.t("org-history-objection"));
+        let state = is_undone.then(|| self.localizer.t("org-history-scan-undone"));
+        let details =
+            [gate, Some(self.staff_name(&scan.by)), objection, state].map(Option::unwrap_or_default);
+        HistoryEntry::new(scan.at_ms, self.with_seat(key, ticket), &details)
     }
 }
 
@@ -314,25 +304,7 @@ pub(super) fn describe_used_return(localizer: &Localizer, tickets: u16, are_seat
     localizer.count(key, tickets.into())
 }
 
-/// Returns whether this is a remark that the ledger appends directly after the posting that it describes.
-fn explains_previous_posting(posting: &Posting) -> bool {
-    posting.remark.as_ref().is_some_and(|remark| {
-        matches!(
-            remark.deed,
-            OrderAction::PaidOut(_)
-                | OrderAction::RefundPaidOtherwise(_)
-                | OrderAction::RefundWrittenOff(_)
-                | OrderAction::InvoicePaid(_)
-                | OrderAction::InvoiceWrittenOff(_)
-        )
-    })
-}
-
 fn join_details(details: &[String]) -> String {
     let details: Vec<&str> = details.iter().map(String::as_str).filter(|part| !part.is_empty()).collect();
     details.join(" · ")
-}
-
-fn sum(posting: &Posting, account: PostingAccount) -> i64 {
-    posting.lines.iter().filter(|line| line.0 == account).map(|line| line.1).sum()
 }

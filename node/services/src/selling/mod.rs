@@ -30,6 +30,7 @@ pub mod holds;
 pub mod live;
 mod member_links;
 pub mod mirror;
+pub mod order_history;
 pub mod order_lists;
 pub mod order_view;
 pub mod orders;

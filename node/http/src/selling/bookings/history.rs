@@ -6,6 +6,8 @@ use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, OrderId, TicketId, TillId};
 use marquee_services::organizations::api_keys;
+use marquee_services::selling::order_history::OrderEvent;
+use marquee_services::selling::order_view::OrderView;
 use marquee_state::catalog::cache::CatalogIndex;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -170,54 +172,49 @@ pub(super) fn name_api_keys(catalog: &CatalogIndex, entries: &mut [HistoryEntryB
     }
 }
 
-/// Merges the order's sale, remarks, refunds and scans, oldest first.
+/// Renders the order's sale, remarks, refunds and scans, oldest first.
 pub(super) fn render_history(
     order: &Order,
     attendances: &[(TicketId, TicketAttendance)],
 ) -> Vec<HistoryEntryBody> {
     let money = |amount| Some(MoneyBody::new(amount, order.currency));
-    let mut entries = Vec::new();
-    if order.sold_by().is_none() && !order.is_comp() {
-        let actor = (!order.is_paid_at_counter()).then(|| ActorBody::new("buyer"));
-        let placed = HistoryEntryBody::new(order.placed_at_ms, "placed", actor);
-        entries.push((order.placed_at_ms, HistoryEntryBody { amount: money(order.total), ..placed }));
-    }
-    for (at_ms, remark) in order.remarks() {
-        entries.push((at_ms, HistoryEntryBody::from_remark(order, at_ms, remark)));
-    }
-    for (id, refund) in (0..).zip(&order.refunds) {
-        let is_dispute = refund.status.is_dispute()
-            || refund.status.gateway_state() == Some(GatewayRefundState::DisputeWon);
-        let what = if is_dispute { "dispute" } else { "refund" };
-        let actor = ActorBody::from_stored(refund.actor.as_ref(), refund.by);
-        let entry = HistoryEntryBody {
-            reason: non_empty(&refund.reason),
-            amount: money(refund.amount),
-            refund_id: Some(id),
-            ..HistoryEntryBody::new(refund.requested_at_ms, what, actor)
-        };
-        entries.push((refund.requested_at_ms, entry));
-    }
-    for (ticket, attendance) in attendances {
-        for (passage, undone) in attendance.scans() {
-            let scan = |at_ms: u64, what: &'static str, by: &str| {
-                let actor = ActorBody::staff("door", by);
-                let entry = HistoryEntryBody::new(at_ms, what, Some(actor));
-                (
-                    at_ms,
-                    HistoryEntryBody { ticket_id: Some(*ticket), gate: non_empty(&passage.gate), ..entry },
-                )
-            };
-            entries.push(scan(
-                passage.at_ms,
-                if passage.is_exit { "exited" } else { "entered" },
-                &passage.by,
-            ));
-            entries.extend(undone.map(|undone| scan(undone.at_ms, "scan_undone", &undone.by)));
+    let scan_entry = |at_ms: u64, what: &'static str, ticket: u8, gate: &str, by: &str| HistoryEntryBody {
+        ticket_id: Some(order.id.ticket(ticket)),
+        gate: non_empty(gate),
+        ..HistoryEntryBody::new(at_ms, what, Some(ActorBody::staff("door", by)))
+    };
+    let events = OrderView::new(order).history(attendances.iter().map(|(_ticket, scans)| scans));
+    let entries = events.into_iter().filter_map(|(at_ms, event)| match event {
+        // A `sold` or `comped` entry takes its place.
+        OrderEvent::Placed(_) if order.sold_by().is_some() || order.is_comp() => None,
+        OrderEvent::Placed(by) => Some(HistoryEntryBody {
+            amount: money(order.total),
+            ..HistoryEntryBody::new(at_ms, "placed", ActorBody::from_stored(by, None))
+        }),
+        OrderEvent::Remark(remark) => Some(HistoryEntryBody::from_remark(order, at_ms, remark)),
+        // The order's `payment` and `refunds` report the movements of money.
+        OrderEvent::Posting(..) => None,
+        OrderEvent::Refund { id, refund, .. } => {
+            let is_dispute = refund.status.is_dispute()
+                || refund.status.gateway_state() == Some(GatewayRefundState::DisputeWon);
+            let actor = ActorBody::from_stored(refund.actor.as_ref(), refund.by);
+            Some(HistoryEntryBody {
+                reason: non_empty(&refund.reason),
+                amount: money(refund.amount),
+                refund_id: Some(id),
+                ..HistoryEntryBody::new(at_ms, if is_dispute { "dispute" } else { "refund" }, actor)
+            })
         }
-    }
-    entries.sort_by_key(|(at_ms, _entry)| *at_ms);
-    entries.into_iter().map(|(_at_ms, entry)| entry).collect()
+        OrderEvent::Scan { ticket, scan, .. } => {
+            let what = if scan.is_exit { "exited" } else { "entered" };
+            Some(scan_entry(at_ms, what, ticket, &scan.gate, &scan.by))
+        }
+        OrderEvent::ScanUndone { ticket, gate, by } => {
+            Some(scan_entry(at_ms, "scan_undone", ticket, gate, by))
+        }
+        _ => None,
+    });
+    entries.collect()
 }
 
 /// Returns the API name of an action.
