@@ -53,7 +53,7 @@ pub(super) async fn send_line(
         ]
     };
     if !token.is_empty() {
-        let is_bearer = is_api || token.starts_with("mqk_");
+        let is_bearer = is_api || token.starts_with("mqk");
         headers.push(if is_bearer {
             ("authorization", bearer.as_str())
         } else {
