@@ -60,14 +60,23 @@ impl ExchangeReview {
         let found = page_context.app.selling.order_with_receipt(replacement.order)?;
         let old = found.ok_or_else(|| Problem::not_found("order"))?.order;
         let replaced = replacement.indices().into_iter().filter_map(|index| old.tickets.get(index));
+        let target = page_context.app.selling.performance_or_draft(hold.performance);
+        let names_event = target.is_some_and(|target| target.event != old.event);
         let sides = [
             TicketGroup::new(
                 page_context,
                 "exchange-old",
                 old.performance,
+                names_event,
                 replaced.map(|ticket| &ticket.place),
             )?,
-            TicketGroup::new(page_context, "exchange-new", hold.performance, hold.places.iter())?,
+            TicketGroup::new(
+                page_context,
+                "exchange-new",
+                hold.performance,
+                names_event,
+                hold.places.iter(),
+            )?,
         ];
         let texts = page_context.texts();
         let money = |amount: i64| texts.money(amount, old.currency);
@@ -96,14 +105,20 @@ impl TicketGroup {
         page_context: &PageContext,
         heading: &str,
         performance: PerformanceId,
+        names_event: bool,
         seats: impl Iterator<Item = &'s PricedSeat>,
     ) -> Result<Self, Problem> {
         let (selling, texts) = (&page_context.app.selling, page_context.texts());
         let details = selling.performance_details_or_draft(performance);
         let details = details.ok_or_else(|| Problem::not_found("performance"))?;
         let hall = selling.seat_map(&details.performance)?;
+        let heading = texts.t(heading);
         Ok(Self {
-            heading: texts.t(heading).into_owned(),
+            heading: if names_event {
+                format!("{heading}: {}", details.event.facts.title)
+            } else {
+                heading.into_owned()
+            },
             when: texts.format_time(
                 details.performance.schedule.starts_at_ms,
                 &details.zone,
