@@ -563,7 +563,8 @@ routes! {
     POST   "/organizer/webhooks/{id}"                             Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Change("webhook-endpoints.update") +OwnData => ORGANIZER_WEBHOOK_POST;
     // The organization's settings, team, API keys and payouts.
     GET    "/organizer/settings"                                  FullNode Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SETTINGS;
-    POST   "/organizer/settings"                                  FullNode Organizer(View)             Usual Small Page 1 Never  NoStore Change("settings.submit") => ORGANIZER_SETTINGS_POST;
+    POST   "/organizer/settings"                                  FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("settings.submit") => ORGANIZER_SETTINGS_POST;
+    POST   "/organizer/settings/shares"                           FullNode Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("settings.submit") => ORGANIZER_SHARES_POST;
     POST   "/organizer/settings/policy"                           FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("settings.policy.submit") => ORGANIZER_POLICY_POST;
     GET    "/organizer/team"                                      Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TEAM;
     POST   "/organizer/team"                                      Events   Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("team.submit") => ORGANIZER_TEAM_POST;

@@ -80,6 +80,7 @@ const REPLAYED: &[&str] = &[
     "/organizer/programme",
     "/organizer/settings",
     "/organizer/settings/policy",
+    "/organizer/settings/shares",
     "/organizer/switch",
     "/organizer/team",
     "/organizer/venues/new",

@@ -201,6 +201,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::OPERATOR_AUDIT_XLSX, audit_log::export_audit_log)
         .route(&routes::ORGANIZER_SETTINGS, settings::show_settings)
         .route(&routes::ORGANIZER_SETTINGS_POST, settings::update_settings)
+        .route(&routes::ORGANIZER_SHARES_POST, settings::update_settings)
         .route(&routes::ORGANIZER_POLICY_POST, settings::update_policy)
         .route(&routes::ORGANIZER_TEAM, team::show_team)
         .route(&routes::ORGANIZER_TEAM_POST, team::update_team)

@@ -71,7 +71,8 @@ pub(super) async fn show_settings(page_context: PageContext, uri: Uri) -> Result
     context.organizer.page_context.render(&SettingsPage { is_saved, ..build_page(&context, None) })
 }
 
-/// Saves the profile, or starts, changes or ends a share.
+/// Saves the profile, or starts, changes or ends a share. Shares have their own route, because a suspended seller may
+/// change them but not its profile.
 pub(super) async fn update_settings(
     page_context: PageContext,
     posted: PostedForm<FormValues>,
@@ -247,7 +248,7 @@ fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormV
     ];
     let group =
         FieldGroup::new(localizer.t("settings-share"), fields).with_hint(localizer.t("settings-share-hint"));
-    let form = context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled);
+    let form = context.form(routes::ORGANIZER_SHARES_POST.path, vec![group], filled);
     Some(form.with_hidden_field("do", "share").with_submit_label(localizer.t("settings-share")))
 }
 

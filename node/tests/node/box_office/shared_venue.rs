@@ -79,7 +79,7 @@ async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_s
         ("do", "consent"),
         ("comps", "yes"),
     ];
-    assert_eq!(browser.submit(&page, "/organizer/settings", &form).await.status, 303);
+    assert_eq!(browser.submit(&page, "/organizer/settings/shares", &form).await.status, 303);
     let listed = guest.get(&format!("organizations/{id}/shares")).await;
     assert_eq!(listed["items"][0]["till_consent"], json!({"refunds": false, "comps": true}));
     clerk.post(&trades, comp).await;
