@@ -11,7 +11,7 @@ use marquee_services::catalog::publishing::publish_due;
 use marquee_services::organizations::applications::end_abandoned;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::organizations::{Edit, ExtendedCommand, PayoutAccount};
+use marquee_state::organizations::{Edit, ExtendedCommand, PayoutAccount, VenueShare, share_terms};
 use serde_json::{Value, json};
 
 use crate::email_verification::{sign_in_browser, verify_email};
@@ -248,6 +248,26 @@ async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_
     assert_eq!(replica.catalog_cache().read().owners().count(), 2);
     end_abandoned(replica, replica.now_ms() + 31 * DAY_MS, false).await.unwrap();
     assert_eq!(replica.catalog_cache().read().owners().collect::<Vec<_>>(), [ORGANIZER]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_missing_record_neither_deletes_a_venue_nor_lifts_its_share_terms() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (seller, replica) = (Seller::apply(&show).await, &show.house.app.replica);
+    seller.add_venue().await;
+    let lost = OrganizationId(seller.id.0 + 1);
+    let venue_of = |id: OrganizationId| {
+        let catalog = replica.catalog_cache().read();
+        let venue = catalog.venues_all().find(|venue| venue.stamp.owner == id.owner());
+        venue.map(|venue| (venue.id, venue.facts.clone()))
+    };
+    let action = Action::CreateVenue { number: None, key: None, facts: venue_of(seller.id).unwrap().1 };
+    CatalogWriter::new(replica.clone(), lost.owner(), true).write(None, action).await.unwrap();
+    end_abandoned(replica, replica.now_ms() + 31 * DAY_MS, false).await.unwrap();
+    let share = VenueShare { venue: venue_of(lost).unwrap().0, guest: seller.id };
+    let terms = share_terms(&replica.catalog_cache().read(), share);
+    assert!(!terms.allows_overlap && !terms.consent.refunds && !terms.consent.comps);
     show.close().await;
 }
 

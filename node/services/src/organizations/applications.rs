@@ -68,11 +68,8 @@ pub async fn run_application_worker(replica: Replica, sends_email: bool) {
 pub async fn end_abandoned(replica: &Replica, now_ms: u64, sends_email: bool) -> Result<(), WriteError> {
     let mut result = Ok(());
     if replica.context().owning_group(Organizations::PARTITION, replica.id()) == replica.id() {
-        for id in list_unfinished_deletions(replica) {
-            let deletions = list_deletions(&replica.catalog_cache().read(), id.owner());
-            if is_idle(&deletions, now_ms.saturating_sub(DELETE_AFTER_MS)) {
-                result = delete_application(replica, id, deletions).await.and(result);
-            }
+        for id in list_missing_owners(replica) {
+            result = delete_catalog(replica, id).await.and(result);
         }
         for record in select(replica, |record| !record.status.is_approved()) {
             result = end_if_abandoned(replica, &record, now_ms, sends_email).await.and(result);
@@ -175,7 +172,7 @@ async fn end_if_abandoned(
         return Ok(());
     }
     let deletions = list_deletions(&catalog.read(), id.owner());
-    if !is_idle(&deletions, cutoff_ms) {
+    if deletions.iter().any(|(updated_ms, _action)| *updated_ms > cutoff_ms) {
         return Ok(());
     }
     if !is_declined {
@@ -186,33 +183,30 @@ async fn end_if_abandoned(
         }
         return Ok(());
     }
-    delete_application(replica, id, deletions).await
-}
-
-/// Returns the deleted applications that still own part of the catalog.
-fn list_unfinished_deletions(replica: &Replica) -> Vec<OrganizationId> {
-    let catalog = replica.catalog_cache().read();
-    let index = catalog.organizations();
-    let owners = catalog.owners().map(OrganizationId::from_owner);
-    owners
-        .filter(|id| index.get(*id).is_none() && index.status(*id) == OrganizationStatus::Declined)
-        .collect()
-}
-
-fn is_idle(deletions: &[(u64, Action)], cutoff_ms: u64) -> bool {
-    deletions.iter().all(|(updated_ms, _action)| *updated_ms <= cutoff_ms)
-}
-
-/// Deletes an application's record, if it still exists, and then its catalog.
-async fn delete_application(
-    replica: &Replica,
-    id: OrganizationId,
-    deletions: Vec<(u64, Action)>,
-) -> Result<(), WriteError> {
     // Deleting the record first lets the log decide between this and a simultaneous approval.
     if replica.submit_extended(None, ExtendedCommand::DeleteApplication(id)).await?.is_err() {
         return Ok(());
     }
+    delete_catalog(replica, id).await
+}
+
+/// Returns the organizations that own part of the catalog although their record is missing.
+fn list_missing_owners(replica: &Replica) -> Vec<OrganizationId> {
+    let catalog = replica.catalog_cache().read();
+    let owners = catalog.owners().map(OrganizationId::from_owner);
+    owners.filter(|id| catalog.organizations().is_missing(*id)).collect()
+}
+
+fn is_deleted(replica: &Replica, id: OrganizationId) -> Result<bool, Failure> {
+    Ok(replica.snapshot()?.organizations().is_deleted(id)?)
+}
+
+/// Deletes an organization's catalog, but only if this group stores its tombstone.
+async fn delete_catalog(replica: &Replica, id: OrganizationId) -> Result<(), WriteError> {
+    if !is_deleted(replica, id)? {
+        return Ok(());
+    }
+    let deletions = list_deletions(&replica.catalog_cache().read(), id.owner());
     tracing::info!(organization = %id, "deleting an abandoned application");
     let writer = CatalogWriter::new(replica.clone(), AccountId(0), true);
     for (_updated_ms, action) in deletions {

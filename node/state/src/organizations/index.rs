@@ -64,6 +64,12 @@ impl OrganizationIndex {
         self.get(id).map_or(implicit, |organization| organization.status)
     }
 
+    /// Returns whether an organization from sign-up has no record here: it was deleted or lost, or has not arrived yet.
+    #[must_use]
+    pub fn is_missing(&self, id: OrganizationId) -> bool {
+        super::tables::is_issued_here(id) && self.get(id).is_none()
+    }
+
     /// Returns whether any organization is suspended.
     #[must_use]
     pub fn has_suspended(&self) -> bool {

@@ -45,17 +45,22 @@ pub struct ShareTerms {
 }
 
 /// Returns the terms of a current or former share. The venue's owner, and a share without stored terms, have no limits.
+/// The default terms apply while the record of either side is missing.
 #[must_use]
 pub fn share_terms(catalog: &CatalogIndex, share: VenueShare) -> ShareTerms {
     let index = catalog.organizations();
-    let host = Resource::Venue(share.venue).organization(catalog).and_then(|host| index.get(host));
+    let host = Resource::Venue(share.venue).organization(catalog);
+    let is_unknown = host
+        .is_some_and(|host| host != share.guest && (index.is_missing(host) || index.is_missing(share.guest)));
+    let host = host.and_then(|host| index.get(host));
     let overlap =
         host.and_then(|host| index.extension(host.id).overlaps.get(&(share.venue, share.guest)).copied());
     let consent = index.extension(share.guest).till_consents.get(&share.venue).copied();
+    let is_unlimited = overlap.is_none() && !is_unknown;
     ShareTerms {
         has_ended: overlap.is_some() && host.is_some_and(|host| !host.shares.contains(&share)),
-        allows_overlap: overlap.unwrap_or(true),
-        consent: consent.unwrap_or_else(|| TillConsent::new(overlap.is_none(), overlap.is_none())),
+        allows_overlap: overlap.unwrap_or(is_unlimited),
+        consent: consent.unwrap_or_else(|| TillConsent::new(is_unlimited, is_unlimited)),
     }
 }
 

@@ -3,7 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `organizations_records` | organization id | [`Organization`] |
-//! | `organizations_extensions` | organization id | [`OrganizationExtension`], unless it is empty; from feature level 13 on |
+//! | `organizations_extensions` | organization id | [`OrganizationExtension`], unless it is empty; a row without a record is a tombstone; from feature level 13 on |
 //! | `organizations_invitations` | organization id | its open [`Invitation`]s, oldest first |
 //! | `organizations_members` | account id, organization id | none; indexes the teams |
 //! | `organizations_payout_accounts` | gateway, the gateway's account id | organization id |
@@ -179,14 +179,17 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Deletes an organization. Its gateway accounts stay reserved.
+    /// Deletes an organization and leaves a tombstone. Its gateway accounts stay reserved.
     pub(super) fn delete(&mut self, record: &Organization) -> Result<(), FatalError> {
         for member in &record.members {
             self.members.remove((member.account.0, record.id.0))?;
         }
         self.records.remove(record.id.0)?;
         self.put_invitations(record.id, &[])?;
-        self.put_extension(record.id, &OrganizationExtension::default())
+        if let Some(table) = &mut self.extensions {
+            table.insert(record.id.0, encode(&OrganizationExtension::default()).as_slice())?;
+        }
+        Ok(())
     }
 
     pub(super) fn organizations_of(&self, account: AccountId) -> Result<Vec<OrganizationId>, FatalError> {
@@ -277,6 +280,15 @@ impl<'s> Snapshot<'s> {
             Some(table) => read_extensions(&table, &self.all()?),
             None => Ok(PublicExtensions::default()),
         }
+    }
+
+    /// Returns whether an organization has a tombstone. A record that a restore lost has none.
+    pub fn is_deleted(&self, id: OrganizationId) -> Result<bool, FatalError> {
+        let has_row = |name: &str| -> Result<bool, FatalError> {
+            let Some(table) = read_table::<u128, RecordBytes>(self.state, name)? else { return Ok(false) };
+            Ok(table.get(id.0)?.is_some())
+        };
+        Ok(has_row(&self.names.extensions)? && !has_row(&self.names.records)?)
     }
 
     /// Returns an organization's invitations that are open at `now_ms`, oldest first.
