@@ -1,10 +1,12 @@
 //! The operator's measures for one organization: takedowns, freezes, its quota and its use of the operator's account.
 
+use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{ExtendedEdit, OperatorControls, Resource};
 
+use super::Error;
 use crate::{Problem, RequestContext, kinds};
 
 /// Hides an event and stops its sales and announcements, or restores it. Its tickets stay valid.
@@ -50,7 +52,7 @@ pub async fn set_controls(
     submit(context, id, ExtendedEdit::Controls(controls), detail).await
 }
 
-/// Lets an operator's own new organization sell on the operator's account.
+/// Lets an operator's own new organization sell on the operator's account, from feature level 13 on.
 pub(super) async fn exempt_if_operator(context: &RequestContext, id: OrganizationId) -> Result<(), Problem> {
     let is_required = context.replica().context().extended_settings().require_connected_account;
     if !is_required || !context.account()?.roles.contains(Role::Operator) {
@@ -58,7 +60,14 @@ pub(super) async fn exempt_if_operator(context: &RequestContext, id: Organizatio
     }
     let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
     controls.may_use_operator_account = true;
-    submit(context, id, ExtendedEdit::Controls(controls), "may_use_operator_account=true".to_owned()).await
+    let (edit, detail) = (ExtendedEdit::Controls(controls), "may_use_operator_account=true".to_owned());
+    match context.organizations().apply_extended(None, context.account()?, id, edit, detail).await {
+        Err(Error::Replica(Failure::TooNew { .. })) => {
+            tracing::warn!(organization = %id, "cannot exempt a new organization from require_connected_account below feature level 13; exempt it after the upgrade");
+            Ok(())
+        }
+        result => result.map(drop).map_err(Problem::from),
+    }
 }
 
 async fn submit(
