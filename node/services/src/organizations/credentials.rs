@@ -142,6 +142,7 @@ pub struct CredentialList {
     pub items: Vec<Credential>,
     /// Whether a box office or the group that stores the webhooks did not respond.
     pub is_partial: bool,
+    pub(super) lacks_webhooks: bool,
     /// The office members that have been revoked but are still stored.
     pub(super) revoked: Vec<(OfficeId, u64)>,
 }
@@ -155,6 +156,7 @@ impl CredentialList {
         self.items.extend(other.items);
         self.revoked.extend(other.revoked);
         self.is_partial |= other.is_partial;
+        self.lacks_webhooks |= other.lacks_webhooks;
         self
     }
 }
@@ -238,7 +240,9 @@ async fn webhooks(replica: &Replica, owner: AccountId) -> CredentialList {
         Partition::Shard(owner.partition()),
         EndpointCreatorsQuery(owner),
     );
-    let Some(endpoints) = if_reachable(query).await else { return CredentialList::unreachable() };
+    let Some(endpoints) = if_reachable(query).await else {
+        return CredentialList { lacks_webhooks: true, ..CredentialList::unreachable() };
+    };
     let items = endpoints.into_iter().map(|(endpoint, origin)| Credential {
         holders: [origin.creator, origin.url_changed_by, origin.rotated_by].into_iter().flatten().collect(),
         is_enabled: endpoint.standing == EndpointStatus::On,

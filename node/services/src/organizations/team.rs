@@ -98,6 +98,10 @@ async fn settle_credentials(
         return;
     }
     let list = credentials::collect(replica, &record).await;
+    if revokes_webhooks && list.lacks_webhooks {
+        tracing::warn!(organization = %id, %member, "failed to list webhook endpoints; the member's stay enabled and listed for review");
+        note_change(Some(id), format!("failed to revoke the webhooks of member={member}"));
+    }
     let mut is_affected =
         list.is_partial || !list.revoked.is_empty() || record.api_keys.len() < before.api_keys.len();
     for credential in &list.items {
@@ -112,7 +116,8 @@ async fn settle_credentials(
             match disable_webhook(WebhookEndpoints::for_account(replica, id.owner()), endpoint).await {
                 Ok(()) => note_change(Some(id), format!("disabled webhook={endpoint}")),
                 Err(error) => {
-                    tracing::warn!(organization = %id, %endpoint, %error, "failed to disable a webhook endpoint; it stays listed for review")
+                    tracing::warn!(organization = %id, %endpoint, %error, "failed to disable a webhook endpoint; it stays listed for review");
+                    note_change(Some(id), format!("failed to revoke webhook={endpoint}"));
                 }
             }
         }
