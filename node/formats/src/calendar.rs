@@ -95,7 +95,7 @@ pub(crate) fn read_into(
         intake.add_error(&position(1, ""), "calendar files contain no prices: specify a currency and prices");
         return intake.finish();
     };
-    let values_max = scale_limit(UPLOAD_VALUES_MAX, text);
+    let values_max = scale_limit(UPLOAD_VALUES_MAX, text, intake.is_upload());
     let lines = match parse_lines(text, values_max) {
         Ok(lines) => lines,
         Err(line) => {

@@ -54,10 +54,10 @@ impl JsonLimits {
     pub(crate) const NONE: Self =
         Self { values: usize::MAX, list_items: usize::MAX, object_members: usize::MAX };
 
-    pub(crate) fn for_text(text: &str) -> Self {
+    pub(crate) fn for_text(text: &str, is_upload: bool) -> Self {
         Self {
-            values: scale_limit(400_000, text),
-            list_items: scale_limit(100_000, text),
+            values: scale_limit(400_000, text, is_upload),
+            list_items: scale_limit(100_000, text, is_upload),
             object_members: 10_000,
         }
     }
@@ -301,10 +301,13 @@ mod tests {
     fn limits_grow_with_the_text() {
         let parse = |item: &str| {
             let text = format!("[{}0]", item.repeat(100_000));
-            JsonDocument::parse(&text, JsonLimits::for_text(&text))
+            JsonDocument::parse(&text, JsonLimits::for_text(&text, false))
         };
         assert!(parse("{},").unwrap_err().to_string().contains("100000 items"));
         parse(r#"{"@type":"Event","name":"Gala","startDate":"2099-05-01T19:30"},"#).unwrap();
+        let text = "é".repeat(3 << 20);
+        assert_eq!(JsonLimits::for_text(&text, false).values, 1_200_000);
+        assert_eq!(JsonLimits::for_text(&text, true).values, 400_000);
     }
 
     #[test]

@@ -27,8 +27,10 @@ const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
 const EXPANDED_BYTES_MAX: usize = 16 << 20;
 
 /// Scales a limit for uploads to the size of a text, so that the memory to parse a local file is proportional to its size.
-pub(crate) fn scale_limit(upload_limit: usize, text: &str) -> usize {
-    upload_limit * text.len().div_ceil(UPLOAD_BYTES_MAX).max(1)
+/// A local file may be twice as dense, which fits a calendar of minimal entries. An upload's limit is fixed, because
+/// decoding can make its text longer than the file.
+pub(crate) fn scale_limit(upload_limit: usize, text: &str, is_upload: bool) -> usize {
+    if is_upload { upload_limit } else { upload_limit * text.len().div_ceil(UPLOAD_BYTES_MAX / 2).max(1) }
 }
 
 impl ImportInput {

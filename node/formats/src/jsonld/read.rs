@@ -62,7 +62,7 @@ pub(crate) fn read_into(
     given: &JsonLdParams,
     mut intake: ImportBuilder<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let limits = JsonLimits::for_text(text);
+    let limits = JsonLimits::for_text(text, intake.is_upload());
     let data = is_html_page(text).then(|| extract_json_ld(text));
     let Some(text) = data.as_ref().map_or(Some(text), Option::as_deref) else {
         let words = "this page has no structured event data (a script of type application/ld+json)";
