@@ -149,6 +149,8 @@ async fn an_applicant_prepares_within_a_quota_and_nothing_is_public_before_appro
         let own = show.get(&path, &[("authorization", &seller.bearer)]).await;
         assert_eq!((own.status.as_u16(), own.header("cache-control")), (200, "private, no-store"), "{path}");
     }
+    let encoded = format!("events/{}", id_of(&draft).replace('_', "%5F"));
+    assert_eq!(seller.ok("GET", &encoded, Value::Null).await["id"], draft["id"]);
     let guest = OrganizationId::from_owner(ORGANIZER);
     for (path, body) in [
         ("events", event_form(0)),

@@ -13,7 +13,7 @@ pub(crate) mod visibility;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-use axum::http::Method;
+use axum::http::{Method, Uri};
 use axum::routing::MethodFilter;
 pub use handlers::Routes;
 pub(crate) use handlers::authorize;
@@ -172,6 +172,32 @@ pub(crate) fn decoded_id<'p>(method: &Method, path: &'p str) -> Cow<'p, str> {
     form_urlencoded::parse(id.as_bytes()).next().map(|(id, _value)| id).unwrap_or_default()
 }
 
+/// Returns the URI with its `{id}` percent-decoded, or `None` if it has no encoded id. Requests are normalized as they
+/// enter the node, so that forwarding, caches and guards see the same id as the handler.
+pub(crate) fn normalized_uri(method: &Method, uri: &Uri) -> Option<Uri> {
+    let path = uri.path();
+    if !path.contains('%') {
+        return None;
+    }
+    // `decoded_id` stops at a form's separators.
+    let encoded = find_route(method, path)?.id.filter(|id| !id.contains(['&', '=']))?;
+    let id = decoded_id(method, path);
+    let id: &str = &id;
+    // No id has other characters. Decoding them could change the path's structure.
+    if id == encoded || !id.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-')) {
+        return None;
+    }
+    let segments: Vec<&str> =
+        path.split('/').map(|segment| if segment == encoded { id } else { segment }).collect();
+    let mut target = segments.join("/");
+    if let Some(query) = uri.query() {
+        target.extend(["?", query]);
+    }
+    let mut parts = uri.clone().into_parts();
+    parts.path_and_query = Some(target.parse().ok()?);
+    Uri::from_parts(parts).ok()
+}
+
 fn build_path_index() -> matchit::Router<Vec<&'static Route>> {
     let mut routes = routes::ALL.to_vec();
     routes.sort_by_key(|route| route.path);
@@ -198,6 +224,23 @@ mod tests {
             let is_leaving = route.index == routes::ORGANIZATION_MEMBER_DELETE.index
                 || route.index == routes::ORGANIZER_TEAM_REMOVAL.index;
             assert!(route.method.is_safe() || !is_read_only || is_leaving, "{route:?}");
+        }
+    }
+
+    #[test]
+    fn only_the_id_of_a_uri_is_decoded() {
+        for (uri, expected) in [
+            ("/v1/events/%65vt%5f1?q=%5F", Some("/v1/events/evt_1?q=%5F")),
+            ("https://shop.test/v1/halls/a%5F1/seat-map", Some("https://shop.test/v1/halls/a_1/seat-map")),
+            ("/v1/events/evt_1", None),
+            ("/v1/events/evt%255F1", None),
+            ("/v1/events/evt%%35F1", None),
+            ("/v1/events/evt%5F1=2", None),
+            ("/v1/events/evt_1%2Freviews", None),
+            ("/v1/%65vents", None),
+        ] {
+            let normalized = normalized_uri(&Method::GET, &Uri::from_static(uri));
+            assert_eq!(normalized, expected.map(Uri::from_static), "{uri}");
         }
     }
 

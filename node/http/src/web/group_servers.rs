@@ -332,11 +332,7 @@ fn is_venue_elsewhere(replica: &Replica, venue: u32) -> bool {
 
 /// Returns the number of the venue that a request concerns, or 0 for none.
 fn requested_venue(server: &GroupServer, request: &HttpRequest) -> u32 {
-    let (Ok(method), Ok(target)) =
-        (Method::from_bytes(request.method.as_bytes()), request.target.parse::<Uri>())
-    else {
-        return 0;
-    };
+    let Some((method, target)) = method_and_uri(request) else { return 0 };
     let (body, app) = (request.body.as_ref(), &server.app);
     // Headers are used only to route by session, which never yields a venue, so omit them.
     let headers = HeaderMap::new();
@@ -346,11 +342,20 @@ fn requested_venue(server: &GroupServer, request: &HttpRequest) -> u32 {
         .map_or(0, Partition::venue)
 }
 
+/// Normalizes the URI, because the sender may be an older node or a confined box office.
+fn method_and_uri(request: &HttpRequest) -> Option<(Method, Uri)> {
+    let method = Method::from_bytes(request.method.as_bytes()).ok()?;
+    let uri = request.target.parse::<Uri>().ok()?;
+    let uri = routing::normalized_uri(&method, &uri).unwrap_or(uri);
+    Some((method, uri))
+}
+
 /// Rebuilds a forwarded request. Returns `None` if it is malformed.
 fn decode_request(request: HttpRequest) -> Option<Request> {
+    let (method, uri) = method_and_uri(&request)?;
     let mut built = Request::new(Body::from(request.body));
-    *built.method_mut() = Method::from_bytes(request.method.as_bytes()).ok()?;
-    *built.uri_mut() = request.target.parse::<Uri>().ok()?;
+    *built.method_mut() = method;
+    *built.uri_mut() = uri;
     for (name, value) in request.headers {
         let name = HeaderName::from_bytes(name.as_bytes()).ok()?;
         built.headers_mut().append(name, HeaderValue::from_maybe_shared(value).ok()?);

@@ -96,6 +96,9 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     if client != peer {
         request.extensions_mut().insert(PeerIp(client));
     }
+    if let Some(uri) = routing::normalized_uri(request.method(), request.uri()) {
+        *request.uri_mut() = uri;
+    }
     let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
     let is_picture = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
     let origin = app.siblings.allowed_origin(&app.geo, request.headers()).filter(|_origin| !is_picture);
