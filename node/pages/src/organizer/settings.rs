@@ -252,14 +252,16 @@ fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormV
     Some(form.with_hidden_field("do", "share").with_submit_label(localizer.t("settings-share")))
 }
 
-/// Returns other organizations' next performances at this one's venues. They remain after a share has ended.
+/// Returns other organizations' next public performances at this one's venues. They remain after a share has ended.
 fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
     let (localizer, host) = (&context.organizer.localizer, context.record.id.owner());
     let catalog = context.organizer.page_context.app.replica.catalog_cache().read();
     let mut found = Vec::new();
     for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == host) {
         for performance in catalog.upcoming_at_venue(venue.id, localizer.now_ms()) {
-            if let Some(event) = catalog.event(performance.event).filter(|event| event.stamp.owner != host) {
+            if let Some(event) = catalog.event(performance.event).filter(|event| event.stamp.owner != host)
+                && catalog.allows(Capability::BePublic, Resource::Event(event.id))
+            {
                 found.push((performance.schedule.starts_at_ms, venue, event));
             }
         }

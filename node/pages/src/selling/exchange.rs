@@ -20,6 +20,7 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
+use marquee_state::organizations::{Capability, Resource};
 
 use super::exchange_review::open_checkout;
 use super::seat_selection::{BestAvailableForm, parse_selection, show_exchange_seats};
@@ -227,7 +228,16 @@ impl<'v> ExchangeFlow<'v> {
             Some(_staff) => now_ms < other.schedule.ticket_expiry_ms(),
             None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
         };
+        let is_visible = other.event == self.order.event
+            || self
+                .page_context
+                .app
+                .replica
+                .catalog_cache()
+                .read()
+                .allows(Capability::BePublic, Resource::Event(other.event));
         is_open
+            && is_visible
             && other.status == PerformanceStatus::Scheduled
             && other.id.partition() == self.order.id.partition()
             && other.sale.currency == self.order.currency
