@@ -52,3 +52,6 @@ pub const BRANCH_RECOVERY: Level = Level(14);
 
 /// From this feature level on, money is recorded as [transactions](crate::commerce).
 pub const TRANSACTIONS: Level = Level(15);
+
+/// From this feature level on, the work of one log entry is bounded.
+pub const BOUNDED_WORK: Level = Level(16);

@@ -26,6 +26,7 @@
 //! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. Limits count people. Erasure is per purchase and field. Waitlist offers of wheelchair spaces. |
 //! | 14 | 16 | The directory has extended commands and named records, such as the replicated settings. Every rollback pauses online sales. Exchanges can be kept after a takeover. An organization records that the gateway rejects its payments. |
 //! | 15 | 17 | Money is recorded as transactions, and a purchase owns its lines and payments. |
+//! | 16 | 18 | The work of one log entry is bounded. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -66,7 +67,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(15);
+pub const LATEST: Level = Level(16);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
@@ -204,6 +205,9 @@ pub const CLUSTER_CONTROL: Level = Level(14);
 
 /// Ledgers record money as transactions, and organizations have accounting settings.
 pub const TRANSACTIONS: Level = marquee_ledger::levels::TRANSACTIONS;
+
+/// The work of one log entry is bounded.
+pub const BOUNDED_WORK: Level = marquee_ledger::levels::BOUNDED_WORK;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
