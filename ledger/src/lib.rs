@@ -106,6 +106,7 @@ pub mod read;
 pub mod record;
 pub mod refusal;
 pub mod rollback;
+pub mod rows_read;
 pub mod rules;
 pub mod sales_totals;
 mod snapshot;

@@ -108,6 +108,7 @@ pub(crate) fn append_checksum(bytes: &mut Vec<u8>) {
 
 /// Verifies and strips the checksum.
 pub(crate) fn verify_checksum(record: &[u8]) -> Result<&[u8], FatalError> {
+    crate::rows_read::count(1);
     let (content, checksum) = record
         .split_last_chunk::<CHECKSUM_BYTES>()
         .ok_or_else(|| FatalError::damaged("it is shorter than a checksum"))?;

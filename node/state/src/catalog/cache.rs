@@ -10,11 +10,14 @@
 //!
 //! **Architecture invariant**: no lookup or list returns a draft or its performances unless the method's name
 //! says so. The exceptions need input that only an owner has: the performances of an event that was already
-//! looked up, lookups by external key, and hall occupancy checks.
+//! looked up, lookups by external key, and hall occupancy checks. The `…schedule` and `organization_…` methods
+//! serve staff and workers, and include drafts too.
 
 mod drafts;
+mod entities;
 mod guard;
 mod listings;
+mod ranges;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,6 +34,7 @@ use marquee_search::matching::Document;
 use marquee_search::places::{Point, PostalCode};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
+use self::entities::EntityMap;
 pub use self::guard::CatalogGuard;
 pub use self::usage::{CatalogUsage, stored_size};
 use super::command::Change;
@@ -144,19 +148,23 @@ impl CatalogCache {
 #[derive(Default)]
 pub struct CatalogIndex {
     pub(super) organizations: OrganizationIndex,
-    pub(super) venues: BTreeMap<VenueId, IndexedVenue>,
-    pub(super) events: BTreeMap<EventId, IndexedEvent>,
-    pub(super) performances: BTreeMap<PerformanceId, Arc<Performance>>,
+    pub(super) venues: EntityMap<VenueId, IndexedVenue>,
+    pub(super) events: EntityMap<EventId, IndexedEvent>,
+    pub(super) performances: EntityMap<PerformanceId, Arc<Performance>>,
     pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
     pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
+    /// Performances by the owner of their event.
+    by_seller: BTreeSet<(AccountId, u64, PerformanceId)>,
+    owner_events: BTreeSet<(AccountId, EventId)>,
+    owner_venues: BTreeSet<(AccountId, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: BTreeSet<(u64, PerformanceId)>,
     /// Events by performer. The key is the [`name_hash`], because full names would take several times as much
     /// memory.
     by_performer: BTreeSet<(u64, EventId)>,
     drafts: drafts::Drafts,
-    halls: BTreeMap<HallId, Arc<Hall>>,
+    halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
     /// Entity ids by owner, kind and external key.
     keys: BTreeMap<(AccountId, EntityKind, String), u128>,
@@ -412,6 +420,7 @@ impl CatalogIndex {
             Change::VenueGone(id) => {
                 if let Some(known) = self.venues.remove(&id) {
                     self.remove_external_key(EntityKind::Venue, &known.venue.stamp);
+                    self.owner_venues.remove(&(known.venue.stamp.owner, id));
                 }
             }
             Change::Hall(hall) => {
@@ -430,6 +439,7 @@ impl CatalogIndex {
             Change::Event(event) => self.insert_event(event),
             Change::EventGone(id) => {
                 self.unindex_performers(id);
+                self.unindex_owner(id);
                 if let Some(known) = self.events.remove(&id) {
                     self.remove_external_key(EntityKind::Event, &known.event.stamp);
                 }
@@ -510,6 +520,7 @@ impl CatalogIndex {
             venue: Arc::clone(venue),
         };
         self.insert_external_key(EntityKind::Venue, &venue.stamp, venue.id.0);
+        self.owner_venues.insert((venue.stamp.owner, venue.id));
         self.venues.insert(venue.id, known);
     }
 
@@ -521,6 +532,7 @@ impl CatalogIndex {
 
     fn insert_event(&mut self, event: Arc<Event>) {
         self.insert_external_key(EntityKind::Event, &event.stamp, event.id.0);
+        self.index_owner(&event);
         if event.is_draft() {
             self.events.remove(&event.id);
             return self.drafts.insert(event);
@@ -552,6 +564,9 @@ impl CatalogIndex {
         }
         self.by_event.insert((performance.event, start, performance.id));
         self.by_venue.insert((performance.venue, start, performance.id));
+        if let Some(seller) = self.event_or_draft(performance.event).map(|event| event.stamp.owner) {
+            self.by_seller.insert((seller, start, performance.id));
+        }
         self.performances.insert(performance.id, performance);
     }
 
@@ -563,6 +578,9 @@ impl CatalogIndex {
         self.by_sale_start.remove(&(known.schedule.on_sale_from_ms, id));
         self.by_event.remove(&(known.event, start, id));
         self.by_venue.remove(&(known.venue, start, id));
+        if let Some(seller) = self.event_or_draft(known.event).map(|event| event.stamp.owner) {
+            self.by_seller.remove(&(seller, start, id));
+        }
     }
 }
 

@@ -1,17 +1,17 @@
 //! Draft events in the in-memory catalog. They are stored separately from published events, and only these
 //! methods return them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 
-use super::CatalogIndex;
+use super::{CatalogIndex, EntityMap};
 use crate::catalog::entity::{Event, Performance};
 
 #[derive(Default)]
 pub(super) struct Drafts {
-    by_id: BTreeMap<EventId, Arc<Event>>,
+    by_id: EntityMap<EventId, Arc<Event>>,
     by_publication: BTreeSet<(u64, EventId)>,
 }
 
