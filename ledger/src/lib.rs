@@ -110,6 +110,7 @@ pub mod rows_read;
 pub mod rules;
 pub mod sales_totals;
 mod snapshot;
+pub mod sources;
 mod tables;
 pub mod terms;
 mod visitor;

@@ -31,6 +31,7 @@ pub mod node;
 mod overwrite_worker;
 mod recovery;
 mod replica_deletion;
+mod sales_index_worker;
 mod secrets;
 mod settings_worker;
 mod shared_limits;

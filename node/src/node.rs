@@ -57,6 +57,7 @@ pub struct Node {
     reconfiguration: JoinHandle<Option<()>>,
     /// The task that acts on demand forecasts.
     forecasting: JoinHandle<Option<()>>,
+    sales_indexing: JoinHandle<Option<()>>,
     /// The task that removes erased data from the database files.
     overwriting: JoinHandle<()>,
 }
@@ -107,6 +108,7 @@ impl Node {
         let _ = self.health_monitor.await;
         let _ = self.reconfiguration.await;
         let _ = self.forecasting.await;
+        let _ = self.sales_indexing.await;
         let _ = self.overwriting.await;
         self.groups.close().await;
         if let Some(net) = &self.net {

@@ -110,6 +110,15 @@ pub trait Machine: Send + 'static {
         BTreeMap::new()
     }
 
+    /// Does one short step of work on tables that are not replicated, such as an index. Returns whether it found any to
+    /// do. Called only through [`Group::maintain`](crate::Group::maintain).
+    ///
+    /// # Errors
+    /// See [`apply`](Self::apply).
+    fn maintain(&mut self, _state: &WriteTransaction) -> Result<bool, MachineError> {
+        Ok(false)
+    }
+
     /// Signals that everything applied since the last call is committed and visible to readers. Called before
     /// the responses are sent.
     fn committed(&mut self);

@@ -127,6 +127,7 @@ use crate::pricing::PricingRefusal;
 use crate::record;
 use crate::refusal::Refusal;
 use crate::rules::Prohibition;
+use crate::sources::{SourceChanges, SourceTables};
 use crate::tables::{TableNames, Tables};
 use crate::visitor::TableVisitor;
 use crate::waitlist::WaitlistRefusal;
@@ -300,6 +301,14 @@ impl Ledger {
         })
     }
 
+    /// Opens the tables from which indexes are derived.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn source_tables<'t>(&self, state: &'t WriteTransaction) -> Result<SourceTables<'t>, FatalError> {
+        SourceTables::open(state, &self.names)
+    }
+
     /// Returns the number of performances whose seats are in memory.
     #[must_use]
     pub fn cached_performance_count(&self) -> usize {
@@ -331,6 +340,12 @@ impl LedgerEntry<'_> {
     #[must_use]
     pub const fn level(&self) -> Level {
         self.level
+    }
+
+    /// Collects the source rows that this entry writes from now on.
+    #[must_use]
+    pub fn collect_sources(&self) -> SourceChanges {
+        self.notebook.collect_sources()
     }
 
     /// Turns webhook events ([`levels::WEBHOOKS`]) on or off for this entry, regardless of its feature level.

@@ -2,25 +2,29 @@
 //!
 //! All writes to a venue's rows go through [`TrackedTable`] and [`TrackedOutbox`], which record the row's key if
 //! the venue is being copied. The keys written by one log entry are stored as one record, keyed by venue and
-//! log index.
+//! log index. The same writes feed the [`SourceChanges`].
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::rc::Rc;
 
-use redb::{ReadableTable, Table};
+use redb::{AccessGuard, ReadableTable, Table};
 
 use super::rows::{RowKey, TableKind};
 use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::record;
+use crate::sources::SourceChanges;
 
 type Bytes = &'static [u8];
 
 /// The rows of migrating venues that the current entry has written.
 #[derive(Default)]
-pub(crate) struct ChangeTracker(RefCell<TrackedChanges>);
+pub(crate) struct ChangeTracker {
+    migrating: RefCell<TrackedChanges>,
+    sources: OnceCell<SourceChanges>,
+}
 
 #[derive(Default)]
 struct TrackedChanges {
@@ -30,12 +34,26 @@ struct TrackedChanges {
 
 impl ChangeTracker {
     pub(crate) fn new(venues: BTreeSet<u32>) -> Rc<Self> {
-        Rc::new(Self(RefCell::new(TrackedChanges { venues, rows: BTreeMap::new() })))
+        let migrating = RefCell::new(TrackedChanges { venues, rows: BTreeMap::new() });
+        Rc::new(Self { migrating, sources: OnceCell::new() })
+    }
+
+    pub(crate) fn collect_sources(&self) -> SourceChanges {
+        self.sources.get_or_init(SourceChanges::default).clone()
+    }
+
+    fn record_write(&self, table: TableKind, key: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) {
+        if !self.is_empty() {
+            self.record_change(venue_from_key(key), table, key);
+        }
+        if let Some(sources) = self.sources.get() {
+            sources.record(table, key, old, new);
+        }
     }
 
     /// Starts or stops tracking a venue's rows.
     pub(crate) fn set_tracking(&self, venue: u32, is_noted: bool) {
-        let mut notes = self.0.borrow_mut();
+        let mut notes = self.migrating.borrow_mut();
         if is_noted {
             notes.venues.insert(venue);
         } else {
@@ -46,15 +64,15 @@ impl ChangeTracker {
 
     /// Drains the tracked row keys, grouped by venue.
     pub(crate) fn take_changed_rows(&self) -> BTreeMap<u32, BTreeSet<RowKey>> {
-        std::mem::take(&mut self.0.borrow_mut().rows)
+        std::mem::take(&mut self.migrating.borrow_mut().rows)
     }
 
     fn is_empty(&self) -> bool {
-        self.0.borrow().venues.is_empty()
+        self.migrating.borrow().venues.is_empty()
     }
 
     fn record_change(&self, venue: u32, shelf: TableKind, key: &[u8]) {
-        let mut notes = self.0.borrow_mut();
+        let mut notes = self.migrating.borrow_mut();
         if notes.venues.contains(&venue) {
             notes.rows.entry(venue).or_default().insert(RowKey::new(shelf, key));
         }
@@ -78,9 +96,7 @@ impl<'t, const N: usize> TrackedTable<'t, N> {
     }
 
     pub(crate) fn insert(&mut self, key: &[u8; N], record: &[u8]) -> Result<(), FatalError> {
-        self.record_change(key);
-        self.rows.insert(key, record)?;
-        Ok(())
+        self.replace(key, record, |_replaced| Ok(())).map(drop)
     }
 
     /// Like [`insert`](Self::insert), and returns what `read` makes of the record that was replaced.
@@ -90,32 +106,26 @@ impl<'t, const N: usize> TrackedTable<'t, N> {
         record: &[u8],
         read: impl FnOnce(&[u8]) -> Result<T, FatalError>,
     ) -> Result<Option<T>, FatalError> {
-        self.record_change(key);
-        self.rows.insert(key, record)?.map(|replaced| read(replaced.value())).transpose()
+        let replaced = self.rows.insert(key, record)?;
+        let replaced = replaced.as_ref().map(AccessGuard::value);
+        self.notebook.record_write(self.shelf, key, replaced, Some(record));
+        replaced.map(read).transpose()
     }
 
     pub(crate) fn remove(&mut self, key: &[u8; N]) -> Result<(), FatalError> {
-        self.record_change(key);
-        self.rows.remove(key)?;
+        let removed = self.rows.remove(key)?;
+        self.notebook.record_write(self.shelf, key, removed.as_ref().map(AccessGuard::value), None);
         Ok(())
     }
 
     /// Removes the rows with keys in `first..=last`.
     pub(crate) fn remove_range(&mut self, first: &[u8; N], last: &[u8; N]) -> Result<(), FatalError> {
         let (shelf, notebook) = (self.shelf, &self.notebook);
-        self.rows.retain_in::<&[u8; N], _>(first..=last, |key, _record| {
-            if !notebook.is_empty() {
-                notebook.record_change(venue_from_key(key), shelf, key);
-            }
+        self.rows.retain_in::<&[u8; N], _>(first..=last, |key, record| {
+            notebook.record_write(shelf, key, Some(record), None);
             false
         })?;
         Ok(())
-    }
-
-    fn record_change(&self, key: &[u8; N]) {
-        if !self.notebook.is_empty() {
-            self.notebook.record_change(venue_from_key(key), self.shelf, key);
-        }
     }
 }
 

@@ -364,7 +364,7 @@ impl NodeContext {
     }
 
     #[compile_once]
-    async fn send_extended_query(
+    pub(crate) async fn send_extended_query(
         &self,
         here: GroupId,
         partition: Partition,

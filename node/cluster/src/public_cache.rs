@@ -380,6 +380,14 @@ impl PublicCache {
 }
 
 impl ChangePublisher for PublicCache {
+    fn event_of(&self, performance: PerformanceId) -> Option<EventId> {
+        Some(self.copy.read().performance_or_draft(performance)?.event)
+    }
+
+    fn owner_of(&self, event: EventId) -> Option<OrganizationId> {
+        Some(OrganizationId::from_owner(self.copy.read().event_or_draft(event)?.stamp.owner))
+    }
+
     fn opened(&self, group: GroupId, opened: PublicSnapshot) {
         self.opened_extended(group, opened, &PublicExtensions::default());
     }

@@ -62,6 +62,7 @@ use crate::forecast_worker::run_forecast_worker;
 use crate::groups::{GroupManager, GroupResources};
 use crate::health_monitor::run_health_monitor;
 use crate::overwrite_worker::run_overwrite_worker;
+use crate::sales_index_worker::run_sales_index_worker;
 use crate::secrets::Secrets;
 use crate::shared_limits::share_limits;
 
@@ -333,6 +334,8 @@ impl Node {
             tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(reconfiguration));
         let forecasting = Box::pin(run_forecast_worker(front.clone(), Arc::clone(groups.servers())));
         let forecasting = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(forecasting));
+        let sales_indexing = Box::pin(run_sales_index_worker(front.app.clone()));
+        let sales_indexing = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(sales_indexing));
         let overwriting = tokio::spawn(run_overwrite_worker(front.app.clone(), groups.store().clone()));
         Ok(Self {
             front,
@@ -346,6 +349,7 @@ impl Node {
             health_monitor,
             reconfiguration,
             forecasting,
+            sales_indexing,
             overwriting,
         })
     }

@@ -27,6 +27,7 @@ pub mod partition;
 pub mod quoted;
 pub mod reviews;
 pub mod rollback;
+pub mod sales_index;
 pub mod sanitize;
 pub mod secret_files;
 pub mod shards;

@@ -26,6 +26,7 @@ pub(super) trait AnyMachine: Any + Send {
         at: EntryPosition,
         commands: &[Bytes],
     ) -> Result<AnyAnswers, MachineError>;
+    fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError>;
     fn committed(&mut self);
 }
 
@@ -61,6 +62,10 @@ impl<M: Machine> AnyMachine for M {
                 Box::new((answer, extended.remove(&position)))
             }),
         ))
+    }
+
+    fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
+        Machine::maintain(self, state)
     }
 
     fn committed(&mut self) {

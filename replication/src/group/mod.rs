@@ -20,6 +20,7 @@ mod leader_lease;
 mod leader_transfer;
 mod log;
 mod log_replay;
+mod maintenance;
 mod members;
 mod network;
 mod offline_log;

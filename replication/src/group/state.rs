@@ -64,7 +64,7 @@ pub(super) struct WriteGate {
 
 impl WriteGate {
     /// Admits a write, which counts as in progress while the guard is held.
-    async fn admit_write(&self) -> Result<tokio::sync::RwLockReadGuard<'_, bool>, io::Error> {
+    pub(super) async fn admit_write(&self) -> Result<tokio::sync::RwLockReadGuard<'_, bool>, io::Error> {
         let is_shut = self.is_shut.read().await;
         if *is_shut { Err(io::Error::other("the group is closed")) } else { Ok(is_shut) }
     }

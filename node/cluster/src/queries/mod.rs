@@ -17,6 +17,7 @@ pub mod demand;
 pub mod discarded;
 pub mod erasure;
 pub mod extended;
+pub mod indexed;
 pub mod kills;
 pub mod messages;
 pub mod order_records;

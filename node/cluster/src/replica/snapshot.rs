@@ -5,6 +5,7 @@ use std::sync::Arc;
 use marquee_ledger::LedgerSnapshot;
 use marquee_ledger::read::Reader;
 use marquee_state::machine::{self, PublicChange, parts_journal_name};
+use marquee_state::sales_index::SalesIndex;
 use marquee_state::shards::ShardStates;
 use marquee_state::{
     accounts, audit, catalog, directory, messages, organizations, reviews, support, wallets, webhooks,
@@ -27,6 +28,14 @@ impl Snapshot {
     /// If reading the state fails.
     pub fn ledger(&self) -> Result<Reader<'_>, Failure> {
         Ok(self.0.reader()?)
+    }
+
+    /// Returns the sales index, which agrees with the [ledger](Self::ledger).
+    ///
+    /// # Errors
+    /// If reading the state fails.
+    pub fn sales_index(&self) -> Result<SalesIndex, Failure> {
+        Ok(SalesIndex::open(self.transaction(), self.0.namespace())?)
     }
 
     /// Returns a reader for a ledger whose tables were saved under other names, as happens after a

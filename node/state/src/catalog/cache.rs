@@ -156,6 +156,8 @@ pub struct CatalogIndex {
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
     /// Performances by the owner of their event.
     by_seller: BTreeSet<(AccountId, u64, PerformanceId)>,
+    /// The venues at which an owner has had performances since this node started.
+    seller_venues: BTreeSet<(AccountId, VenueId)>,
     owner_events: BTreeSet<(AccountId, EventId)>,
     owner_venues: BTreeSet<(AccountId, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
@@ -566,6 +568,7 @@ impl CatalogIndex {
         self.by_venue.insert((performance.venue, start, performance.id));
         if let Some(seller) = self.event_or_draft(performance.event).map(|event| event.stamp.owner) {
             self.by_seller.insert((seller, start, performance.id));
+            self.seller_venues.insert((seller, performance.venue));
         }
         self.performances.insert(performance.id, performance);
     }

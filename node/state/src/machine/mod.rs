@@ -54,6 +54,7 @@ use crate::part::EntryContext;
 use crate::partition::Partition;
 use crate::reviews::Reviews;
 use crate::rollback;
+use crate::sales_index::IndexWriter;
 use crate::shards::Shards;
 use crate::support::Support;
 use crate::wallets::Wallets;
@@ -67,6 +68,7 @@ pub struct GroupStateMachine {
     group: GroupId,
     level_max: Level,
     ledger: Ledger,
+    sales_index: IndexWriter,
     parts: Parts,
     /// A second handle to the accounts, so that the directory can check which shards are in use.
     residents: Accounts,
@@ -106,6 +108,7 @@ impl GroupStateMachine {
             group,
             level_max: levels::LATEST,
             ledger: Ledger::new(&namespace, options),
+            sales_index: IndexWriter::new(&namespace, Arc::clone(&publisher)),
             parts: Parts {
                 catalog: Catalog::new(&namespace).into(),
                 accounts: Accounts::new(&namespace, revocations).into(),
@@ -173,7 +176,8 @@ impl GroupStateMachine {
         self.ledger.open(state)?;
         self.ahead_ms.store(self.ledger.clock_correction_ms(), Ordering::Release);
         self.journal.open(state)?;
-        self.publish_opened_parts(state)
+        self.publish_opened_parts(state)?;
+        self.sales_index.open(state, &self.ledger)
     }
 
     /// Loads the parts, and passes all their public records to the publisher.
@@ -202,6 +206,7 @@ impl GroupStateMachine {
         let at = marquee_ledger::LogPosition { index: at.index, now_ms: at.now_ms };
         let ahead_ms = self.ledger.clock_correction_ms();
         let mut ledger = self.ledger.begin_at_level(state, at, level)?;
+        let sources = ledger.collect_sources();
         let parts_at = self.journal.begin(at)?;
         // Apply the same time correction as the ledger.
         let parts_at =
@@ -265,6 +270,7 @@ impl GroupStateMachine {
         }
         self.journal.finish(state, &[])?;
         ledger.finish(&mut self.ledger_changes)?;
+        self.sales_index.update(state, &self.ledger, &sources)?;
         self.ahead_ms.store(self.ledger.clock_correction_ms(), Ordering::Release);
         let stamp = at.index + self.parts.catalog.part.change_stamp_offset();
         let has_new_shard = !self.parts.shards.changes.is_empty();
@@ -335,6 +341,10 @@ impl marquee_replication::Machine for GroupStateMachine {
 
     fn take_extended_answers(&mut self) -> BTreeMap<usize, Bytes> {
         std::mem::take(&mut self.extended_answers)
+    }
+
+    fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
+        Ok(self.sales_index.build_step(state, &self.ledger)?)
     }
 
     fn committed(&mut self) {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_ledger::{EventId, PerformanceId};
 use marquee_replication::GroupId;
 
 use crate::accounts::{self, Revocations};
@@ -47,6 +48,16 @@ pub trait ChangePublisher: Send + Sync {
         _extensions: &PublicExtensions,
     ) {
         self.committed(group, changes);
+    }
+
+    /// Returns a performance's event, if any group has published it. Only the local sales index may depend on this.
+    fn event_of(&self, _performance: PerformanceId) -> Option<EventId> {
+        None
+    }
+
+    /// Like [`event_of`](Self::event_of), for the organization that owns an event.
+    fn owner_of(&self, _event: EventId) -> Option<OrganizationId> {
+        None
     }
 }
 

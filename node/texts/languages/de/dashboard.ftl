@@ -33,3 +33,9 @@ dashboard-sales = Umsatz nach Erstattungen
 dashboard-today = Heute
 dashboard-week = Letzte 7 Tage
 dashboard-partial = In diesen Zahlen fehlen einige Vorstellungen.
+
+result-indexing = Dieses Ergebnis ist unvollständig: Ältere Verkäufe werden noch indiziert. Versuchen Sie es in einigen Minuten erneut.
+result-unreachable = { $count ->
+    [one] Dieses Ergebnis ist unvollständig: Eine Spielstätte war nicht erreichbar.
+   *[other] Dieses Ergebnis ist unvollständig: { $count } Spielstätten waren nicht erreichbar.
+}

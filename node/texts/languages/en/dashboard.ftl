@@ -33,3 +33,9 @@ dashboard-sales = Sales after refunds
 dashboard-today = Today
 dashboard-week = Last 7 days
 dashboard-partial = Some performances are missing from these figures.
+
+result-indexing = This result is incomplete: older sales are still being indexed. Try again in a few minutes.
+result-unreachable = { $count ->
+    [one] This result is incomplete: one venue could not be reached.
+   *[other] This result is incomplete: { $count } venues could not be reached.
+}

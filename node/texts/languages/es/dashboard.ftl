@@ -33,3 +33,9 @@ dashboard-sales = Ventas tras reembolsos
 dashboard-today = Hoy
 dashboard-week = Últimos 7 días
 dashboard-partial = En estas cifras faltan algunas funciones.
+
+result-indexing = Este resultado está incompleto: todavía se están indexando ventas anteriores. Vuelve a intentarlo en unos minutos.
+result-unreachable = { $count ->
+    [one] Este resultado está incompleto: no se pudo contactar con un recinto.
+   *[other] Este resultado está incompleto: no se pudo contactar con { $count } recintos.
+}

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use marquee_cluster::queries::indexed::Selection;
 use marquee_ledger::{AccountId, EventId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
-use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
+use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
 
 use crate::{Problem, RequestContext, kinds};
 
@@ -19,6 +20,28 @@ pub enum OrganizerScope {
 }
 
 impl OrganizerScope {
+    /// Returns the part of the sales index that is in scope.
+    #[must_use]
+    pub fn selection(self, catalog: &CatalogIndex) -> Selection {
+        match self {
+            Self::All => Selection::new(None, catalog.venues_all().map(|venue| venue.id.partition())),
+            Self::Of(owner) => {
+                let seller = OrganizationId::from_owner(owner);
+                Selection::new(Some(seller), catalog.seller_venues(seller).map(|venue| venue.id.partition()))
+            }
+        }
+    }
+
+    /// Returns the [`selection`](Self::selection) that the caller's venue limit allows.
+    #[must_use]
+    pub fn selection_for(self, grant: &Grant, catalog: &CatalogIndex) -> Selection {
+        let mut selection = self.selection(catalog);
+        if let Authority::Member(membership) = &grant.authority {
+            selection.venues.retain(|venue| membership.covers(*venue));
+        }
+        selection
+    }
+
     /// Returns the performances in scope, ordered by event, optionally for one event only.
     #[must_use]
     pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {

@@ -64,6 +64,13 @@ impl CatalogIndex {
         keys.filter_map(|(_, id)| self.venue(*id))
     }
 
+    /// Iterates over the venues at which an organization may have sold, as their owner or as a guest.
+    pub fn seller_venues(&self, organization: OrganizationId) -> impl Iterator<Item = &Arc<Venue>> {
+        let owner = organization.owner();
+        let keys = self.seller_venues.range((owner, VenueId(0))..=(owner, VenueId(u128::MAX)));
+        keys.filter_map(|(_, id)| self.venue(*id))
+    }
+
     /// Indexes an event under its owner, with any performances that arrived before it.
     pub(super) fn index_owner(&mut self, event: &Event) {
         let owner = event.stamp.owner;
@@ -73,6 +80,8 @@ impl CatalogIndex {
         self.unindex_owner(event.id);
         self.owner_events.insert((owner, event.id));
         let keys = self.by_event.range(keys_in(event.id, 0..u64::MAX));
+        let performances = keys.clone().filter_map(|(_, _, id)| self.performances.get(id));
+        self.seller_venues.extend(performances.map(|performance| (owner, performance.venue)));
         self.by_seller.extend(keys.map(|(_, start, id)| (owner, *start, *id)));
     }
 

@@ -1,0 +1,242 @@
+//! The rows from which a node derives its own indexes, and their changes.
+//!
+//! The *name* of such a row is a byte for its table, followed by its key.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::rc::Rc;
+
+use redb::{ReadableTable, Table, WriteTransaction};
+
+use crate::accounting::{JournalEntry, JournalRow};
+use crate::commerce::Transaction;
+use crate::error::FatalError;
+use crate::ids::{EventId, OrganizationId, PerformanceId};
+use crate::migration::{TableKind, venue_from_key};
+use crate::office::rows::{OfficeRecord, OfficeRows};
+use crate::order::Order;
+use crate::read::Reader;
+use crate::record;
+use crate::sales_totals::{SalesTotals, decode_sales_totals};
+use crate::tables::{IdKey, PairKey, PerformanceRecord, TableNames, read_record, split_pair};
+
+const OFFICES: u8 = 1;
+const SALES_TOTALS: u8 = 2;
+const ORDERS: u8 = 3;
+/// The position of the record kind in a key of the office table.
+const KIND_POSITION: usize = 15;
+
+type Bytes = &'static [u8];
+
+/// A decoded source row.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum SourceRow {
+    /// An order.
+    Order(Box<Order>),
+    /// The sales totals of a performance.
+    SalesTotals(PerformanceId, Box<SalesTotals>),
+    /// A row of the accounting journal.
+    Journal {
+        /// The venue's number.
+        venue: u32,
+        /// The row's number in the venue's journal.
+        number: u64,
+        /// The content.
+        row: Box<JournalRow>,
+    },
+}
+
+impl SourceRow {
+    /// Decodes the row called `name`.
+    ///
+    /// # Errors
+    /// Fails on a corrupt name or record.
+    pub fn decode(name: &[u8], bytes: &[u8]) -> Result<Self, FatalError> {
+        Ok(match name {
+            [ORDERS, ..] => Self::Order(Box::new(record::decode(bytes)?)),
+            [SALES_TOTALS, key @ ..] => {
+                let performance = PerformanceId(u128::from_be_bytes(*sized(key)?));
+                Self::SalesTotals(performance, Box::new(decode_sales_totals(bytes)?))
+            }
+            [OFFICES, key @ ..] => {
+                let key: &PairKey = sized(key)?;
+                let row = match key[KIND_POSITION] {
+                    JournalEntry::KIND => JournalRow::Entry(record::decode(bytes)?),
+                    _ => JournalRow::Transaction(record::decode(bytes)?),
+                };
+                Self::Journal {
+                    venue: venue_from_key(key),
+                    number: split_pair(key).1 as u64,
+                    row: Box::new(row),
+                }
+            }
+            _ => return Err(invalid_name()),
+        })
+    }
+
+    /// Returns the performance that the row belongs to, with its event if the row names it.
+    #[must_use]
+    pub fn performance(&self) -> Option<(PerformanceId, Option<EventId>)> {
+        match self {
+            Self::Order(order) => Some((order.performance, Some(order.event))),
+            Self::SalesTotals(performance, _) => Some((*performance, None)),
+            Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
+        }
+    }
+}
+
+fn is_source(table: u8, key: &[u8]) -> bool {
+    table != OFFICES || matches!(key[KIND_POSITION], JournalEntry::KIND | Transaction::KIND)
+}
+
+fn row_name(table: u8, key: &[u8]) -> Vec<u8> {
+    [&[table], key].concat()
+}
+
+fn sized<const N: usize>(key: &[u8]) -> Result<&[u8; N], FatalError> {
+    key.try_into().map_err(|_length| invalid_name())
+}
+
+fn invalid_name() -> FatalError {
+    FatalError::damaged("invalid name of a source row")
+}
+
+/// A row's record before and after a log entry. `None` means that the row does not exist.
+pub type RowVersions = [Option<Vec<u8>>; 2];
+
+/// Collects the source rows that a log entry writes.
+#[derive(Clone, Default)]
+pub struct SourceChanges(Rc<RefCell<BTreeMap<Vec<u8>, RowVersions>>>);
+
+impl SourceChanges {
+    /// Returns the changed rows by name. Call it after the entry has finished.
+    #[must_use]
+    pub fn take(&self) -> BTreeMap<Vec<u8>, RowVersions> {
+        self.0.take()
+    }
+
+    pub(crate) fn record(&self, table: TableKind, key: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) {
+        let sources =
+            [(TableKind::Order, ORDERS), (TableKind::Turnover, SALES_TOTALS), (TableKind::Office, OFFICES)];
+        let Some((_, table)) = sources.into_iter().find(|(kind, _)| *kind == table) else { return };
+        if old != new && is_source(table, key) {
+            let mut rows = self.0.borrow_mut();
+            let versions =
+                rows.entry(row_name(table, key)).or_insert_with(|| [old.map(<[u8]>::to_vec), None]);
+            versions[1] = new.map(<[u8]>::to_vec);
+        }
+    }
+}
+
+/// Receives the name and the record of a source row.
+pub type SourceVisitor<'v> = &'v mut dyn FnMut(&[u8], &[u8]) -> Result<(), FatalError>;
+
+/// Reads source rows between two log entries.
+pub struct SourceTables<'t> {
+    orders: Table<'t, &'static IdKey, Bytes>,
+    sales_totals: Table<'t, &'static IdKey, Bytes>,
+    performances: Table<'t, &'static IdKey, Bytes>,
+    offices: Table<'t, &'static PairKey, Bytes>,
+}
+
+impl<'t> SourceTables<'t> {
+    /// A position above all names.
+    pub const END: &'static [u8] = &[ORDERS + 1];
+
+    pub(crate) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+        Ok(Self {
+            orders: state.open_table(names.orders())?,
+            sales_totals: state.open_table(names.sales_totals())?,
+            performances: state.open_table(names.performances_table())?,
+            offices: state.open_table(names.offices())?,
+        })
+    }
+
+    /// Returns the record of the row called `name`.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt name.
+    pub fn get(&self, name: &[u8]) -> Result<Option<Vec<u8>>, FatalError> {
+        let bytes = match name {
+            [ORDERS, key @ ..] => self.orders.get(sized::<16>(key)?)?,
+            [SALES_TOTALS, key @ ..] => self.sales_totals.get(sized::<16>(key)?)?,
+            [OFFICES, key @ ..] => self.offices.get(sized::<32>(key)?)?,
+            _ => return Err(invalid_name()),
+        };
+        Ok(bytes.map(|bytes| bytes.value().to_vec()))
+    }
+
+    /// Visits the rows below the position `below` in descending order, which puts the newest orders first. Reads at most
+    /// `limit` rows, which must be positive. Returns the position to continue from, which is empty at the end.
+    ///
+    /// # Errors
+    /// Fails on a storage error, or with the visitor's error.
+    pub fn scan(&self, below: &[u8], limit: usize, visit: SourceVisitor<'_>) -> Result<Vec<u8>, FatalError> {
+        let mut scan = Scan { position: below.to_vec(), rows_left: limit, visit };
+        scan.table(ORDERS, &self.orders)?;
+        scan.table(SALES_TOTALS, &self.sales_totals)?;
+        scan.table(OFFICES, &self.offices)?;
+        Ok(if scan.rows_left == 0 { scan.position } else { Vec::new() })
+    }
+
+    /// Returns a performance's event.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn event(&self, performance: PerformanceId) -> Result<Option<EventId>, FatalError> {
+        Ok(read_record::<PerformanceRecord>(&self.performances, performance.0)?
+            .map(|record| record.terms.event))
+    }
+
+    /// Returns an event's seller, if the ledger has recorded it.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn seller(&self, venue: u32, event: EventId) -> Result<Option<OrganizationId>, FatalError> {
+        Ok(self.offices.event_seller(venue, event)?.organization)
+    }
+}
+
+impl Reader<'_> {
+    /// Visits all source rows.
+    ///
+    /// # Errors
+    /// Fails on a storage error, or with the visitor's error.
+    pub fn for_each_source(&self, visit: SourceVisitor<'_>) -> Result<(), FatalError> {
+        let mut scan = Scan { position: SourceTables::END.to_vec(), rows_left: usize::MAX, visit };
+        scan.table(ORDERS, self.orders_table()?)?;
+        self.sales_totals_table()?.map_or(Ok(()), |rows| scan.table(SALES_TOTALS, rows))?;
+        self.open_office_table()?.map_or(Ok(()), |rows| scan.table(OFFICES, rows))
+    }
+}
+
+struct Scan<'v> {
+    position: Vec<u8>,
+    rows_left: usize,
+    visit: SourceVisitor<'v>,
+}
+
+impl Scan<'_> {
+    fn table<const N: usize>(
+        &mut self,
+        table: u8,
+        rows: &impl ReadableTable<&'static [u8; N], Bytes>,
+    ) -> Result<(), FatalError> {
+        let end = match self.position.split_first() {
+            Some((current, key)) if *current == table => Bound::Excluded(*sized::<N>(key)?),
+            Some((current, _)) if *current > table => Bound::Unbounded,
+            _ => return Ok(()),
+        };
+        for row in rows.range::<&[u8; N]>((Bound::Unbounded, end.as_ref()))?.rev().take(self.rows_left) {
+            let (key, bytes) = row?;
+            self.position = row_name(table, key.value());
+            self.rows_left -= 1;
+            if is_source(table, key.value()) {
+                (self.visit)(&self.position, bytes.value())?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,50 @@
+//! Builds the [sales indexes](marquee_state::sales_index) that lack older rows, while sales go on.
+
+use std::time::Duration;
+
+use marquee_cluster::replica::Replica;
+use marquee_http::App;
+use tokio::time::{Instant, sleep};
+
+/// How often to look for an incomplete index, which a new replica or an installed snapshot leaves.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Runs until dropped.
+pub(crate) async fn run_sales_index_worker(app: App) {
+    let context = app.replica.context();
+    let worker = context.workers.register(None, "sales-index");
+    let rounds = || async {
+        loop {
+            let mut replicas = context.replicas();
+            // Leaders answer the queries.
+            replicas.sort_by_key(|replica| !replica.is_leader());
+            for replica in replicas.into_iter().filter(is_incomplete) {
+                build(&replica).await;
+            }
+            sleep(CHECK_INTERVAL).await;
+        }
+    };
+    worker.run(rounds).await;
+}
+
+fn is_incomplete(replica: &Replica) -> bool {
+    let index = replica.snapshot().and_then(|state| state.sales_index());
+    index.is_ok_and(|index| matches!(index.is_complete(), Ok(false)))
+}
+
+/// Returns when no further row can be indexed. A failure of the store stops the node, so it needs no report here.
+async fn build(replica: &Replica) {
+    let (group, begun) = (replica.id(), Instant::now());
+    let mut step_begun = begun;
+    while matches!(replica.group().maintain().await, Ok(true)) {
+        if step_begun == begun {
+            tracing::info!(%group, "building the sales index; searches and reports are incomplete until it is done");
+        }
+        // Leaves at least half of the state thread's time to sales, and more when they queue up.
+        sleep(step_begun.elapsed()).await;
+        step_begun = Instant::now();
+    }
+    if !is_incomplete(replica) {
+        tracing::info!(%group, seconds = begun.elapsed().as_secs(), "built the sales index");
+    }
+}

@@ -1,0 +1,38 @@
+//! The views of the index. Each module defines what a source row contributes, and how to read it back.
+
+use marquee_ledger::sources::SourceRow;
+
+use super::Sale;
+use super::entries::Entries;
+
+/// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
+pub(super) const FORMAT: [u8; 3] = [1, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+
+/// The first byte of a view's keys. The values below 3 are the index's own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+#[non_exhaustive]
+pub enum View {
+    /// Orders by time.
+    Orders = 10,
+    /// Orders by the names and e-mail addresses in them.
+    Terms = 20,
+    /// Purchases by their buyers.
+    Customers = 30,
+    /// Sales totals by day.
+    DailySales = 40,
+    /// Sums of the accounting journal.
+    Books = 50,
+}
+
+/// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
+pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
+    let mut entries = Entries::default();
+    match (row, sale) {
+        (SourceRow::Order(order), Some(sale)) => {
+            entries.post(View::Orders, sale.scope, &[&order.id.0.to_be_bytes()], Vec::new());
+        }
+        _ => {}
+    }
+    entries
+}

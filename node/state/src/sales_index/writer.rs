@@ -1,0 +1,224 @@
+//! Keeps the index in step with the ledger, and builds it from older rows.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use marquee_ledger::sources::{SourceChanges, SourceRow, SourceTables};
+use marquee_ledger::{EventId, FatalError, Ledger, PerformanceId};
+use redb::{Table, TableDefinition, WriteTransaction};
+
+use super::entries::{Batch, Entries};
+use super::{
+    Bytes, SALE_PREFIX, STATUS_KEY, Sale, Scope, Status, WAITING_PREFIX, next_waiting, performance_key,
+    table_name, views,
+};
+use crate::machine::ChangePublisher;
+
+/// The source rows of one background step, which delays sales by a few milliseconds.
+const STEP_ROWS: usize = if cfg!(test) { 2 } else { 128 };
+/// The source rows that are indexed when a group opens. A small ledger then needs no background build.
+const OPENING_ROWS: usize = if cfg!(test) { 1 } else { 4_096 };
+
+/// The only writer of a group's index. It runs on the state thread.
+pub(crate) struct IndexWriter {
+    table: String,
+    /// Names the sellers that the ledger has not recorded: below feature level 15, and while a venue arrives.
+    catalog: Arc<dyn ChangePublisher>,
+    status: Status,
+    may_have_waiting: bool,
+}
+
+impl IndexWriter {
+    pub(crate) fn new(namespace: &str, catalog: Arc<dyn ChangePublisher>) -> Self {
+        Self { table: table_name(namespace), catalog, status: Status::default(), may_have_waiting: false }
+    }
+
+    /// Starts over, unless the stored index belongs to exactly this ledger. An installed snapshot, or a version without
+    /// an index, can have changed the ledger alone.
+    pub(crate) fn open(&mut self, state: &WriteTransaction, ledger: &Ledger) -> Result<(), FatalError> {
+        let (definition, ledger_hash) =
+            (TableDefinition::<Bytes, Bytes>::new(&self.table), ledger.chain_head().hash);
+        let stored =
+            Status::read(&state.open_table(definition)?)?.filter(|status| status.ledger_hash == ledger_hash);
+        if stored.is_none() {
+            state.delete_table(definition)?;
+        }
+        self.status =
+            stored.unwrap_or_else(|| Status { ledger_hash, built_from: SourceTables::END.to_vec() });
+        self.build(state, ledger, OPENING_ROWS).map(drop)
+    }
+
+    /// Applies the changes of a finished log entry.
+    pub(crate) fn update(
+        &mut self,
+        state: &WriteTransaction,
+        ledger: &Ledger,
+        changes: &SourceChanges,
+    ) -> Result<(), FatalError> {
+        let (mut changes, ledger_hash) = (changes.take(), ledger.chain_head().hash);
+        if changes.is_empty() && ledger_hash == self.status.ledger_hash {
+            return Ok(());
+        }
+        self.status.ledger_hash = ledger_hash;
+        // The build will read the other rows as they are by then.
+        let built = changes.split_off(&self.status.built_from);
+        let sources = LazySources { state, ledger, tables: OnceCell::new() };
+        let mut update = Update::begin(self, &sources)?;
+        for (name, [old, new]) in built {
+            update.replace(&name, old.as_deref(), new.as_deref())?;
+        }
+        update.finish()
+    }
+
+    /// Indexes some of the missing rows. Returns whether there were any that it could index.
+    pub(crate) fn build_step(
+        &mut self,
+        state: &WriteTransaction,
+        ledger: &Ledger,
+    ) -> Result<bool, FatalError> {
+        self.build(state, ledger, STEP_ROWS)
+    }
+
+    fn build(&mut self, state: &WriteTransaction, ledger: &Ledger, rows: usize) -> Result<bool, FatalError> {
+        let sources = LazySources { state, ledger, tables: OnceCell::new() };
+        let below = self.status.built_from.clone();
+        let mut update = Update::begin(self, &sources)?;
+        let has_advanced = !below.is_empty() || update.index_waiting(rows)? > 0;
+        let built_from =
+            sources.get()?.scan(&below, rows, &mut |name, bytes| update.replace(name, None, Some(bytes)))?;
+        update.writer.status.built_from = built_from;
+        update.writer.may_have_waiting = next_waiting(&update.table, PerformanceId(0))?.is_some();
+        update.finish()?;
+        Ok(has_advanced)
+    }
+}
+
+/// The ledger's tables, which most log entries do not need.
+struct LazySources<'t> {
+    state: &'t WriteTransaction,
+    ledger: &'t Ledger,
+    tables: OnceCell<SourceTables<'t>>,
+}
+
+impl<'t> LazySources<'t> {
+    fn get(&self) -> Result<&SourceTables<'t>, FatalError> {
+        if let Some(tables) = self.tables.get() {
+            return Ok(tables);
+        }
+        let tables = self.ledger.source_tables(self.state)?;
+        Ok(self.tables.get_or_init(|| tables))
+    }
+}
+
+/// The changes of one log entry or build step.
+struct Update<'u, 't> {
+    writer: &'u mut IndexWriter,
+    sources: &'u LazySources<'t>,
+    table: Table<'t, Bytes, Bytes>,
+    batch: Batch,
+    /// Saves the lookup during an on-sale.
+    last_sale: Option<(PerformanceId, Sale)>,
+}
+
+impl<'u, 't> Update<'u, 't> {
+    fn begin(writer: &'u mut IndexWriter, sources: &'u LazySources<'t>) -> Result<Self, FatalError> {
+        let table = sources.state.open_table(TableDefinition::new(&writer.table))?;
+        Ok(Self { writer, sources, table, batch: Batch::default(), last_sale: None })
+    }
+
+    fn finish(mut self) -> Result<(), FatalError> {
+        self.batch.write(&mut self.table)?;
+        self.table.insert(STATUS_KEY, self.writer.status.encode().as_slice())?;
+        Ok(())
+    }
+
+    fn replace(&mut self, name: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) -> Result<(), FatalError> {
+        let (mut removed, mut added) = (Entries::default(), Entries::default());
+        if let Some(bytes) = old {
+            let row = SourceRow::decode(name, bytes)?;
+            if !self.stop_waiting(name, &row)? {
+                removed = self.entries(name, &row)?;
+            }
+        }
+        if let Some(bytes) = new {
+            added = self.entries(name, &SourceRow::decode(name, bytes)?)?;
+        }
+        self.batch.replace(removed, added);
+        Ok(())
+    }
+
+    /// Returns a row's contribution. If its seller is unknown, the row waits and contributes nothing.
+    fn entries(&mut self, name: &[u8], row: &SourceRow) -> Result<Entries, FatalError> {
+        let Some((performance, event)) = row.performance() else { return Ok(views::entries(row, None)) };
+        if let Some(sale) = self.sale(performance, event)? {
+            return Ok(views::entries(row, Some(sale)));
+        }
+        self.table.insert(performance_key(WAITING_PREFIX, performance, name).as_slice(), &[][..])?;
+        self.writer.may_have_waiting = true;
+        Ok(Entries::default())
+    }
+
+    /// Returns whether the row was waiting.
+    fn stop_waiting(&mut self, name: &[u8], row: &SourceRow) -> Result<bool, FatalError> {
+        match row.performance() {
+            Some((performance, _event)) if self.writer.may_have_waiting => Ok(self
+                .table
+                .remove(performance_key(WAITING_PREFIX, performance, name).as_slice())?
+                .is_some()),
+            _ => Ok(false),
+        }
+    }
+
+    /// Indexes up to `limit` waiting rows whose sellers have become known, and returns their number.
+    fn index_waiting(&mut self, limit: usize) -> Result<usize, FatalError> {
+        let (mut from, mut count) = (PerformanceId(0), 0);
+        while count < limit
+            && let Some((performance, name)) = next_waiting(&self.table, from)?
+        {
+            let row =
+                self.sources.get()?.get(&name)?.map(|bytes| SourceRow::decode(&name, &bytes)).transpose()?;
+            let event = row.as_ref().and_then(|row| row.performance()?.1);
+            let Some((row, sale)) = row.zip(self.sale(performance, event)?) else {
+                from = PerformanceId(performance.0 + 1);
+                continue;
+            };
+            self.table.remove(performance_key(WAITING_PREFIX, performance, &name).as_slice())?;
+            self.batch.replace(Entries::default(), views::entries(&row, Some(sale)));
+            count += 1;
+        }
+        Ok(count)
+    }
+
+    fn sale(
+        &mut self,
+        performance: PerformanceId,
+        event: Option<EventId>,
+    ) -> Result<Option<Sale>, FatalError> {
+        if self.last_sale.is_none_or(|(last, _sale)| last != performance) {
+            let sale = match Sale::read(&self.table, performance)? {
+                Some(stored) => Some(stored),
+                None => self.find_sale(performance, event)?,
+            };
+            self.last_sale = sale.map(|sale| (performance, sale));
+        }
+        Ok(self.last_sale.map(|(_performance, sale)| sale))
+    }
+
+    /// Looks the seller up and stores it, so that rows can still be removed when their performance is gone.
+    fn find_sale(
+        &mut self,
+        performance: PerformanceId,
+        event: Option<EventId>,
+    ) -> Result<Option<Sale>, FatalError> {
+        let (sources, catalog, venue) = (self.sources.get()?, &self.writer.catalog, performance.partition());
+        let event = if event.is_some() { event } else { sources.event(performance)? };
+        let Some(event) = event.or_else(|| catalog.event_of(performance)) else { return Ok(None) };
+        let Some(seller) = sources.seller(venue, event)?.or_else(|| catalog.owner_of(event)) else {
+            return Ok(None);
+        };
+        let sale = Sale { scope: Scope::new(venue, seller), event };
+        self.table
+            .insert(performance_key(SALE_PREFIX, performance, &[]).as_slice(), sale.encode().as_slice())?;
+        Ok(Some(sale))
+    }
+}
