@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `cluster` | Simulates whole clusters deterministically, with faults and invariant checks. See [`cluster`]. |
 //! | `onsale` | Load-tests a new or running node over real HTTP, then reads every order and seat back. |
-//! | `capacity` | Measures the commit pipeline's speed and startup time, from ten thousand to ten million tickets. See also [`past_sales`]. |
+//! | `capacity` | Measures the commit pipeline's speed and startup time, from ten thousand to ten million tickets. See also [`past_sales`] and [`chain`]. |
 //! | `scale` | Measures change propagation in simulated clusters of up to a thousand nodes. See [`scale`]. |
 //! | `search` | Benchmarks the search index against Postgres on a generated catalog. See [`search`]. |
 //! | `boxoffice` | Disconnects a real box office during sales and scans, and measures it. See [`fleet::office`]. |
@@ -22,6 +22,7 @@
 //!
 //! [`waiting_room`] simulates the queue of a large on-sale. It has no binary; `tests/load` runs it.
 
+pub mod chain;
 pub mod cluster;
 mod compat;
 pub mod consensus;

@@ -136,7 +136,14 @@ async fn fill(data: &Path, tickets: u64, tickets_per_order: u32) -> anyhow::Resu
 }
 
 async fn create(replica: &Replica, action: Action) -> anyhow::Result<Option<CreatedEntity>> {
-    let by = Actor { account: AccountId::from_parts(1, 1, 1), operator: true };
+    create_as(replica, Actor { account: AccountId::from_parts(1, 1, 1), operator: true }, action).await
+}
+
+pub(crate) async fn create_as(
+    replica: &Replica,
+    by: Actor,
+    action: Action,
+) -> anyhow::Result<Option<CreatedEntity>> {
     let outcome = Box::pin(replica.submit_catalog(None, catalog::Command { by, action })).await??;
     let catalog::Outcome::Created(created) = outcome else { return Ok(None) };
     Ok(created.first().copied())
@@ -167,7 +174,7 @@ async fn create_hall(replica: &Replica) -> anyhow::Result<HallId> {
     Ok(hall)
 }
 
-fn seat_map() -> SeatMap {
+pub(crate) fn seat_map() -> SeatMap {
     let row = |rank: u32| MapRow { section: 0, label: (rank + 1).to_string(), rank, seats: SEATS_PER_ROW };
     let seats = SeatColumns {
         x: (0..SEATS).map(|seat| 100 + seat % SEATS_PER_ROW * 40).collect(),
@@ -202,7 +209,17 @@ async fn create_performance(
     hall: HallId,
     starts_at_ms: u64,
 ) -> anyhow::Result<PerformanceId> {
-    let offer = PerformanceOffer {
+    let offer = plain_offer(starts_at_ms, 4_500)?;
+    let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
+    let Some(CreatedEntity::Performance(performance)) = create(replica, action).await? else {
+        bail!("no performance was created");
+    };
+    Ok(performance)
+}
+
+/// Returns an offer with one price for the seats of [`seat_map`].
+pub(crate) fn plain_offer(starts_at_ms: u64, amount: i64) -> anyhow::Result<PerformanceOffer> {
+    Ok(PerformanceOffer {
         seat_map_version: None,
         schedule: Schedule {
             starts_at_ms,
@@ -213,23 +230,14 @@ async fn create_performance(
         },
         currency: "USD".parse().context("failed to parse the currency USD")?,
         concessions: vec!["adult".to_owned()],
-        prices: vec![OfferedPrice {
-            category: "best".to_owned(),
-            concession: "adult".to_owned(),
-            amount: 4_500,
-        }],
+        prices: vec![OfferedPrice { category: "best".to_owned(), concession: "adult".to_owned(), amount }],
         refund: RefundPolicy { until_ms_before: 0, share_basis_points: 10_000, halves_up: false },
         ticket_limit: 0,
         pace: HoldTimeouts { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: std::collections::BTreeSet::new(),
         formats: None,
         rules: Vec::new(),
-    };
-    let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-    let Some(CreatedEntity::Performance(performance)) = create(replica, action).await? else {
-        bail!("no performance was created");
-    };
-    Ok(performance)
+    })
 }
 
 /// Starts and stops a node. Returns its anonymous memory in MB and its startup time in milliseconds.

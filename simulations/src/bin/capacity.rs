@@ -15,7 +15,7 @@ use marquee_ledger::Command;
 use marquee_ledger::audit::audit;
 use marquee_node::keys::KeyFolder;
 use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, propose};
-use marquee_simulations::{node, past_sales};
+use marquee_simulations::{chain, node, past_sales};
 use serde::Serialize;
 use tokio::task::JoinSet;
 
@@ -66,6 +66,12 @@ struct Options {
     /// With --past, how long the node must be idle before its memory is read.
     #[arg(long, default_value_t = 3_000)]
     settle_ms: u64,
+    /// Instead, generate a cinema chain in the empty directory --data, and print its logins, sample ids and true
+    /// totals as JSON.
+    #[arg(long, requires = "data", conflicts_with_all = ["backup", "past"])]
+    chain: bool,
+    #[command(flatten, next_help_heading = "Options for --chain")]
+    chain_options: chain::ChainOptions,
 }
 
 /// Measurements at one ticket count.
@@ -110,6 +116,11 @@ fn run(options: &Options) -> anyhow::Result<()> {
     let given = options.data.as_deref().or(fresh.as_ref().map(tempfile::TempDir::path));
     let folder = given.context("no data directory")?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    if options.chain {
+        let truth = runtime.block_on(chain::generate(folder, options.chain_options))?;
+        writeln!(std::io::stdout(), "{}", serde_json::to_string(&truth)?)?;
+        return Ok(());
+    }
     if options.past {
         return runtime.block_on(measure_past_sales(folder, options));
     }

@@ -4,6 +4,7 @@
 
 mod benchmarks;
 mod box_offices;
+mod chain;
 mod clusters;
 mod commerce;
 mod http_connection;
