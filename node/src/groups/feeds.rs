@@ -119,12 +119,9 @@ fn unfinished_performances(replica: &Replica) -> Vec<PerformanceId> {
     let (view, now_ms) = (replica.context().views.current(), replica.now_ms());
     let catalog = replica.catalog_cache().read();
     catalog
-        .venues_all()
-        .filter(|venue| view.group_of_venue(venue.id.partition()) == replica.id())
-        .flat_map(|venue| catalog.upcoming_at_venue(venue.id, 0))
-        .filter(|performance| {
-            performance.schedule.starts_at_ms.max(performance.schedule.on_sale_until_ms) > now_ms
-        })
+        .unfinished_schedule(now_ms)
+        .filter(|performance| view.group_of_venue(performance.id.partition()) == replica.id())
+        .filter(|performance| catalog.draft(performance.event).is_none())
         .map(|performance| performance.id)
         .collect()
 }

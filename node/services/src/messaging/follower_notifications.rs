@@ -49,8 +49,9 @@ const NEARBY_RADIUS_KM: f64 = 100.0;
 pub async fn run_follower_worker(replica: Replica) {
     let worker = replica.register_worker("follower-notifications");
     let start = || async {
+        let mut last_pass = LastPass::default();
         loop {
-            if let Err(failure) = worker.try_round(notify_followers(&replica)).await {
+            if let Err(failure) = worker.try_round(notify_if_due(&replica, &mut last_pass)).await {
                 tracing::warn!(%failure, "failed to send follower notifications; will retry");
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
@@ -64,10 +65,37 @@ pub async fn run_follower_worker(replica: Replica) {
 /// # Errors
 /// If a shard does not respond. It is safe to retry, because nobody is notified twice.
 pub async fn notify_followers(replica: &Replica) -> Result<(), Failure> {
+    notify_if_due(replica, &mut LastPass::default()).await
+}
+
+/// The inputs of the last complete pass over the followers.
+#[derive(Default)]
+struct LastPass {
+    /// The new performances at venues where it was daytime.
+    performances: BTreeSet<PerformanceId>,
+    /// A shard move changes the directory, and brings other followers.
+    directory_version: u64,
+    /// The earliest time at which a postponed notification can be sent.
+    due_ms: u64,
+}
+
+/// Reads the followers only if the result can differ from that of the last pass.
+async fn notify_if_due(replica: &Replica, last_pass: &mut LastPass) -> Result<(), Failure> {
     let now_ms = replica.now_ms();
     let fresh = NewPerformances::from_catalog(&replica.catalog_cache().read(), now_ms);
-    let (mut after, mut telling) = (None, MessageFanout::default());
-    while !fresh.by_event.is_empty() {
+    let performances: BTreeSet<PerformanceId> =
+        fresh.by_event.values().flatten().filter(|new| new.is_day).map(|new| new.performance.id).collect();
+    let directory_version = *replica.context().views.subscribe().borrow();
+    let is_covered = performances.is_subset(&last_pass.performances)
+        && directory_version == last_pass.directory_version
+        && now_ms < last_pass.due_ms;
+    if is_covered || performances.is_empty() {
+        last_pass.performances = performances;
+        return Ok(());
+    }
+    let mut due_ms = u64::MAX;
+    let (mut after, mut fanout) = (None, MessageFanout::default());
+    loop {
         let (drafts, last) = {
             let state = replica.snapshot()?;
             let followers = state.accounts().followers(after, FOLLOWER_BATCH_SIZE)?;
@@ -76,19 +104,23 @@ pub async fn notify_followers(replica: &Replica) -> Result<(), Failure> {
             let shards = state.shards()?;
             for (account, follows) in followers {
                 if shards.is_paused(account.partition()) {
+                    due_ms = now_ms;
                     continue;
                 }
-                drafts.extend(fresh.build_notification(&state, account, &follows, now_ms)?);
+                drafts.extend(fresh.build_notification(&state, account, &follows, now_ms, &mut due_ms)?);
             }
             (drafts, last)
         };
-        telling.enqueue(replica, drafts).await;
+        fanout.enqueue(replica, drafts).await;
         if last.is_none() {
             break;
         }
         after = last;
+        tokio::task::yield_now().await;
     }
-    telling.finish_pass()
+    fanout.finish_pass()?;
+    *last_pass = LastPass { performances, directory_version, due_ms };
+    Ok(())
 }
 
 /// A recently announced performance and its location.
@@ -164,12 +196,14 @@ impl NewPerformances {
     }
 
     /// Returns an account's notification, or `None` if nothing is new or it is not yet time to send one.
+    /// Lowers `due_ms` to the time of a notification that would follow the previous one too soon.
     fn build_notification(
         &self,
         state: &Snapshot,
         id: AccountId,
         follows: &[Follow],
         now_ms: u64,
+        due_ms: &mut u64,
     ) -> Result<Option<MessageDraft>, Failure> {
         // Most accounts follow nothing that has new performances.
         if follows.iter().all(|follow| self.matching_events(&follow.what).next().is_none()) {
@@ -182,14 +216,16 @@ impl NewPerformances {
         });
         let last = last.unwrap_or_default();
         let Some(account) = state.accounts().account(id)? else { return Ok(None) };
-        if last.at_ms.saturating_add(MIN_NOTIFICATION_GAP_MS) > now_ms {
-            return Ok(None);
-        }
         let dates = self.for_account(&account, follows, last);
         let (Some(first), Some(language)) = (dates.first(), follows.last().map(|follow| &follow.language))
         else {
             return Ok(None);
         };
+        let earliest_ms = last.at_ms.saturating_add(MIN_NOTIFICATION_GAP_MS);
+        if earliest_ms > now_ms {
+            *due_ms = earliest_ms.min(*due_ms);
+            return Ok(None);
+        }
         let day = now_ms / DAY_MS;
         Ok(first.is_day.then(|| MessageDraft {
             id: MessageId::from_cause(&account.email, &[b"news", &id.0.to_be_bytes(), &day.to_be_bytes()]),

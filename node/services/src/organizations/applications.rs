@@ -229,13 +229,13 @@ fn list_deletions(catalog: &CatalogIndex, owner: AccountId) -> Vec<(u64, Action)
     if catalog.usage(owner) == CatalogUsage::default() {
         return deletions;
     }
-    for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == owner) {
+    for event in catalog.organization_events(OrganizationId::from_owner(owner)) {
         deletions.extend(catalog.performances_of(event.id).map(|performance| {
             (performance.stamp.updated_ms, Action::DeletePerformance { performance: performance.id, version })
         }));
         deletions.push((event.stamp.updated_ms, Action::DeleteEvent { event: event.id, version }));
     }
-    for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == owner) {
+    for venue in catalog.organization_venues(OrganizationId::from_owner(owner)) {
         let halls = catalog.halls_of(venue.id).map(|hall| hall.stamp.updated_ms);
         deletions.push((
             halls.fold(venue.stamp.updated_ms, u64::max),

@@ -1,9 +1,11 @@
 //! The effect of a [`PaymentBlock`] on sales. Every node reads the blocks from its catalog copy.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{OrganizationId, PerformanceId};
+use marquee_state::catalog::Performance;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::PaymentBlock;
 
@@ -32,7 +34,12 @@ pub fn blocked_sellers(catalog: &CatalogIndex, now_ms: u64) -> Vec<(Organization
         return Vec::new();
     }
     let organizations = catalog.organizations();
-    let sellers = top_prices(catalog, now_ms, &|seller| organizations.payment_block(seller).is_some());
+    let mut performances = catalog
+        .owners()
+        .map(OrganizationId::from_owner)
+        .filter(|seller| organizations.payment_block(*seller).is_some())
+        .flat_map(|seller| catalog.unfinished_organization_schedule(seller, now_ms));
+    let sellers = top_prices(catalog, now_ms, &mut performances);
     let affected = sellers.into_iter().filter_map(|(seller, prices)| {
         let block = organizations.payment_block(seller)?;
         prices.keys().any(|currency| block.covers(currency)).then_some((seller, block))
@@ -59,31 +66,23 @@ pub(crate) fn seller_id(catalog: &CatalogIndex, performance: PerformanceId) -> O
     Some(OrganizationId::from_owner(event.stamp.owner))
 }
 
-/// Returns the prices of the selected sellers' paid performances whose sale has not ended.
+/// Returns each seller's prices for those of `performances` that are published, paid and still on sale.
 pub(super) fn top_prices(
     catalog: &CatalogIndex,
     now_ms: u64,
-    is_selected: &dyn Fn(OrganizationId) -> bool,
+    performances: &mut dyn Iterator<Item = &Arc<Performance>>,
 ) -> BTreeMap<OrganizationId, TopPrices> {
     let mut sellers = BTreeMap::<OrganizationId, TopPrices>::new();
-    for event in catalog.events_all() {
-        let seller = OrganizationId::from_owner(event.stamp.owner);
-        if !is_selected(seller) {
-            continue;
-        }
-        for performance in catalog.performances_of(event.id) {
-            if performance.status == PerformanceStatus::Scheduled
-                && now_ms < performance.schedule.sold_until_ms()
-                && !is_suspended(catalog, performance.id)
-                && let Some(price @ 1..) = performance.sale.prices.iter().map(|price| price.amount).max()
-            {
-                let top = sellers
-                    .entry(seller)
-                    .or_default()
-                    .entry(performance.sale.currency.to_string())
-                    .or_default();
-                *top = price.max(*top);
-            }
+    for performance in performances {
+        if performance.status == PerformanceStatus::Scheduled
+            && now_ms < performance.schedule.sold_until_ms()
+            && let Some(event) = catalog.event(performance.event)
+            && !is_suspended(catalog, performance.id)
+            && let Some(price @ 1..) = performance.sale.prices.iter().map(|price| price.amount).max()
+        {
+            let prices = sellers.entry(OrganizationId::from_owner(event.stamp.owner)).or_default();
+            let top = prices.entry(performance.sale.currency.to_string()).or_default();
+            *top = price.max(*top);
         }
     }
     sellers

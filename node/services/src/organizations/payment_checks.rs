@@ -158,7 +158,9 @@ async fn check_seller(
     let (id, now_ms, gateway) = (seller.id, node.replica().now_ms(), node.selling().gateway_name());
     let (stored, prices) = {
         let catalog = node.replica().catalog_cache().read();
-        let prices = top_prices(&catalog, now_ms, &|other| other == id).remove(&id).unwrap_or_default();
+        let prices = top_prices(&catalog, now_ms, &mut catalog.unfinished_organization_schedule(id, now_ms))
+            .remove(&id)
+            .unwrap_or_default();
         (catalog.organizations().extension(id).payment_block.clone(), prices)
     };
     let (outbox, account) = (node.outbox(), ready_account(seller, gateway));

@@ -1,5 +1,5 @@
-//! Keeps the search index in sync with the catalog: indexes changes, and compares everything periodically and
-//! after failures.
+//! Keeps the search index in sync with the catalog: indexes changes, periodically refreshes the events with upcoming
+//! performances, and compares everything at startup and after failures.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -25,8 +25,8 @@ use super::{IndexingProgress, SearchService, help};
 const DEBOUNCE_DELAY: Duration = Duration::from_millis(150);
 /// Replaces [`DEBOUNCE_DELAY`] while the node sheds background work.
 const SHEDDING_DELAY: Duration = Duration::from_secs(5);
-/// The interval between full comparisons, which refresh popularity and remove past performances.
-const FULL_SYNC_INTERVAL: Duration = Duration::from_secs(600);
+/// The interval between refreshes, which update popularity and remove past performances.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(600);
 /// The delay between a failure and the next full comparison.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The number of events read at a time, so that the catalog lock is held briefly.
@@ -98,12 +98,12 @@ async fn keep_indexed(
             }
         }
         *finder.indexed_changes.lock() = Some(changes_before);
-        if swept.elapsed() >= FULL_SYNC_INTERVAL {
+        if swept.elapsed() >= REFRESH_INTERVAL {
             swept = Instant::now();
-            wanted = IndexJob::Compare;
+            wanted = IndexJob::Refresh;
             continue;
         }
-        let idle = worker.time_until_tier_ends().min(FULL_SYNC_INTERVAL);
+        let idle = worker.time_until_tier_ends().min(REFRESH_INTERVAL);
         tokio::select! {
             changed = changes.changed() => {
                 if changed.is_err() {
@@ -126,6 +126,8 @@ async fn keep_indexed(
 enum IndexJob {
     /// Index the changed events and venues.
     Changes,
+    /// Index the documents that time or sales have changed.
+    Refresh,
     /// Compare the index with the catalog and fix differences.
     Compare,
     /// Reopen the writer, then compare.
@@ -144,6 +146,9 @@ struct Indexer {
     put: BTreeSet<GridSquare>,
     /// When an event's prices change next because an early-bird tier ends, in Unix milliseconds.
     tier_ends: BTreeSet<(u64, EventId)>,
+    /// The combined fingerprints of the events that had upcoming performances when their documents were last built.
+    upcoming_events: BTreeMap<EventId, u64>,
+    venue_fingerprints: BTreeMap<VenueId, u64>,
 }
 
 impl Indexer {
@@ -155,6 +160,8 @@ impl Indexer {
             people: PerformerIndex::default(),
             put: BTreeSet::new(),
             tier_ends: BTreeSet::new(),
+            upcoming_events: BTreeMap::new(),
+            venue_fingerprints: BTreeMap::new(),
         }
     }
 
@@ -167,7 +174,8 @@ impl Indexer {
 
     fn run_job(&mut self, wanted: IndexJob) -> Result<(), IndexError> {
         let done = match wanted {
-            IndexJob::Changes => self.index_changes(),
+            IndexJob::Changes => self.index_changes(self.finder.copy.drain_dirty()),
+            IndexJob::Refresh => self.refresh(),
             IndexJob::Compare => self.sync_with_catalog(),
             IndexJob::Heal => {
                 self.writer = None;
@@ -204,8 +212,27 @@ impl Indexer {
         self.finder.commits.send_replace(commit);
     }
 
-    fn index_changes(&mut self) -> Result<(), IndexError> {
-        let DirtyEntities { mut events, venues } = self.finder.copy.drain_dirty();
+    fn refresh(&mut self) -> Result<(), IndexError> {
+        let mut dirty = self.finder.copy.drain_dirty();
+        for (event, indexed) in std::mem::take(&mut self.upcoming_events) {
+            self.build_documents(&[event], &[]);
+            if self.upcoming_events.get(&event) != Some(&indexed) {
+                dirty.events.insert(event);
+            }
+        }
+        for (venue, indexed) in std::mem::take(&mut self.venue_fingerprints) {
+            self.build_documents(&[], &[venue]);
+            if self.venue_fingerprints.get(&venue) != Some(&indexed) {
+                dirty.venues.insert(venue);
+            }
+        }
+        self.index_changes(dirty)
+    }
+
+    fn index_changes(
+        &mut self,
+        DirtyEntities { mut events, venues }: DirtyEntities,
+    ) -> Result<(), IndexError> {
         while self.time_until_tier_ends().is_zero() {
             events.extend(self.tier_ends.pop_first().map(|(_ends_ms, event)| event));
         }
@@ -328,7 +355,8 @@ impl Indexer {
         Ok(())
     }
 
-    /// Builds the documents of some events and venues from one consistent view of the catalog.
+    /// Builds the documents of some events and venues from one consistent view of the catalog, and records their
+    /// fingerprints.
     fn build_documents(&mut self, events: &[EventId], venues: &[VenueId]) -> DocumentBatch {
         let now_ms = (self.clock)();
         let spread = &self.finder.spread;
@@ -347,10 +375,21 @@ impl Indexer {
             event: *event,
             documents: event_documents(catalog, *event, &sold, now_ms),
         };
-        DocumentBatch {
+        let batch = DocumentBatch {
             events: events.iter().map(of).collect(),
             venues: venues.iter().map(|venue| (*venue, venue_document(catalog, *venue, now_ms))).collect(),
+        };
+        for EventDocuments { event, documents } in &batch.events {
+            if catalog.next_performance(*event, now_ms).is_some() {
+                let fingerprint = documents.iter().map(Document::fingerprint).fold(0, u64::wrapping_add);
+                self.upcoming_events.insert(*event, fingerprint);
+            }
         }
+        for (venue, document) in &batch.venues {
+            self.venue_fingerprints
+                .extend(document.as_ref().map(|document| (*venue, document.fingerprint())));
+        }
+        batch
     }
 }
 

@@ -201,11 +201,11 @@ async fn repair_copies(replica: &Replica, confirmed: &mut ConfirmedCopies) -> Re
     // An offline venue costs one timeout per round, however many events it has.
     let mut unreachable = BTreeSet::new();
     for event in events {
-        tokio::task::yield_now().await;
         let venues = event_venues(replica, event, replica.now_ms().saturating_sub(LATE_SALES_MS));
         if venues.is_empty() {
             continue;
         }
+        tokio::task::yield_now().await;
         let original = replica.snapshot()?.ledger()?.unlimited_codes(EVENT_PARTITION, event)?;
         for venue in venues {
             if unreachable.contains(&venue) || confirmed.get(&(event, venue)) == Some(&original.revision) {
@@ -240,7 +240,9 @@ async fn copy_to_venue(replica: &Replica, event: EventId, venue: VenueId, origin
 /// Returns the venues with a performance of the event whose sale ends after `after_ms`.
 pub(super) fn event_venues(replica: &Replica, event: EventId, after_ms: u64) -> BTreeSet<VenueId> {
     let catalog = replica.catalog_cache().read();
-    let selling = catalog.performances_of(event).filter(|shown| shown.schedule.sold_until_ms() > after_ms);
+    let selling = catalog
+        .unfinished_event_schedule(event, after_ms)
+        .filter(|shown| shown.schedule.sold_until_ms() > after_ms);
     selling.map(|shown| shown.venue).collect()
 }
 

@@ -18,6 +18,7 @@ mod entities;
 mod guard;
 mod listings;
 mod ranges;
+mod unfinished;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -165,6 +166,9 @@ pub struct CatalogIndex {
     /// Events by performer. The key is the [`name_hash`], because full names would take several times as much
     /// memory.
     by_performer: BTreeSet<(u64, EventId)>,
+    /// Published events by [`Event::announced_ms`].
+    by_announcement: BTreeSet<(u64, EventId)>,
+    long_sales: unfinished::LongSales,
     drafts: drafts::Drafts,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
@@ -440,6 +444,7 @@ impl CatalogIndex {
             Change::SeatMap(..) | Change::SeatMapGone(..) => {}
             Change::Event(event) => self.insert_event(event),
             Change::EventGone(id) => {
+                self.unindex_announcement(id);
                 self.unindex_performers(id);
                 self.unindex_owner(id);
                 if let Some(known) = self.events.remove(&id) {
@@ -465,10 +470,10 @@ impl CatalogIndex {
         match change {
             Change::Venue(venue) => {
                 self.dirty.venues.insert(venue.id);
-                self.mark_venue_events_dirty(venue.id);
+                self.mark_venue_events_dirty(venue.id, venue.stamp.updated_ms);
             }
             // Performances may arrive before their hall.
-            Change::Hall(hall) => self.mark_venue_events_dirty(hall.venue),
+            Change::Hall(hall) => self.mark_venue_events_dirty(hall.venue, hall.stamp.updated_ms),
             Change::VenueGone(id) => _ = self.dirty.venues.insert(*id),
             Change::Event(event) => _ = self.dirty.events.insert(event.id),
             Change::EventGone(id) | Change::Rating(id, _) => _ = self.dirty.events.insert(*id),
@@ -494,8 +499,9 @@ impl CatalogIndex {
         }
     }
 
-    fn mark_venue_events_dirty(&mut self, venue: VenueId) {
-        let shown = (venue, 0, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
+    /// Skips the performances that had started by `changed_ms`, because the search index omits them.
+    fn mark_venue_events_dirty(&mut self, venue: VenueId, changed_ms: u64) {
+        let shown = (venue, changed_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
         let shown = self.by_venue.range(shown).filter_map(|(_, _, id)| self.performances.get(id));
         self.dirty.events.extend(shown.map(|shown| shown.event));
     }
@@ -535,6 +541,7 @@ impl CatalogIndex {
     fn insert_event(&mut self, event: Arc<Event>) {
         self.insert_external_key(EntityKind::Event, &event.stamp, event.id.0);
         self.index_owner(&event);
+        self.unindex_announcement(event.id);
         if event.is_draft() {
             self.events.remove(&event.id);
             return self.drafts.insert(event);
@@ -544,6 +551,7 @@ impl CatalogIndex {
             self.dirty.venues.extend(venues);
         }
         self.unindex_performers(event.id);
+        self.by_announcement.insert((event.announced_ms(), event.id));
         self.by_performer.extend(event.facts.performers.iter().map(|name| (name_hash(name), event.id)));
         let facts = &event.facts;
         let people = facts.performers.iter().chain(&facts.genres).map(String::as_str);
@@ -560,6 +568,7 @@ impl CatalogIndex {
         }
         let start = performance.schedule.starts_at_ms;
         self.insert_external_key(EntityKind::Performance, &performance.stamp, performance.id.0);
+        self.long_sales.insert(&performance);
         self.by_start.insert((start, performance.id));
         if performance.schedule.on_sale_from_ms > performance.id.millis() {
             self.by_sale_start.insert((performance.schedule.on_sale_from_ms, performance.id));
@@ -577,6 +586,7 @@ impl CatalogIndex {
         let Some(known) = self.performances.remove(&id) else { return };
         self.remove_external_key(EntityKind::Performance, &known.stamp);
         let start = known.schedule.starts_at_ms;
+        self.long_sales.remove(&known);
         self.by_start.remove(&(start, id));
         self.by_sale_start.remove(&(known.schedule.on_sale_from_ms, id));
         self.by_event.remove(&(known.event, start, id));

@@ -194,6 +194,43 @@ fn oakland_fixture() -> (Fixture, VenueId, HallId, EventId, PerformanceId) {
 }
 
 #[test]
+fn unfinished_schedules_list_a_long_sale_once_until_it_ends() {
+    let (mut fixture, _venue, hall, event, short) = oakland_fixture();
+    let long = fixture.create_performance(event, hall, 30);
+    let mut exhibition = Arc::clone(fixture.copy.read().performance(long).unwrap());
+    Arc::make_mut(&mut exhibition).schedule.on_sale_until_ms = NOW_MS + 500 * HOUR_MS;
+    fixture.copy.publish([Change::Performance(exhibition)]);
+    let catalog = fixture.copy.read();
+    for (hours, expected) in
+        [(0, vec![short, long]), (20, vec![long]), (54, vec![long]), (499, vec![long]), (500, vec![])]
+    {
+        let at_ms = NOW_MS + hours * HOUR_MS;
+        let sold_by = |seller: Actor| -> Vec<PerformanceId> {
+            let seller = marquee_ledger::OrganizationId::from_owner(seller.account);
+            catalog.unfinished_organization_schedule(seller, at_ms).map(|found| found.id).collect()
+        };
+        assert_eq!(catalog.unfinished_schedule(at_ms).map(|found| found.id).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            catalog.unfinished_event_schedule(event, at_ms).map(|found| found.id).collect::<Vec<_>>(),
+            expected
+        );
+        assert_eq!((sold_by(OWNER), sold_by(STRANGER)), (expected, Vec::new()));
+    }
+}
+
+#[test]
+fn changing_a_venue_reindexes_only_events_with_upcoming_performances() {
+    let (mut fixture, venue, hall, _past, _performance) = oakland_fixture();
+    let upcoming = fixture.create_event(EventKind::Concert, "Encore");
+    fixture.create_performance(upcoming, hall, 100);
+    let mut changed = Arc::clone(fixture.copy.read().venue(venue).unwrap());
+    Arc::make_mut(&mut changed).stamp.updated_ms = NOW_MS + 50 * HOUR_MS;
+    fixture.copy.drain_dirty();
+    fixture.copy.publish([Change::Venue(changed)]);
+    assert_eq!(fixture.copy.drain_dirty().events, BTreeSet::from([upcoming]));
+}
+
+#[test]
 fn ids_contain_the_venue_and_creation_also_updates_the_ledger() {
     let (mut bench, venue, hall, event, performance) = oakland_fixture();
     assert_eq!(
