@@ -4,6 +4,9 @@
 //! group at an older feature level, may already have uncounted orders. Those are backfilled in small batches,
 //! so that buyers are not delayed. If a venue's time zone changes, its daily totals are recounted.
 //! The same scan records the sellers of such performances.
+//!
+//! A new leader checks the unfinished performances at once, and all others once, at a fixed rate. After that, it reads
+//! only those that change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,8 +21,10 @@ use marquee_ledger::sales_totals::{MAX_UTC_OFFSETS, UtcOffsets};
 use marquee_ledger::{Change, Command, Outcome, PerformanceId, Refusal, Request, VenueId};
 use marquee_state::levels;
 use marquee_state::machine::CommitListener;
+use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::sellers;
 
@@ -29,10 +34,10 @@ const ORDERS_PER_COMMAND: u32 = 200;
 const MAX_CONCURRENT_COUNTS: usize = 4;
 /// The batch size for scanning performances.
 const SCAN_BATCH_SIZE: usize = 200;
-/// The maximum number of changed performances tracked. Beyond that, all are scanned.
-const MAX_TRACKED_CHANGES: usize = 10_000;
-/// The interval between full scans, which pick up corrected time zones and changed time zone rules.
-const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(600);
+/// The pause of a new leader's scan after a batch in which nothing was missing.
+const SCAN_PAUSE: Duration = Duration::from_secs(2);
+/// The interval for looking for corrected time zones, and for retrying postponed performances.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(600);
 /// The interval for checking whether the group has reached the feature level for counting.
 const FEATURE_LEVEL_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The retry delay when the ledger does not respond.
@@ -60,11 +65,7 @@ impl CommitListener for ChangedPerformances {
         });
         let mut changed = changed.peekable();
         if changed.peek().is_some() {
-            // Allow one entry beyond the limit, which signals the worker to scan all performances.
-            let mut named = self.named.lock();
-            let left = (MAX_TRACKED_CHANGES + 1).saturating_sub(named.len());
-            named.extend(changed.take(left));
-            drop(named);
+            self.named.lock().extend(changed);
             self.notify.notify_one();
         }
     }
@@ -83,24 +84,22 @@ async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &ChangedPerfo
             continue;
         }
         let has_sellers = replica.group().level() >= levels::TRANSACTIONS;
-        let mut again = std::pin::pin!(tokio::time::sleep(FULL_SCAN_INTERVAL));
-        let mut counted = worker.try_round(scan_all_performances(replica)).await;
+        // The scan covers the changes that this node saw as a follower.
+        arrivals.named.lock().clear();
+        let mut backlog = Backlog::new(replica);
         loop {
-            if let Err(failure) = &counted {
+            backlog.pending.extend(std::mem::take(&mut *arrivals.named.lock()));
+            if let Err(failure) = worker.try_round(backlog.count_next_batch(replica)).await {
                 tracing::debug!(%failure, "failed to count sales; will retry");
                 tokio::time::sleep(RETRY_DELAY).await;
-                break;
             }
             tokio::select! {
-                () = arrivals.notify.notified() => {}
-                () = &mut again => break,
+                biased;
                 () = wait_for_transactions(replica), if !has_sellers => break,
+                () = arrivals.notify.notified() => {}
+                () = tokio::time::sleep_until(backlog.due_at()) => {}
             }
-            let named = std::mem::take(&mut *arrivals.named.lock());
-            if named.len() > MAX_TRACKED_CHANGES {
-                break;
-            }
-            counted = worker.try_round(count_outdated(replica, named.into_iter().collect())).await;
+            tokio::task::yield_now().await;
         }
     }
 }
@@ -111,25 +110,110 @@ async fn wait_for_transactions(replica: &Replica) {
     while replica.group().level() < levels::TRANSACTIONS && applied.changed().await.is_ok() {}
 }
 
-/// Scans all performances in batches.
-async fn scan_all_performances(replica: &Replica) -> Result<(), Failure> {
-    let mut after = None;
-    loop {
-        let performances = replica.snapshot()?.ledger()?.performances(after, SCAN_BATCH_SIZE)?;
-        after = performances.last().copied();
-        let is_end = performances.len() < SCAN_BATCH_SIZE;
-        count_outdated(replica, performances).await?;
-        if is_end {
-            return Ok(());
+/// The performances that a leader has yet to check.
+struct Backlog {
+    pending: BTreeSet<PerformanceId>,
+    /// Performances that the catalog copy lacked, or whose venue was moving.
+    postponed: BTreeSet<PerformanceId>,
+    /// The time zone with which each venue was checked.
+    zones: BTreeMap<VenueId, TimeZone>,
+    recheck_at: Instant,
+    /// The time of the scan's next batch, or `None` once it is complete.
+    scan_at: Option<Instant>,
+    scanned_to: Option<PerformanceId>,
+}
+
+impl Backlog {
+    fn new(replica: &Replica) -> Self {
+        let is_owned = |id: &PerformanceId| {
+            replica.context().owning_group(Partition::Venue(id.partition()), replica.id()) == replica.id()
+        };
+        let catalog = replica.catalog_cache().read();
+        let unfinished = catalog.unfinished_schedule(replica.now_ms()).map(|performance| performance.id);
+        Self {
+            pending: unfinished.filter(is_owned).collect(),
+            postponed: BTreeSet::new(),
+            zones: BTreeMap::new(),
+            recheck_at: Instant::now() + RECHECK_INTERVAL,
+            scan_at: Some(Instant::now()),
+            scanned_to: None,
         }
-        // If everything is already counted, nothing above yields.
-        tokio::task::yield_now().await;
+    }
+
+    fn due_at(&self) -> Instant {
+        if self.pending.is_empty() { self.scan_at.unwrap_or(self.recheck_at) } else { Instant::now() }
+    }
+
+    async fn count_next_batch(&mut self, replica: &Replica) -> Result<(), Failure> {
+        if self.recheck_at <= Instant::now() {
+            self.queue_rechecks(replica);
+        }
+        if !self.pending.is_empty() {
+            let batch: Vec<PerformanceId> = self.pending.iter().copied().take(SCAN_BATCH_SIZE).collect();
+            count_outdated(replica, self.select_countable(replica, &batch)?).await?;
+            for id in &batch {
+                self.pending.remove(id);
+            }
+        } else if self.scan_at.is_some_and(|at| at <= Instant::now()) {
+            let batch = replica.snapshot()?.ledger()?.performances(self.scanned_to, SCAN_BATCH_SIZE)?;
+            let was_outdated = count_outdated(replica, self.select_countable(replica, &batch)?).await?;
+            let pause = if was_outdated { Duration::ZERO } else { SCAN_PAUSE };
+            self.scan_at = (batch.len() == SCAN_BATCH_SIZE).then(|| Instant::now() + pause);
+            self.scanned_to = batch.last().copied();
+        }
+        Ok(())
+    }
+
+    fn queue_rechecks(&mut self, replica: &Replica) {
+        self.recheck_at = Instant::now() + RECHECK_INTERVAL;
+        self.pending.append(&mut self.postponed);
+        let catalog = replica.catalog_cache().read();
+        for (venue, zone) in &mut self.zones {
+            let current = catalog.time_zone(*venue);
+            if current.iana_name() != zone.iana_name() {
+                *zone = current;
+                self.pending
+                    .extend(catalog.venue_schedule(*venue, 0..u64::MAX).map(|performance| performance.id));
+            }
+        }
+    }
+
+    /// Returns the performances that this ledger sells, and postpones those that need another check.
+    fn select_countable(
+        &mut self,
+        replica: &Replica,
+        batch: &[PerformanceId],
+    ) -> Result<Vec<PerformanceId>, Failure> {
+        let state = replica.snapshot()?;
+        let ledger = state.ledger()?;
+        let mut countable = Vec::new();
+        for &id in batch {
+            if ledger.performance(id)?.is_none() {
+                continue;
+            }
+            let is_selling = ledger.migration_state(id.partition())?.is_selling();
+            let catalog = replica.catalog_cache().read();
+            let Some(performance) = catalog.performance_or_draft(id).filter(|_performance| is_selling) else {
+                self.postponed.insert(id);
+                continue;
+            };
+            // Recording the seller needs the owners of both.
+            if catalog.event_or_draft(performance.event).is_none()
+                || catalog.venue(performance.venue).is_none()
+            {
+                self.postponed.insert(id);
+            }
+            self.zones.entry(performance.venue).or_insert_with(|| catalog.time_zone(performance.venue));
+            countable.push(id);
+        }
+        Ok(countable)
     }
 }
 
-/// Counts the performances whose totals are incomplete or use outdated UTC offsets.
-async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> Result<(), Failure> {
-    sellers::record_missing(replica, &performances).await?;
+/// Counts the performances whose totals are incomplete or use outdated UTC offsets. Returns whether any totals or
+/// sellers were missing.
+async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> Result<bool, Failure> {
+    let lacked_sellers = sellers::record_missing(replica, &performances).await?;
     let wanted = {
         let state = replica.snapshot()?;
         let ledger = state.ledger()?;
@@ -137,7 +221,6 @@ async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> 
         let mut clocks: BTreeMap<(VenueId, u64), UtcOffsets> = BTreeMap::new();
         let mut wanted = Vec::new();
         for id in performances {
-            // A performance that is not in the catalog copy yet is picked up by the next full scan.
             let Some(performance) = catalog.performance_or_draft(id) else { continue };
             // A venue's performances created in the same year share one offset table.
             let (venue, year) = (performance.venue, id.millis() / YEAR_MS);
@@ -151,12 +234,13 @@ async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> 
         }
         wanted
     };
+    let was_outdated = lacked_sellers || !wanted.is_empty();
     let counts = stream::iter(wanted).map(|(id, clock)| count_performance(replica, id, clock));
     let mut counts = counts.buffer_unordered(MAX_CONCURRENT_COUNTS);
     while let Some(counted) = counts.next().await {
         counted?;
     }
-    Ok(())
+    Ok(was_outdated)
 }
 
 async fn count_performance(
