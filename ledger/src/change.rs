@@ -21,7 +21,7 @@ pub enum Change {
     Seats(SeatChange),
     /// A performance's terms or status changed, so views must reload it.
     Performance(PerformanceId),
-    /// An order's status, payment or refunds changed.
+    /// An order's status, payment or refunds changed, or its erasure was deferred.
     Order {
         /// The changed order.
         order: OrderId,

@@ -13,11 +13,12 @@ use serde::Deserialize;
 use crate::documents::{read_document, read_order_documents};
 use crate::error::FatalError;
 use crate::history::OrderAction;
-use crate::ids::{AccountId, OfficeId, OrderId, PerformanceId, TillId};
+use crate::ids::{AccountId, GROUP_PARTITION_FLAG, OfficeId, OrderId, PerformanceId, TillId};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{INVOICE_METHOD, Receipt};
 use crate::order::{Buyer, Order, OrderStatus};
 use crate::read::Reader;
+use crate::rollback::office_partitions;
 use crate::rules::DisputeState;
 use crate::tables::PerformanceRecord;
 use crate::terms::PerformanceStatus;
@@ -355,6 +356,26 @@ impl Reader<'_> {
         Ok(retained == RetainedData::default()
             || order.details.is_some()
             || (!retained.contact && (order.buyer.is_identified() || has_expired_count)))
+    }
+
+    /// Returns the venues that may have tills or deferred requests, with one lookup for each.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn venues_with_office_records(&self) -> Result<BTreeSet<u32>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(BTreeSet::new()) };
+        let mut venues = office_partitions(rows)?;
+        venues.retain(|partition| partition & GROUP_PARTITION_FLAG == 0);
+        Ok(venues)
+    }
+
+    /// Returns the deferred requests of one order.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn deferred_erasures_of(&self, order: OrderId) -> Result<Vec<DeferredErasure>, FatalError> {
+        let office = OfficeId::for_venue(order.partition());
+        Ok(self.read_office_record::<DeferredErasures>(office.0, order.0)?.unwrap_or_default().0)
     }
 
     /// Returns the deferred requests of up to `limit` of a venue's orders, starting after the order `after`.

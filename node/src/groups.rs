@@ -129,6 +129,8 @@ struct WorkerWakers {
     sold: Arc<AvailabilityChanges>,
     /// Orders arrived from another group.
     arrived: Arc<ChangedPerformances>,
+    /// Orders or performances changed.
+    retention: Arc<retention::RetentionChanges>,
     /// A support agent replied.
     answered: Arc<SupportEmailSignal>,
     /// Webhooks are queued.
@@ -238,6 +240,7 @@ impl GroupManager {
             Arc::clone(&bells.sold) as _,
             Arc::clone(&bells.written) as _,
             Arc::clone(&bells.arrived) as _,
+            Arc::clone(&bells.retention) as _,
             Arc::clone(&bells.answered) as _,
             Arc::clone(&bells.announced) as _,
             Arc::clone(&bells.reported) as _,
@@ -315,8 +318,11 @@ impl GroupManager {
             replica.clone(),
             Arc::clone(&bells.arrived),
         ));
-        workers
-            .spawn_for_leader(retention::run_retention_worker(replica.clone(), settings.cluster.retention));
+        workers.spawn_for_leader(retention::run_incremental_retention_worker(
+            replica.clone(),
+            settings.cluster.retention,
+            Arc::clone(&bells.retention),
+        ));
         workers.spawn_for_leader(marquee_services::organizations::applications::run_application_worker(
             replica.clone(),
             settings.cluster.mail.is_enabled(),

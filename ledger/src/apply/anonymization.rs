@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::history::Cause;
 use super::ticket_limits::counted_tickets;
 use super::{CommandResult, LedgerEntry};
-use crate::change::OutboxTask;
+use crate::change::{Change, OutboxTask};
 use crate::command::Outcome;
 use crate::discarded::{DiscardedChange, DiscardedOrder};
 use crate::erasure::{
@@ -332,7 +332,11 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         requests.0.retain(|known| *known != request);
-        requests.0.extend(waits.then_some(request));
+        if waits {
+            requests.0.push(request);
+            // The retention worker must find the request even if the order itself stays the same.
+            self.changes.push(Change::Order { order: order.id, status: order.status });
+        }
         if requests.0.is_empty() {
             rows.delete_record::<DeferredErasures>(office, order.id.0)
         } else {

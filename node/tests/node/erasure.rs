@@ -1,17 +1,20 @@
 //! Erasure by guests, by support, with an account and by retention leaves no name or e-mail address in any table.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_config::{Retention, Settings};
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{Change, OrganizationId};
 use marquee_node::accounts::Role;
 use marquee_node::backup;
 use marquee_node::http::routes;
 use marquee_node::node::store_options;
 use marquee_replication::{Machine, MachineError, TableVisitor};
 use marquee_services::messaging::queueing::queue_messages;
-use marquee_services::selling::retention::{ReceiptCursors, apply_retention};
-use marquee_state::machine::{GroupStateMachine, Subscribers};
+use marquee_services::selling::retention::{
+    ReceiptCursors, RetentionChanges, RetentionSchedule, apply_retention,
+};
+use marquee_state::machine::{CommitListener, GroupStateMachine, Subscribers};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::rollback::erasure_record_name;
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value};
@@ -211,6 +214,50 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     apply_retention(replica, on, later_ms, &mut cursors).await.unwrap();
     assert_eq!(Some(receipt(3)), issued.redacted());
     assert_eq!(receipt(3).follows, receipt(2).hash());
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn retention_schedule_reads_an_order_only_when_it_has_changed_or_is_due() {
+    let show = SalesFixture::open().await;
+    let (till, replica) = (show.performance.office().till(1), &show.house.app.replica);
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let organizer = [("authorization", organizer.as_str())];
+    let opening = json!({"currency": "USD", "float": 0});
+    assert!(show.post(&format!("/v1/tills/{till}/opening"), &organizer, &opening).await.status.is_success());
+    let selection = json!({"best_available": {"quantity": 2}});
+    let sale = json!({"performance_id": show.performance, "selection": selection, "name": "Ada"});
+    let trade = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
+    let sold = show.post(&format!("/v1/tills/{till}/trades"), &organizer, &trade).await.json();
+    let id = sold["booking"]["id"].as_str().unwrap();
+    let order = || show.house.app.selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
+    let is_deferred = || {
+        let state = replica.snapshot().unwrap();
+        !state.ledger().unwrap().deferred_erasures_of(order().id).unwrap().is_empty()
+    };
+
+    let (changes, year) = (Arc::<RetentionChanges>::default(), Duration::from_secs(365 * 24 * 3_600));
+    let report_change =
+        || changes.ledger_changed(&[Change::Order { order: order().id, status: order().status }]);
+    let (mut schedule, mut cursors) = (RetentionSchedule::new(Arc::clone(&changes)), ReceiptCursors::new());
+    let periods = Retention { orders: year, invoices: 10 * year };
+    let in_years = |years: u64| replica.now_ms() + years * year.as_secs() * 1_000;
+    schedule.run_round(replica, periods, in_years(0), &mut cursors).await.unwrap();
+    assert!(!is_deferred());
+    schedule.run_round(replica, periods, in_years(2), &mut cursors).await.unwrap();
+    assert!(is_deferred(), "the performance has expired, but the invoice is unpaid");
+
+    let payments = format!("/v1/bookings/{id}/invoice-payments");
+    assert!(show.post(&payments, &organizer, &json!({"reason": "Paid"})).await.status.is_success());
+    schedule.run_round(replica, periods, in_years(2), &mut cursors).await.unwrap();
+    assert!(!order().buyer.name.is_empty(), "no change was reported");
+    report_change();
+    for _round in 0..2 {
+        schedule.run_round(replica, periods, in_years(2), &mut cursors).await.unwrap();
+        assert!(order().buyer.name.is_empty() && is_deferred());
+    }
+    schedule.run_round(replica, periods, in_years(11), &mut cursors).await.unwrap();
+    assert!(!is_deferred(), "the legal period has ended");
     show.close().await;
 }
 
