@@ -34,8 +34,8 @@ use crate::tables::{
 };
 use crate::terms::{PerformanceStatus, Terms};
 
-/// Maximum number of outbox tasks scanned to find one that is not a notification.
-const MAX_TASKS_SCANNED: usize = 100;
+/// Number of outbox tasks read at a time to find the oldest one with a time.
+const TASK_BATCH_SIZE: usize = 100;
 /// Maximum number of orders scanned when the binary search for a booking number fails.
 const BOOKING_NUMBER_SCAN_LIMIT: usize = 100_000;
 
@@ -418,33 +418,30 @@ impl<'t> Reader<'t> {
 
     /// Returns the creation time of the oldest pending outbox task, in Unix milliseconds, or `None` if there
     /// is none or its time is unknown. Tasks have no timestamp, so the time is read from the task's order.
-    /// Notification tasks are skipped, because the order has no timestamp for them.
+    /// Notifications and mass cancellations are skipped, because no order has a timestamp for them.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn oldest_task_time_ms(&self) -> Result<Option<u64>, FatalError> {
-        let is_notice = |task: &OutboxTask| {
-            matches!(
-                task,
-                OutboxTask::Notify { .. }
-                    | OutboxTask::Announce { .. }
-                    | OutboxTask::AnnounceVenueChange { .. }
-                    | OutboxTask::ForgetRecipient { .. }
-                    | OutboxTask::Report { .. }
-            )
-        };
-        let first = self.tasks(0, MAX_TASKS_SCANNED)?.into_iter().find(|(_number, task)| !is_notice(task));
-        let Some((_number, task)) = first else { return Ok(None) };
-        let (order, refund) = match task {
-            OutboxTask::Charge { order, .. } | OutboxTask::IndexOrder { order, .. } => (order, None),
-            OutboxTask::Refund { order, refund, .. } => (order, Some(refund)),
-            OutboxTask::CancelOrders { .. }
-            | OutboxTask::Notify { .. }
-            | OutboxTask::Announce { .. }
-            | OutboxTask::AnnounceVenueChange { .. }
-            | OutboxTask::ForgetRecipient { .. }
-            | OutboxTask::Report { .. } => {
-                return Ok(None);
+        let mut after = 0;
+        let (order, refund) = loop {
+            let tasks = self.tasks(after, TASK_BATCH_SIZE)?;
+            let Some(&(last, _)) = tasks.last() else { return Ok(None) };
+            after = last;
+            let first = tasks.into_iter().find_map(|(_number, task)| match task {
+                OutboxTask::Charge { order, .. } | OutboxTask::IndexOrder { order, .. } => {
+                    Some((order, None))
+                }
+                OutboxTask::Refund { order, refund, .. } => Some((order, Some(refund))),
+                OutboxTask::CancelOrders { .. }
+                | OutboxTask::Notify { .. }
+                | OutboxTask::Announce { .. }
+                | OutboxTask::AnnounceVenueChange { .. }
+                | OutboxTask::ForgetRecipient { .. }
+                | OutboxTask::Report { .. } => None,
+            });
+            if let Some(first) = first {
+                break first;
             }
         };
         let order = self.order(order)?;

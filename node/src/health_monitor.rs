@@ -37,8 +37,8 @@ const MIB: u64 = 1 << 20;
 /// The free space that even a node with a small database needs for its log, search index and images.
 const DISK_FREE_BYTES_MIN: u64 = 32 * MIB;
 const EMAIL_DELAY_MS_MAX: u64 = 15 * 60_000;
-/// The number of queued e-mails that a survey reads in each group.
-const SURVEYED_EMAILS_MAX: usize = 1_000;
+/// A long e-mail queue is read less often, which limits the survey to 1,000 e-mails a second.
+const PAUSE_PER_EMAIL: Duration = Duration::from_millis(1);
 /// A payment or refund that has been pending for this long is stuck.
 pub(crate) const STUCK_AFTER_MINUTES: u64 = 60;
 
@@ -57,6 +57,7 @@ struct GroupSurvey {
     orders: OrderSurvey,
     /// The times at which the delayed e-mails were queued.
     delayed_emails: Vec<u64>,
+    emails_due_at: Option<Instant>,
 }
 
 /// Runs the worker until the node stops. A round in progress finishes first, because it has the database open.
@@ -180,12 +181,15 @@ impl GroupSurvey {
     fn refresh(&mut self, replica: &Replica, sends_email: bool, now: Instant) -> Result<(), Failure> {
         let applied = replica.group().metrics().applied_index;
         let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
-        if sends_email {
-            let (queued, _next_ms) = state.messages().due_messages(u64::MAX, SURVEYED_EMAILS_MAX)?;
-            let delayed = queued.iter().filter(|message| is_delayed(message, now_ms));
-            self.delayed_emails = delayed.map(|message| message.written_ms).collect();
-        } else {
+        if !sends_email || state.messages().pending_count()? == 0 {
             self.delayed_emails.clear();
+        } else if self.emails_due_at.is_none_or(|at| at <= now) {
+            let (mut delayed, mut due_at) = (Vec::new(), now);
+            state.messages().for_each_pending(&mut |message| {
+                delayed.extend(is_delayed(message, now_ms).then_some(message.written_ms));
+                due_at += PAUSE_PER_EMAIL;
+            })?;
+            (self.delayed_emails, self.emails_due_at) = (delayed, Some(due_at));
         }
         self.orders.refresh(replica, &state, applied)?;
         self.at = Some(now);

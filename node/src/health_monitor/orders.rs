@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::debts::DebtsQuery;
 use marquee_cluster::queries::payments::PendingPaymentsQuery;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_http::cluster::conditions::{Condition, ConditionKind};
@@ -21,7 +20,7 @@ const DISPUTE_WINDOW_MS: u64 = 180 * 24 * 3_600_000;
 const SEARCHED_ORDERS_MAX: usize = 3_000;
 /// Interval between searches while the group applies no commands. The catalog and the placements can still change.
 const IDLE_SEARCH_INTERVAL_MS: u64 = 3_600_000;
-/// Maximum number of affected orders of each kind in a group.
+/// Maximum number of disputed orders in a group.
 const AFFECTED_ORDERS_MAX: usize = 1_000;
 /// The number of venues that are named for each kind of condition. The others share one condition.
 const NAMED_VENUES_MAX: usize = 10;
@@ -55,13 +54,14 @@ impl OrderSurvey {
                 affected.push(Condition { kind, since_ms, amount: 1, venue, order: Some(order) });
             }
         };
-        let (before_ms, limit) = (replica.now_ms().saturating_sub(STUCK_AFTER_MS), AFFECTED_ORDERS_MAX);
-        let (stuck, failed) =
-            (PendingPaymentsQuery { before_ms, limit }, DebtsQuery { order: None, before_ms: 0, limit });
+        let stuck = PendingPaymentsQuery {
+            before_ms: replica.now_ms().saturating_sub(STUCK_AFTER_MS),
+            limit: usize::MAX,
+        };
         for payment in stuck.read(replica, state)? {
             add(ConditionKind::PaymentsStuck, payment.order, payment.since_ms);
         }
-        for debt in failed.read(replica, state)? {
+        for debt in replica.failed_refunds()? {
             add(ConditionKind::RefundsFailed, debt.order, debt.since_ms);
         }
         self.search_disputes(replica, state, applied)?;

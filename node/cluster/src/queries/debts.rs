@@ -8,6 +8,7 @@ use marquee_ledger::{FatalError, Money, Order, OrderId};
 use marquee_replication::GroupId;
 use marquee_state::levels;
 use marquee_state::partition::Partition;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -206,6 +207,10 @@ impl ReadQuery for LegacyFaultsQuery {
     }
 }
 
+/// The last result of [`Replica::failed_refunds`], with the versions of the ledger, directory and catalog that it read.
+#[derive(Default)]
+pub(crate) struct FailedRefundCache(Mutex<([u64; 3], Vec<OpenDebt>)>);
+
 impl Replica {
     /// Returns whether other nodes understand [`DebtsQuery`] and [`LegacyFaultsQuery`]. A group's feature level
     /// rises only when all reachable nodes support it.
@@ -238,11 +243,25 @@ impl Replica {
     /// # Errors
     /// If reading the state fails.
     pub fn count_failed_refunds(&self) -> Result<u64, Failure> {
-        let mut count = 0;
-        for_each_open_balance(self, &self.snapshot()?, |order| {
-            count += order.debts().iter().filter(|debt| debt.kind == DebtKind::Failed).count() as u64;
-        })?;
-        Ok(count)
+        Ok(self.failed_refunds()?.len() as u64)
+    }
+
+    /// Returns all failed refunds that this group's venues still owe. Reads the open balances only after a change.
+    ///
+    /// # Errors
+    /// If reading the state fails.
+    pub fn failed_refunds(&self) -> Result<Vec<OpenDebt>, Failure> {
+        let directory_version = *self.context().views.subscribe().borrow();
+        let catalog_version = self.catalog_cache().read().generation();
+        let mut cache = self.failed_refund_cache().0.lock();
+        let state = self.snapshot()?;
+        let head = state.ledger()?.chain_head()?;
+        let versions = [head.map_or(0, |head| head.index), directory_version, catalog_version];
+        if cache.0 != versions {
+            *cache =
+                (versions, DebtsQuery { order: None, before_ms: 0, limit: usize::MAX }.read(self, &state)?);
+        }
+        Ok(cache.1.clone())
     }
 }
 

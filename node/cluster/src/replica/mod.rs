@@ -46,6 +46,7 @@ use crate::context::NodeContext;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::opaque_arc::OpaqueArc;
 use crate::public_cache::PublicState;
+use crate::queries::debts::FailedRefundCache;
 use crate::read_witness;
 use crate::rpc::GroupStatus;
 use crate::workers::Worker;
@@ -76,6 +77,7 @@ struct ReplicaInner {
     level_max: Level,
     /// The leader's last reported feature level and limits, if this replica was ever replaced.
     leader_rules: RwLock<(Level, Option<Limits>)>,
+    failed_refunds: FailedRefundCache,
 }
 
 /// Options for opening a replica.
@@ -135,6 +137,7 @@ impl Replica {
             ledger,
             level_max,
             leader_rules: RwLock::new((Level::FIRST, None)),
+            failed_refunds: FailedRefundCache::default(),
         }));
         replica.0.context.add_replica(replica.clone());
         Ok(replica)
@@ -156,6 +159,10 @@ impl Replica {
     #[must_use]
     pub fn context(&self) -> &Arc<NodeContext> {
         &self.0.context
+    }
+
+    pub(crate) fn failed_refund_cache(&self) -> &FailedRefundCache {
+        &self.0.failed_refunds
     }
 
     /// Subscribes to leadership changes.

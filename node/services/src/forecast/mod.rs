@@ -71,6 +71,17 @@ pub fn list_on_sales(
     until_ms: u64,
     is_wanted: &dyn Fn(VenueId) -> bool,
 ) -> Vec<OnSale> {
+    let mut sales = list_all_on_sales(catalog, from_ms, until_ms, is_wanted);
+    sales.truncate(ON_SALES_MAX);
+    sales
+}
+
+fn list_all_on_sales(
+    catalog: &CatalogIndex,
+    from_ms: u64,
+    until_ms: u64,
+    is_wanted: &dyn Fn(VenueId) -> bool,
+) -> Vec<OnSale> {
     let mut found = BTreeMap::<OnSaleKey, OnSale>::new();
     for performance in catalog.going_on_sale(from_ms, until_ms) {
         let (opens_at_ms, event, venue) =
@@ -87,7 +98,6 @@ pub fn list_on_sales(
     }
     let mut sales: Vec<OnSale> = found.into_values().collect();
     sales.sort_by_key(|sale| Reverse(sale.seats));
-    sales.truncate(ON_SALES_MAX);
     sales
 }
 

@@ -3,9 +3,10 @@
 //! The due records follow from the catalog and the ledger, so a new leader continues where the previous one stopped.
 //! A record that cannot be written on time is skipped, because a late one would teach the model wrong numbers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::load::WorkClass;
+use marquee_cluster::queries::demand::ON_SALES_MAX;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::on_sales::OnSaleRecord;
@@ -14,7 +15,7 @@ use marquee_state::levels;
 use marquee_state::partition::Partition;
 
 use super::model::{DemandModel, DemandRange, Signals};
-use super::{MINUTE_MS, OnSale, OnSaleKey, RUSH_MS, collect_forecast, list_on_sales, recorded_signals};
+use super::{MINUTE_MS, OnSale, OnSaleKey, RUSH_MS, collect_forecast, list_all_on_sales, recorded_signals};
 
 /// How far ahead on-sales are forecast.
 const LOOKAHEAD_MS: u64 = 60 * MINUTE_MS;
@@ -54,11 +55,16 @@ impl OnSaleRecorder {
         };
         let from_ms = now_ms.saturating_sub(RUSH_MS + OUTCOME_WINDOW_MS);
         let until_ms = now_ms.saturating_add(LOOKAHEAD_MS);
-        let sales = list_on_sales(&replica.catalog_cache().read(), from_ms, until_ms, &is_ours);
+        let sales = list_all_on_sales(&replica.catalog_cache().read(), from_ms, until_ms, &is_ours);
         if self.is_refresh_due(&sales, now_ms, replica.context().load.is_shedding(WorkClass::Background)) {
-            let forecast = Box::pin(collect_forecast(replica, &sales)).await;
-            self.signals = sales.iter().map(OnSale::key).zip(forecast.signals).collect();
-            (self.model, self.refreshed_at_ms) = (Some(forecast.model), now_ms);
+            self.signals.clear();
+            // The batch with the largest on-sales comes last, so that its model is kept.
+            for batch in sales.chunks(ON_SALES_MAX).rev() {
+                let forecast = Box::pin(collect_forecast(replica, batch)).await;
+                self.signals.extend(batch.iter().map(OnSale::key).zip(forecast.signals));
+                self.model = Some(forecast.model);
+            }
+            self.refreshed_at_ms = now_ms;
             self.longest_queues.retain(|key, _visitors| self.signals.contains_key(key));
         }
         let rooms = replica.context().rooms.statuses();
@@ -158,7 +164,8 @@ pub fn peak_visitors(forecasts: &[(OnSale, DemandRange)]) -> u64 {
         }
         expected + margin.round() as u64
     };
-    forecasts.iter().map(|(sale, _range)| visitors_at(sale.opens_at_ms)).max().unwrap_or(0)
+    let openings: BTreeSet<u64> = forecasts.iter().map(|(sale, _range)| sale.opens_at_ms).collect();
+    openings.into_iter().map(visitors_at).max().unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -400,6 +400,23 @@ impl<'t> Snapshot<'t> {
         self.names.quotas.sms_count(self.state, now_ms)
     }
 
+    /// Passes each pending message to `inspect`, one at a time.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn for_each_pending(&self, inspect: &mut dyn FnMut(&Message)) -> Result<(), FatalError> {
+        let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
+            return Ok(());
+        };
+        for row in waiting.range((0, 0, 0)..)? {
+            let (_due_ms, shard, id) = row?.0.value();
+            if let Some(message) = self.message(shard, MessageId(id))? {
+                inspect(&message);
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the number of pending messages.
     ///
     /// # Errors
