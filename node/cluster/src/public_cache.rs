@@ -17,6 +17,7 @@ pub mod offline_copy;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -87,6 +88,8 @@ pub struct PublicCache {
     views: Arc<SharedDirectoryView>,
     revocations: Arc<Revocations>,
     taken: Mutex<BTreeMap<FeedKey, CachedVersion>>,
+    /// Counts the updates of `taken`. Unlike `changed`, it increases before an update becomes visible.
+    updates: AtomicU64,
     free: RwLock<BTreeMap<PerformanceId, SeatAvailability>>,
     feed: OnceLock<Feed>,
     /// Set on box office nodes.
@@ -151,6 +154,7 @@ impl PublicCache {
             views,
             revocations,
             taken: Mutex::default(),
+            updates: AtomicU64::new(0),
             free: RwLock::default(),
             feed: OnceLock::new(),
             offline: OnceLock::new(),
@@ -344,6 +348,7 @@ impl PublicCache {
             if self.views.current().is_written_off(group) {
                 return;
             }
+            self.updates.fetch_add(1, Ordering::Release);
             for (key, version, change) in changes {
                 let known = taken.get(&key).map(|known| known.version);
                 if known.is_some_and(|known| known > version || (known == version && !or_equal)) {

@@ -111,6 +111,8 @@ pub(super) struct JobOutcome {
     /// Whether changes are missing: the received range starts after the end of the local copy, or a full
     /// state refers to objects that the copy has lost.
     pub(super) is_gap: bool,
+    /// Whether the job is known to have written nothing, so that it needs no commit and no sync.
+    is_unchanged: bool,
 }
 
 struct FeedDatabase {
@@ -344,6 +346,9 @@ impl FeedDatabase {
         if std::mem::take(&mut tables.is_rotten) {
             self.is_rotten.store(true, Ordering::Relaxed);
         }
+        if outcome.is_unchanged {
+            return Ok(outcome);
+        }
         let come = std::mem::take(&mut tables.come);
         drop(tables);
         write.commit()?;
@@ -437,8 +442,9 @@ fn apply_job(
             }
         }
         StoreJob::Prune { below } => {
+            outcome.is_unchanged = true;
             for (group, below) in below {
-                tables.prune_tombstones(group, below)?;
+                outcome.is_unchanged &= !tables.prune_tombstones(group, below)?;
             }
         }
         StoreJob::Distrust => tables.reset_heads()?,

@@ -234,14 +234,15 @@ impl<'t> FeedTables<'t> {
     }
 
     /// Deletes the tombstones below an index, and records the highest deleted index as the group's watermark.
-    pub(super) fn prune_tombstones(&mut self, group: GroupId, below: u64) -> Result<(), FeedStoreError> {
+    /// Returns whether there were any.
+    pub(super) fn prune_tombstones(&mut self, group: GroupId, below: u64) -> Result<bool, FeedStoreError> {
         let mut rows = Vec::new();
         for row in self.graves.range((group.0, 0, [].as_slice())..(group.0, below, [].as_slice()))? {
             let row = row?.0;
             let (_group, index, key) = row.value();
             rows.push((index, key.to_vec()));
         }
-        let mut watermark = 0;
+        let (mut watermark, has_tombstones) = (0, !rows.is_empty());
         for (index, key) in rows {
             let place = (group.0, index, key.as_slice());
             self.graves.remove(place)?;
@@ -258,7 +259,7 @@ impl<'t> FeedTables<'t> {
         if watermark > head.watermark {
             self.set_head(group, HeadRecord { watermark, ..head })?;
         }
-        Ok(())
+        Ok(has_tombstones)
     }
 
     /// Marks every group's local copy as incomplete, so that all objects are pulled again.

@@ -18,6 +18,8 @@ use crate::replica::Replica;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Interval for comparing the stored image files with the catalog even if nothing has changed.
 const FULL_SYNC_INTERVAL: Duration = Duration::from_secs(60);
+/// While no file is missing, the interval is at least this long per image, so that the comparison has a fixed rate.
+const SYNC_PAUSE_PER_IMAGE: Duration = Duration::from_millis(100);
 /// The number of nodes without a replica that a periodic retry asks for a file. A lost file would otherwise cost
 /// a connection to every node each time.
 const RETRY_PEERS_MAX: usize = 16;
@@ -96,7 +98,11 @@ impl ImageStore {
             if lacking > was_lacking {
                 tracing::warn!(lacking, "some image files are missing on all reachable nodes; will retry");
             }
-            (seen, due, was_lacking) = (circumstances, Instant::now() + FULL_SYNC_INTERVAL, lacking);
+            let images =
+                if lacking == 0 { self.context.copy.read().images().references().count() } else { 0 };
+            let pause =
+                FULL_SYNC_INTERVAL.max(SYNC_PAUSE_PER_IMAGE * u32::try_from(images).unwrap_or(u32::MAX));
+            (seen, due, was_lacking) = (circumstances, Instant::now() + pause, lacking);
         }
     }
 

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -53,6 +54,8 @@ pub(super) struct OfflineCopy {
 struct SavedObjects {
     objects: BTreeMap<FeedKey, FeedObject>,
     sessions: Vec<EphemeralObject>,
+    /// The cache's version, the venues and `may_prune` of the last save, unless the feed lacked an object.
+    inputs: Option<(u64, BTreeSet<u32>, bool)>,
 }
 
 /// Makes the node keep an offline copy, and loads the stored one. Call it before connecting the cache to the feed.
@@ -78,7 +81,7 @@ pub fn open(cache: &PublicCache, feed: &Feed, records: LocalRecords, cluster: Fi
         records,
         group,
         cluster: cluster.0,
-        saved: Mutex::new(SavedObjects { objects, sessions: sessions.clone() }),
+        saved: Mutex::new(SavedObjects { objects, sessions: sessions.clone(), inputs: None }),
         sessions: Mutex::default(),
         session_changed: Notify::new(),
     });
@@ -261,6 +264,10 @@ impl OfflineCopy {
             self.records.write(SESSIONS_RECORD, &sessions)?;
             saved.sessions = sessions;
         }
+        let mut inputs = Some((cache.updates.load(Ordering::Acquire), venues.clone(), may_prune));
+        if inputs == saved.inputs {
+            return Ok(());
+        }
         let mut objects = if may_prune { BTreeMap::new() } else { saved.objects.clone() };
         for key in needed_keys(cache, venues) {
             let cached = cache.taken.lock().get(&key).copied();
@@ -268,6 +275,10 @@ impl OfflineCopy {
             let previous = saved.objects.get(&key).cloned();
             let is_current = previous.as_ref().is_some_and(|object| object.version >= cached.version);
             let received = if is_current { None } else { cache.feed().and_then(|feed| feed.object(&key)) };
+            // The feed stores a local replica's commit shortly after the cache has it.
+            if !is_current && received.as_ref().is_none_or(|object| object.version < cached.version) {
+                inputs = None;
+            }
             if let Some(newest) = previous.into_iter().chain(received).max_by_key(|object| object.version) {
                 objects.insert(key, newest);
             }
@@ -277,6 +288,7 @@ impl OfflineCopy {
                 .write(OBJECTS_RECORD, &((self.cluster, self.group), objects.values().collect::<Vec<_>>()))?;
             saved.objects = objects;
         }
+        saved.inputs = inputs;
         Ok(())
     }
 }
