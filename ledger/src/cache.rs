@@ -34,11 +34,17 @@ const IDLE_SWEEP_INTERVAL_MS: u64 = 3_600_000;
 #[derive(Default)]
 pub(crate) struct LedgerCache {
     inventories: BTreeMap<PerformanceId, Inventory>,
+    /// An upper bound on the seats of `inventories`, so that an entry need not count them.
+    seats_bound: usize,
+    /// The ids of all stored performances, by venue.
+    performances: BTreeMap<u32, BTreeSet<PerformanceId>>,
     /// Performances changed by the current entry.
     touched: BTreeSet<PerformanceId>,
     plans: BTreeMap<(HallId, u32), Weak<CompiledLayout>>,
     /// Open holds, ordered by expiry time.
     pub(crate) expiries: BTreeSet<(u64, HoldId)>,
+    /// The same holds, by performance.
+    holds: BTreeSet<(PerformanceId, HoldId)>,
     /// Number of open holds per holder. Holders without holds have no entry.
     holders: BTreeMap<Holder, u32>,
     /// Migration state by venue. A venue without an entry has never migrated, so this group is assumed to own
@@ -50,8 +56,10 @@ pub(crate) struct LedgerCache {
     pub(crate) journal_heads: BTreeMap<u32, JournalHead>,
     /// The sellers that were used since the last sweep or change of a migration state, by venue and event.
     pub(crate) sellers: BTreeMap<(u32, EventId), Seller>,
-    /// Hall schedules, loaded on first use.
-    halls: Option<HallSchedule<HallId, PerformanceId>>,
+    /// Hall schedules by venue, each loaded on first use.
+    halls: BTreeMap<u32, HallSchedule<HallId, PerformanceId>>,
+    /// The progress of each venue whose rows are being deleted.
+    pub(crate) cleanups: BTreeMap<u32, CleanupCursors>,
     /// Sales totals used by the current log entry. `None` means that the performance has no record of totals
     /// yet.
     turnovers: BTreeMap<PerformanceId, Option<SalesTotals>>,
@@ -59,12 +67,29 @@ pub(crate) struct LedgerCache {
     last_sweep: Option<LogPosition>,
 }
 
+/// For each table, the id below which a venue that is being deleted has no rows left. Such a venue gains no rows, so
+/// starting over from zero gives the same result.
+#[derive(Default)]
+pub(crate) struct CleanupCursors {
+    /// Covers a performance's orders, customer counts and seats.
+    pub(crate) performances: u128,
+    pub(crate) kills: u128,
+    pub(crate) holds: u128,
+    pub(crate) sales_totals: u128,
+    pub(crate) offices: u128,
+    pub(crate) inventory_counts: u128,
+    pub(crate) layouts: u128,
+}
+
 impl LedgerCache {
-    /// Resets all caches, and loads the migration states, rollbacks and open holds from the tables.
+    /// Resets all caches, and loads the migration states, rollbacks, performance ids and open holds from the tables.
     pub(crate) fn reload(&mut self, tables: &Tables<'_>) -> Result<(), FatalError> {
         *self = Self { standings: tables::read_migration_states(&tables.standings)?, ..Self::default() };
         for partition in rollback::office_partitions(&*tables.offices)? {
             self.load_rollback(tables, partition)?;
+        }
+        for row in tables.offers.iter()? {
+            self.index_performance(PerformanceId(u128::from_be_bytes(*row?.0.value())));
         }
         for row in tables.holds.iter()? {
             let (id, bytes) = row?;
@@ -110,6 +135,7 @@ impl LedgerCache {
         self.standings.insert(venue, standing);
         self.sellers.clear();
         self.journal_heads.remove(&venue);
+        self.cleanups.remove(&venue);
     }
 
     /// Returns the venues whose row changes are tracked for a migration.
@@ -118,15 +144,38 @@ impl LedgerCache {
         noted.map(|(venue, _standing)| *venue).collect()
     }
 
-    /// Adds a hold to the expiry index and to its holder's count.
+    pub(crate) fn index_performance(&mut self, performance: PerformanceId) {
+        self.performances.entry(performance.partition()).or_default().insert(performance);
+    }
+
+    pub(crate) fn unindex_performance(&mut self, performance: PerformanceId) {
+        if let Some(performances) = self.performances.get_mut(&performance.partition()) {
+            performances.remove(&performance);
+        }
+    }
+
+    /// Returns a venue's performance ids in ascending order.
+    pub(crate) fn venue_performances(&self, venue: u32) -> Vec<PerformanceId> {
+        self.performances.get(&venue).into_iter().flatten().copied().collect()
+    }
+
+    /// Returns a performance's open holds in ascending order. The list is complete while this group sells the venue.
+    pub(crate) fn performance_holds(&self, performance: PerformanceId) -> impl Iterator<Item = HoldId> + '_ {
+        let holds = self.holds.range((performance, HoldId(0))..=(performance, HoldId(u128::MAX)));
+        holds.map(|(_performance, hold)| *hold)
+    }
+
+    /// Adds a hold to the indexes and to its holder's count.
     pub(crate) fn index_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.insert((hold.expires_at_ms, id));
+        self.holds.insert((hold.performance, id));
         *self.holders.entry(hold.holder).or_default() += 1;
     }
 
-    /// Removes a hold from the expiry index and from its holder's count.
+    /// Removes a hold from the indexes and from its holder's count.
     pub(crate) fn unindex_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.remove(&(hold.expires_at_ms, id));
+        self.holds.remove(&(hold.performance, id));
         if let Entry::Occupied(mut count) = self.holders.entry(hold.holder) {
             *count.get_mut() -= 1;
             if *count.get() == 0 {
@@ -164,6 +213,7 @@ impl LedgerCache {
                     "the layout of {performance} is missing: {hall}, version {version}"
                 ))
             })?;
+            self.count_cached_seats(&plan);
             let inventory = Inventory::load(tables, performance, offer, plan)?;
             self.inventories.insert(performance, inventory);
         }
@@ -171,6 +221,11 @@ impl LedgerCache {
         let Some(inventory) = inventory else { return Ok(None) };
         inventory.used_at = used_at;
         Ok(Some(inventory))
+    }
+
+    /// Records that an inventory is about to use this layout.
+    pub(crate) fn count_cached_seats(&mut self, plan: &CompiledLayout) {
+        self.seats_bound = self.seats_bound.saturating_add(plan.seats.len() + INVENTORY_OVERHEAD_SEATS);
     }
 
     /// Returns a compiled layout, or `None` if the layout does not exist.
@@ -189,36 +244,36 @@ impl LedgerCache {
         Ok(Some(plan))
     }
 
-    /// Returns the hall schedules, which exclude cancelled performances.
+    /// Returns a venue's hall schedules, which exclude cancelled performances.
     pub(crate) fn hall_schedule(
         &mut self,
         tables: &Tables<'_>,
+        venue: u32,
     ) -> Result<&HallSchedule<HallId, PerformanceId>, FatalError> {
-        let halls = match self.halls.take() {
-            Some(known) => known,
-            None => {
+        match self.halls.entry(venue) {
+            Entry::Occupied(known) => Ok(known.into_mut()),
+            Entry::Vacant(unknown) => {
                 let mut halls = HallSchedule::default();
-                for row in tables.offers.iter()? {
-                    let (id, bytes) = row?;
-                    let id = PerformanceId(u128::from_be_bytes(*id.value()));
-                    update_hall_slot(&mut halls, id, &record::decode(bytes.value())?);
+                for id in self.performances.get(&venue).into_iter().flatten() {
+                    if let Some(offer) = tables::read_record::<PerformanceRecord>(&*tables.offers, id.0)? {
+                        update_hall_slot(&mut halls, *id, &offer);
+                    }
                 }
-                halls
+                Ok(unknown.insert(halls))
             }
-        };
-        Ok(self.halls.insert(halls))
+        }
     }
 
     /// Updates the hall schedules after a performance's terms or status changed.
     pub(crate) fn update_hall_schedule(&mut self, performance: PerformanceId, offer: &PerformanceRecord) {
-        if let Some(halls) = &mut self.halls {
+        if let Some(halls) = self.halls.get_mut(&performance.partition()) {
             update_hall_slot(halls, performance, offer);
         }
     }
 
-    /// Invalidates the hall schedules after a migration imported performances.
-    pub(crate) fn invalidate_hall_schedule(&mut self) {
-        self.halls = None;
+    /// Invalidates a venue's hall schedules after a migration imported performances.
+    pub(crate) fn invalidate_hall_schedule(&mut self, venue: u32) {
+        self.halls.remove(&venue);
     }
 
     /// Marks a performance as changed, so that its seats are written to the tables when the log entry
@@ -271,7 +326,7 @@ impl LedgerCache {
         self.inventories.remove(&performance);
         self.touched.remove(&performance);
         self.turnovers.remove(&performance);
-        if let Some(halls) = &mut self.halls {
+        if let Some(halls) = self.halls.get_mut(&performance.partition()) {
             halls.remove(performance);
         }
     }
@@ -294,19 +349,22 @@ impl LedgerCache {
     /// Evicts the least recently used inventories if the cache holds more than `seats_max` seats. Call it
     /// only between entries, when all inventories have been written back.
     pub(crate) fn evict_to_limit(&mut self, seats_max: usize) {
+        if self.seats_bound <= seats_max {
+            return;
+        }
         let cost = |inventory: &Inventory| inventory.plan.seats.len() + INVENTORY_OVERHEAD_SEATS;
-        let mut seats: usize = self.inventories.values().map(cost).sum();
-        if seats <= seats_max {
+        self.seats_bound = self.inventories.values().map(cost).sum();
+        if self.seats_bound <= seats_max {
             return;
         }
         let by_age: BTreeSet<_> = self.inventories.iter().map(|(id, it)| (it.used_at, *id)).collect();
         for (_used_at, id) in by_age {
             // Shrink to 7/8 of the limit so that not every entry evicts, and always keep one inventory.
-            if seats <= seats_max / 8 * 7 || self.inventories.len() == 1 {
+            if self.seats_bound <= seats_max / 8 * 7 || self.inventories.len() == 1 {
                 break;
             }
             if let Some(dropped) = self.inventories.remove(&id) {
-                seats -= cost(&dropped);
+                self.seats_bound -= cost(&dropped);
             }
         }
         self.plans.retain(|_version, plan| plan.strong_count() > 0);

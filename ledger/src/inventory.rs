@@ -181,6 +181,12 @@ impl Inventory {
         seats.filter(|((_seat, status), _owner)| **status != SeatStatus::Free).map(|((s, t), o)| (s, *t, *o))
     }
 
+    /// Returns the ids of the performance's kills, including allotments. A stored kill owns at least one seat.
+    pub(crate) fn kills(&self) -> BTreeSet<SeatOwner> {
+        let killed = self.taken_seats().filter(|(_seat, status, _owner)| *status == SeatStatus::Killed);
+        killed.map(|(_seat, _status, kill)| kill).collect()
+    }
+
     /// Marks the performance as changed, so that its sequence number advances and views refresh.
     pub(crate) const fn mark_changed(&mut self) {
         self.touched.any = true;

@@ -4,6 +4,7 @@
 //! [`LedgerSnapshot`](crate::LedgerSnapshot) share them. Results reflect the state after the last entry in the snapshot.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
@@ -389,18 +390,22 @@ impl<'t> Reader<'t> {
         Ok(Some(owned).filter(|(status, _owner)| *status != SeatStatus::Free))
     }
 
-    /// Returns a performance's killed seats with their reasons, excluding allotments. Scans the kills of all
-    /// performances.
+    /// Returns a performance's killed seats with their reasons, excluding allotments.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn killed_seats(&self, performance: PerformanceId) -> Result<Vec<KilledSeats>, FatalError> {
-        let mut killed = Vec::new();
-        for row in self.state.open_table(self.names.kills())?.iter()? {
-            let (id, bytes) = row?;
-            let kill: KillRecord = record::decode(bytes.value())?;
-            if kill.performance == performance
-                && self.allotment(AllotmentId(u128::from_be_bytes(*id.value())))?.is_none()
+        let mut ids = BTreeSet::new();
+        let blocks = self.state.open_table(self.names.seats())?;
+        tables::for_each_block(&blocks, performance, |_block, content| {
+            let seats = content.seats.into_iter().filter(|(status, _owner)| *status == SeatStatus::Killed);
+            ids.extend(seats.map(|(_status, kill)| kill));
+            Ok(())
+        })?;
+        let (kills, mut killed) = (self.state.open_table(self.names.kills())?, Vec::new());
+        for id in ids {
+            if let Some(kill) = tables::read_record::<KillRecord>(&kills, id)?
+                && self.allotment(AllotmentId(id))?.is_none()
             {
                 killed.push(KilledSeats { seats: kill.seats, reason: kill.reason, at_ms: kill.at_ms });
             }

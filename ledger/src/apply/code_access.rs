@@ -2,7 +2,7 @@
 //!
 //! Held-back seats are killed seats. A hold takes them out of their kill, and returns them unless it is booked.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::holds::ValidatedHold;
 use super::performances::killed_by;
@@ -185,8 +185,7 @@ impl LedgerEntry<'_> {
         if code.kill_reason.is_none() {
             return Ok(Vec::new());
         }
-        let killed = self.inventory(performance)?.taken_seats().filter(|seat| seat.1 == SeatStatus::Killed);
-        let kills: BTreeSet<SeatOwner> = killed.map(|(_seat, _status, kill)| kill).collect();
+        let kills = self.inventory(performance)?.kills();
         let mut seats = Vec::new();
         for id in kills {
             if let Some(kill) = tables::read_record::<KillRecord>(&*self.tables.kills, id)?

@@ -51,6 +51,7 @@ impl LedgerEntry<'_> {
         let status = PerformanceStatus::Scheduled;
         let offer = PerformanceRecord { terms: terms.clone(), status, called_off: None, coming: 0 };
         self.save_performance(performance, &offer)?;
+        self.memory.index_performance(performance);
         let header = InventoryCounts::from_statuses(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
         self.tables.headers.insert(&id_key(performance.0), record::encode(&header).as_slice())?;
         // Advance the sequence number, as for any other change.
@@ -89,11 +90,10 @@ impl LedgerEntry<'_> {
             renumbered = renumbered.or(categories.err());
             plan = self.memory.compiled_layout(&self.tables, hall, version)?;
         }
-        // Check holds last, because that scans all open holds.
         if let Some(refusal) = renumbered.filter(|_refusal| keeps_kinds)
             && (self.has_orders(performance)?
                 || self.is_allotted(performance)?
-                || !self.performance_holds(performance)?.is_empty())
+                || self.memory.performance_holds(performance).next().is_some())
         {
             return Err(refusal.into());
         }
@@ -110,17 +110,17 @@ impl LedgerEntry<'_> {
             if terms.last_rescheduling() == offer.terms.last_rescheduling() { offer.coming } else { 0 };
         let offer = PerformanceRecord { terms: terms.clone(), coming, ..offer };
         self.save_performance(performance, &offer)?;
-        let inventory = self.inventory_mut(performance)?;
         if let Some(plan) = plan {
-            inventory.set_layout(plan);
+            self.memory.count_cached_seats(&plan);
+            self.inventory_mut(performance)?.set_layout(plan);
         }
-        inventory.set_performance(offer);
+        self.inventory_mut(performance)?.set_performance(offer);
         self.enqueue_webhook_event(SellerEvent::Amended(performance))?;
         Ok(Outcome::Done)
     }
 
     pub(super) fn withdraw_performance(&mut self, performance: PerformanceId) -> CommandResult {
-        self.inventory(performance)?;
+        let kills = self.inventory(performance)?.kills();
         if self.has_orders(performance)? {
             return Err(Refusal::HasOrders.into());
         }
@@ -132,6 +132,7 @@ impl LedgerEntry<'_> {
             self.remove_hold(id, &hold)?;
         }
         self.memory.evict_performance(performance);
+        self.memory.unindex_performance(performance);
         self.leave_room(performance)?;
         self.tables.offices.delete_scope(performance.0)?;
         self.tables.offices.delete_record::<Waitlist>(group_scope(performance.partition()), performance.0)?;
@@ -147,7 +148,7 @@ impl LedgerEntry<'_> {
         let first = customer_key(performance, crate::hold::CustomerKey(0));
         let last = customer_key(performance, crate::hold::CustomerKey(u128::MAX));
         self.tables.customers.remove_range(&first, &last)?;
-        for (id, _kill) in self.performance_kills(performance)? {
+        for id in kills {
             self.tables.kills.remove(&id_key(id))?;
         }
         self.changes.push(Change::Performance(performance));
@@ -262,7 +263,7 @@ impl LedgerEntry<'_> {
     /// Rejects a performance that overlaps another in the same hall, since each seat would be sold twice.
     fn check_hall_overlap(&mut self, performance: PerformanceId, terms: &Terms) -> Result<(), ApplyError> {
         let Some(occupancy) = terms.occupancy.filter(|occupancy| !occupancy.is_shared) else { return Ok(()) };
-        let halls = self.memory.hall_schedule(&self.tables)?;
+        let halls = self.memory.hall_schedule(&self.tables, performance.partition())?;
         let other = halls.find_overlap(Some(performance), terms.hall, terms.starts_at_ms, occupancy.until_ms);
         other.map_or(Ok(()), |by| Err(Refusal::HallTaken { by }.into()))
     }
@@ -273,32 +274,14 @@ impl LedgerEntry<'_> {
         Ok(first_order.transpose()?.is_some())
     }
 
-    /// Returns all open holds of a performance. Scans every open hold, so use it only for rare operations.
+    /// Returns a performance's open holds, oldest first.
     fn performance_holds(&self, performance: PerformanceId) -> Result<Vec<(HoldId, Hold)>, FatalError> {
-        let rows = all_records::<Hold>(&*self.tables.holds)?.into_iter();
-        Ok(rows
-            .filter(|(_id, hold)| hold.performance == performance)
-            .map(|(id, h)| (HoldId(id), h))
-            .collect())
+        let mut holds = Vec::new();
+        for id in self.memory.performance_holds(performance) {
+            holds.extend(tables::read_hold(&*self.tables.holds, id.0)?.map(|hold| (id, hold)));
+        }
+        Ok(holds)
     }
-
-    fn performance_kills(
-        &self,
-        performance: PerformanceId,
-    ) -> Result<Vec<(SeatOwner, KillRecord)>, FatalError> {
-        let rows = all_records::<KillRecord>(&*self.tables.kills)?.into_iter();
-        Ok(rows.filter(|(_id, kill)| kill.performance == performance).collect())
-    }
-}
-
-fn all_records<T: serde::de::DeserializeOwned>(
-    table: &impl ReadableTable<&'static tables::IdKey, &'static [u8]>,
-) -> Result<Vec<(u128, T)>, FatalError> {
-    let rows = table.iter()?.map(|row| {
-        let (id, bytes) = row?;
-        Ok((u128::from_be_bytes(*id.value()), record::decode(bytes.value())?))
-    });
-    rows.collect()
 }
 
 pub(super) const fn killed_by(kill: u128) -> (SeatStatus, SeatOwner) {

@@ -76,7 +76,6 @@ pub(crate) use change_tracking::{ChangeTracker, TrackedOutbox, TrackedTable, ven
 pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
 pub use digest::Digest;
 use marquee_schema::Stored;
-pub(crate) use queries::venue_performances;
 pub(crate) use rows::encode_order_for_transfer;
 pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
 use serde::Deserialize;

@@ -143,7 +143,7 @@ impl Reader<'_> {
             self.visit_performance_rows(performance, &mut visit)?;
         }
         if let Some(offices) = self.open_office_table()? {
-            offices.each_of(venue, |key, value| {
+            offices.each_of(venue, 0, |key, value| {
                 visit(RowKey::new(TableKind::Office, key), value.to_vec()).map(|()| true)
             })?;
         }
@@ -299,7 +299,7 @@ fn visit_venue_rows<const N: usize, E: From<FatalError>>(
 }
 
 /// Returns the venue's performance ids in ascending order.
-pub(crate) fn venue_performances(
+fn venue_performances(
     offers: &impl ReadableTable<&'static [u8; 16], &'static [u8]>,
     venue: u32,
 ) -> Result<Vec<PerformanceId>, FatalError> {

@@ -8,7 +8,7 @@ use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::hold::CustomerKey;
 use crate::ids::{OrderId, PerformanceId};
-use crate::migration::{MigrationPhase, MigrationState, TrackedTable, venue_from_key, venue_performances};
+use crate::migration::{MigrationPhase, MigrationState, TrackedTable, venue_from_key};
 use crate::office::rows::OfficeRows;
 use crate::record;
 use crate::tables::{PairKey, SeatsKey, block_key, customer_key, id_key, order_key, split_pair};
@@ -21,30 +21,38 @@ impl LedgerEntry<'_> {
         epoch: u64,
         limit: u32,
     ) -> Result<Outcome, FatalError> {
+        let mut cursors = self.memory.cleanups.remove(&venue).unwrap_or_default();
         self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Leaving })?;
         let mut left = limit as usize;
-        let performances = venue_performances(&*self.tables.offers, venue)?;
-        for performance in &performances {
+        let performances = self.memory.venue_performances(venue);
+        let first = performances.partition_point(|performance| performance.0 < cursors.performances);
+        for performance in &performances[first..] {
+            if left == 0 {
+                break;
+            }
+            cursors.performances = performance.0;
             self.delete_performance_rows(*performance, &mut left)?;
         }
-        left -= delete_table_rows(&mut self.tables.kills, venue, left)?;
-        left -= delete_table_rows(&mut self.tables.holds, venue, left)?;
-        left -= delete_table_rows(&mut self.tables.turnovers, venue, left)?;
-        left -= self.delete_office_rows(venue, left)?;
+        left -= delete_table_rows(&mut self.tables.kills, venue, &mut cursors.kills, left)?;
+        left -= delete_table_rows(&mut self.tables.holds, venue, &mut cursors.holds, left)?;
+        left -= delete_table_rows(&mut self.tables.turnovers, venue, &mut cursors.sales_totals, left)?;
+        left -= self.delete_office_rows(venue, &mut cursors.offices, left)?;
         left -= self.delete_venue_tasks(venue, left)?;
         // Delete the performances last, because their ids are needed to find their orders, seats and customer
         // counts.
         if left > 0 {
             performances.iter().for_each(|performance| self.memory.evict_performance(*performance));
-            left -= delete_table_rows(&mut self.tables.headers, venue, left)?;
+            left -= delete_table_rows(&mut self.tables.headers, venue, &mut cursors.inventory_counts, left)?;
         }
-        if left > 0 {
-            left -= delete_table_rows(&mut self.tables.offers, venue, left)?;
+        for performance in performances.into_iter().take(left) {
+            self.tables.offers.remove(&id_key(performance.0))?;
+            self.memory.unindex_performance(performance);
+            left -= 1;
         }
-        if left > 0 {
-            left -= delete_table_rows(&mut self.tables.layouts, venue, left)?;
-        }
-        if left > 0 {
+        left -= delete_table_rows(&mut self.tables.layouts, venue, &mut cursors.layouts, left)?;
+        if left == 0 {
+            self.memory.cleanups.insert(venue, cursors);
+        } else {
             self.delete_tracked_changes(venue)?;
             self.delete_conflicts(venue)?;
             self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Gone })?;
@@ -91,13 +99,21 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    fn delete_office_rows(&mut self, venue: u32, limit: usize) -> Result<usize, FatalError> {
-        let mut keys = Vec::new();
-        self.tables.offices.each_of::<FatalError>(venue, |key, _value| {
+    fn delete_office_rows(
+        &mut self,
+        venue: u32,
+        cursor: &mut u128,
+        limit: usize,
+    ) -> Result<usize, FatalError> {
+        if limit == 0 {
+            return Ok(0);
+        }
+        let mut keys: Vec<PairKey> = Vec::new();
+        self.tables.offices.each_of::<FatalError>(venue, *cursor, |key, _value| {
             keys.push(*key);
             Ok(keys.len() < limit)
         })?;
-        keys.truncate(limit);
+        *cursor = next_cursor(&keys, limit);
         for key in &keys {
             self.tables.offices.remove(key)?;
         }
@@ -109,8 +125,11 @@ impl LedgerEntry<'_> {
     fn delete_venue_tasks(&mut self, venue: u32, limit: usize) -> Result<usize, FatalError> {
         let mut numbers = Vec::new();
         for row in self.tables.outbox.range::<u64>(..)? {
+            if numbers.len() == limit {
+                break;
+            }
             let (number, bytes) = row?;
-            if numbers.len() < limit && record::decode::<OutboxTask>(bytes.value())?.partition() == venue {
+            if record::decode::<OutboxTask>(bytes.value())?.partition() == venue {
                 numbers.push(number.value());
             }
         }
@@ -129,15 +148,21 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Deletes up to `limit` of a venue's rows and returns the number deleted. Scans the whole table, so use it
-/// only on small ones.
+/// Deletes up to `limit` of a venue's rows and returns the number deleted. Scans the keys of all venues from the
+/// id `cursor` on, and advances it.
 fn delete_table_rows<const N: usize>(
     table: &mut TrackedTable<'_, N>,
     venue: u32,
+    cursor: &mut u128,
     limit: usize,
 ) -> Result<usize, FatalError> {
+    if limit == 0 {
+        return Ok(0);
+    }
+    let mut first = [0_u8; N];
+    first[..16].copy_from_slice(&id_key(*cursor));
     let mut keys: Vec<[u8; N]> = Vec::new();
-    for row in table.range::<&[u8; N]>(..)? {
+    for row in table.range::<&[u8; N]>(&first..)? {
         if keys.len() == limit {
             break;
         }
@@ -146,8 +171,15 @@ fn delete_table_rows<const N: usize>(
             keys.push(key);
         }
     }
+    *cursor = next_cursor(&keys, limit);
     for key in &keys {
         table.remove(key)?;
     }
     Ok(keys.len())
+}
+
+/// Returns the id at which to resume a search for `limit` rows that found `keys`.
+fn next_cursor<const N: usize>(keys: &[[u8; N]], limit: usize) -> u128 {
+    let last = keys.last().filter(|_last| keys.len() == limit);
+    last.and_then(|key| key.first_chunk::<16>()).map_or(u128::MAX, |id| u128::from_be_bytes(*id))
 }

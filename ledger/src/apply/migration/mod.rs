@@ -16,7 +16,7 @@ use crate::hold::Hold;
 use crate::ids::HoldId;
 use crate::migration::{
     Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
-    SourceProgress, venue_from_key, venue_performances,
+    SourceProgress, venue_from_key,
 };
 use crate::record;
 use crate::refusal::Refusal;
@@ -237,7 +237,7 @@ impl LedgerEntry<'_> {
         for (id, hold) in self.venue_holds(venue)? {
             self.memory.index_hold(id, &hold);
         }
-        for performance in venue_performances(&*self.tables.offers, venue)? {
+        for performance in self.memory.venue_performances(venue) {
             self.changes.push(Change::Performance(performance));
         }
         Ok(self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Owned })?)
@@ -301,6 +301,6 @@ impl LedgerEntry<'_> {
                 return Ok(true);
             }
         }
-        Ok(!venue_performances(&*self.tables.offers, venue)?.is_empty())
+        Ok(!self.memory.venue_performances(venue).is_empty())
     }
 }

@@ -7,7 +7,7 @@ use redb::ReadableTable;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::error::FatalError;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, PerformanceId};
 use crate::journal::KeyLookup;
 use crate::migration::{
     DestinationProgress, Digest, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind, TrackedTable,
@@ -52,7 +52,13 @@ impl LedgerEntry<'_> {
         match name.shelf {
             TableKind::Layout => write_row(&mut tables.layouts, name, value),
             TableKind::Offer => {
-                self.memory.invalidate_hall_schedule();
+                let performance = PerformanceId(u128::from_be_bytes(*name.key::<16>()?));
+                if value.is_some() {
+                    self.memory.index_performance(performance);
+                } else {
+                    self.memory.unindex_performance(performance);
+                }
+                self.memory.invalidate_hall_schedule(venue);
                 write_row(&mut tables.offers, name, value)
             }
             TableKind::Header => write_row(&mut tables.headers, name, value),

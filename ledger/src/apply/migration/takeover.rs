@@ -11,7 +11,7 @@ use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, GatewayResult, HandoverPoint, MigrationPhase,
-    MigrationState, venue_performances,
+    MigrationState,
 };
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus};
@@ -275,7 +275,7 @@ impl LedgerEntry<'_> {
 
     fn venue_orders(&self, venue: u32) -> Result<Vec<Order>, FatalError> {
         let mut orders = Vec::new();
-        for performance in venue_performances(&*self.tables.offers, venue)? {
+        for performance in self.memory.venue_performances(venue) {
             let (first, last) =
                 (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
             for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {

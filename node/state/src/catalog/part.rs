@@ -11,12 +11,14 @@ use marquee_ledger::{
 use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
+mod end_times;
 mod images;
 mod migration;
 mod publication;
 mod tax;
 mod venue_changes;
 
+use self::end_times::EndTimes;
 use super::command::{
     Action, Actor, Change, Command, CreatedEntity, EVENT_BATCH_MAX, Outcome, PerformanceOffer, Refusal,
 };
@@ -69,13 +71,19 @@ pub struct Catalog {
     /// The migration status of each venue that is moving or has moved.
     migrations: BTreeMap<u32, MigrationStatus>,
     news_lead: u64,
+    end_times: EndTimes,
 }
 
 impl Catalog {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace), migrations: BTreeMap::new(), news_lead: 0 }
+        Self {
+            names: TableNames::new(namespace),
+            migrations: BTreeMap::new(),
+            news_lead: 0,
+            end_times: EndTimes::default(),
+        }
     }
 
     /// Returns the epoch at which this group owns a venue. It is 0 for a venue that never moved, and for
@@ -137,8 +145,12 @@ impl Part for Catalog {
         let halls = tables.halls.all::<Hall>()?.into_iter().filter(|hall| is_here(hall.id.partition()));
         all.extend(halls.map(|hall| Change::Hall(Arc::new(hall))));
         all.extend(tables.events.all()?.into_iter().map(|event| Change::Event(Arc::new(event))));
-        let performances = tables.performances.all::<Performance>()?.into_iter();
-        let performances = performances.filter(|performance| is_here(performance.id.partition()));
+        let performances = tables.performances.all::<Performance>()?;
+        self.end_times = EndTimes::default();
+        for performance in &performances {
+            self.end_times.insert(performance);
+        }
+        let performances = performances.into_iter().filter(|performance| is_here(performance.id.partition()));
         all.extend(performances.map(|shown| Change::Performance(Arc::new(shown))));
         Ok(())
     }
@@ -164,7 +176,7 @@ impl Part for Catalog {
         let (now_ms, by) = (at.now_ms, command.by);
         let announces = entry.level >= levels::EMAIL_MESSAGES;
         let keeps_kinds = entry.level >= levels::SALES_TOTALS;
-        let at_index = at.index;
+        let (at_index, first_change) = (at.index, changes.len());
         let mut step = ApplyContext {
             tables,
             at_index,
@@ -174,12 +186,16 @@ impl Part for Catalog {
             changes,
             migrations,
             news_lead,
+            end_times: &self.end_times,
             announces,
             has_drafts: entry.level >= levels::IMAGES_AND_DRAFTS,
             announces_venue_changes: entry.level >= levels::CANCELLATION_FOLLOW_UP,
             keeps_kinds,
         };
-        match step.apply(&command.action) {
+        let result = step.apply(&command.action);
+        drop(step);
+        self.end_times.apply_changes(&changes[first_change..]);
+        match result {
             Ok(outcome) => Ok(Ok(outcome)),
             Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
             Err(ApplyError::Broken(broken)) => Err(broken),
@@ -241,6 +257,7 @@ struct ApplyContext<'t, 's> {
     changes: &'s mut Vec<Change>,
     migrations: &'s mut BTreeMap<u32, MigrationStatus>,
     news_lead: &'s mut u64,
+    end_times: &'s EndTimes,
     /// Whether the feature level notifies ticket holders when a performance is rescheduled.
     announces: bool,
     /// Whether the feature level notifies ticket holders when a venue's street address or time zone changes.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use marquee_ledger::pricing::{Percent, Tax, TaxRounding};
 use marquee_ledger::terms::{PerformanceStatus, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, FatalError, HallId, LogPosition, PerformanceId, VenueId};
 use marquee_replication::Level;
@@ -17,6 +18,7 @@ use super::entity::{Aid, EventDetails, EventKind, HoldTimeouts, Point, Schedule,
 use super::example::small_map;
 use super::part::{Catalog, LedgerAccess};
 use super::query::{CityName, EventFilter, LocationFilter, PostalCodeArea, TimeBound};
+use super::rules::TaxSetting;
 use super::tables::{EntityKind, Snapshot};
 use crate::part::{EntryContext, NoDependencies, Part};
 
@@ -191,6 +193,39 @@ fn oakland_fixture() -> (Fixture, VenueId, HallId, EventId, PerformanceId) {
     let event = bench.create_event(EventKind::Concert, "Harbour Lights");
     let performance = bench.create_performance(event, hall, 20);
     (bench, venue, hall, event, performance)
+}
+
+#[test]
+fn tax_change_amends_current_performances_by_hall_and_reads_no_past_ones() {
+    let mut fixture = Fixture::new();
+    let venue = fixture.create_venue("Fox", "Oakland", "94612", (37.8, -122.3), "UTC");
+    let (first_hall, second_hall) = (fixture.create_hall(venue), fixture.create_hall(venue));
+    let event = fixture.create_event(EventKind::Movie, "Metropolis");
+    let before_restart = fixture.create_performance(event, second_hall, 10);
+    let write = fixture.state.begin_write().unwrap();
+    fixture.part = Catalog::new("g1");
+    fixture.part.open(&write, &mut Vec::new()).unwrap();
+    write.commit().unwrap();
+    let [after_restart, past] = [20, 30].map(|hours| fixture.create_performance(event, first_hall, hours));
+    let schedule = Schedule { starts_at_ms: HOUR_MS, on_sale_until_ms: HOUR_MS, ..schedule_in_hours(0) };
+    fixture.apply_command(OWNER, Action::Reschedule { performance: past, version: None, schedule }).unwrap();
+    let write = fixture.state.begin_write().unwrap();
+    let table = redb::TableDefinition::<u128, &[u8]>::new("g1/catalog_performances");
+    write.open_table(table).unwrap().insert(past.0, b"unreadable".as_slice()).unwrap();
+    write.commit().unwrap();
+
+    let mut facts = fixture.copy.read().venue(venue).unwrap().facts.clone();
+    let rate: Percent = "7".parse().unwrap();
+    facts.tax = Some(TaxSetting::Set(Tax { rate, is_included: true, rounding: TaxRounding::default() }));
+    fixture.ledger.commands.clear();
+    fixture.apply_command(OWNER, Action::UpdateVenue { venue, version: None, facts }).unwrap();
+    let amended = fixture.ledger.commands.iter().map(|command| {
+        let marquee_ledger::Command::AmendPerformance { performance, .. } = command else {
+            panic!("{command:?}")
+        };
+        *performance
+    });
+    assert_eq!(amended.collect::<Vec<_>>(), [after_restart, before_restart]);
 }
 
 #[test]

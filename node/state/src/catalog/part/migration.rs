@@ -168,7 +168,7 @@ impl ApplyContext<'_, '_> {
             MigrationStatus { epoch: step.ledger.epoch, stage: MigrationStage::Gone },
         )?;
         let left = limit.saturating_sub(count) as usize;
-        let items = self.tables.venue_record_ids(venue)?;
+        let items = if left == 0 { Vec::new() } else { self.tables.venue_record_ids(venue)? };
         let removed = items.len().min(left);
         for name in items.into_iter().take(left) {
             self.remove_record(name)?;

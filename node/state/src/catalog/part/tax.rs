@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::VenueId;
 use marquee_ledger::pricing::{SalesRules, Tax};
-use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{PerformanceId, VenueId};
 
 use super::{ApplyContext, ApplyError};
 use crate::catalog::command::Refusal;
@@ -23,16 +22,9 @@ impl ApplyContext<'_, '_> {
     /// Amends the venue's inheriting performances that have not ended or are still on sale. The ledger cannot refuse,
     /// because `tax` has passed [`check_venue_tax`] and the rest of the terms stays the same.
     pub(super) fn pass_on_tax(&mut self, venue: VenueId, tax: Option<Tax>) -> Result<(), ApplyError> {
-        for hall in self.tables.children(venue.0)? {
-            for id in self.tables.children(hall)? {
-                let mut performance = self.performance(PerformanceId(id))?;
-                let schedule = performance.schedule;
-                if performance.status == PerformanceStatus::Scheduled
-                    && self.now_ms < schedule.occupied_until_ms().max(schedule.sold_until_ms())
-                    && inherit_tax(&mut performance, tax)
-                {
-                    self.amend_performance(performance)?;
-                }
+        for mut performance in self.current_performances(venue)? {
+            if inherit_tax(&mut performance, tax) {
+                self.amend_performance(performance)?;
             }
         }
         Ok(())

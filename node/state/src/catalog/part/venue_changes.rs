@@ -1,7 +1,6 @@
 //! Notifies ticket holders when a venue's street address or time zone changes.
 
 use marquee_ledger::change::VenueChange;
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, VenueId};
 
 use super::{ApplyContext, ApplyError};
@@ -27,18 +26,9 @@ impl ApplyContext<'_, '_> {
 
     /// Returns the venue's scheduled performances that have not ended.
     fn unfinished_performances(&self, venue: VenueId) -> Result<Vec<PerformanceId>, ApplyError> {
-        let mut unfinished = Vec::new();
-        for hall in self.tables.children(venue.0)? {
-            for id in self.tables.children(hall)? {
-                let performance = self.performance(PerformanceId(id))?;
-                if performance.status == PerformanceStatus::Scheduled
-                    && self.now_ms < performance.schedule.occupied_until_ms()
-                {
-                    unfinished.push(performance.id);
-                }
-            }
-        }
-        Ok(unfinished)
+        let mut performances = self.current_performances(venue)?;
+        performances.retain(|performance| self.now_ms < performance.schedule.occupied_until_ms());
+        Ok(performances.iter().map(|performance| performance.id).collect())
     }
 }
 

@@ -1,0 +1,54 @@
+//! An in-memory index of when performances end, so that a change to a venue reads none of its past ones.
+
+use std::collections::BTreeMap;
+
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{FatalError, PerformanceId, VenueId};
+
+use super::ApplyContext;
+use crate::catalog::command::Change;
+use crate::catalog::entity::Performance;
+
+/// By venue number, the time at which each performance has ended and is no longer on sale. It covers every venue that
+/// this group owns, and may still list performances that have moved away.
+#[derive(Default)]
+pub(super) struct EndTimes(BTreeMap<u32, BTreeMap<PerformanceId, u64>>);
+
+impl EndTimes {
+    pub(super) fn insert(&mut self, performance: &Performance) {
+        let (id, schedule) = (performance.id, &performance.schedule);
+        let end_ms = schedule.occupied_until_ms().max(schedule.sold_until_ms());
+        self.0.entry(id.partition()).or_default().insert(id, end_ms);
+    }
+
+    pub(super) fn apply_changes(&mut self, changes: &[Change]) {
+        for change in changes {
+            if let Change::Performance(performance) = change {
+                self.insert(performance);
+            } else if let Change::PerformanceGone(id) = change
+                && let Some(performances) = self.0.get_mut(&id.partition())
+            {
+                performances.remove(id);
+            }
+        }
+    }
+}
+
+impl ApplyContext<'_, '_> {
+    /// Returns the venue's scheduled performances that have not ended or are still on sale. They are sorted by hall
+    /// and id, which determines the order of the ledger's hashed commands.
+    pub(super) fn current_performances(&self, venue: VenueId) -> Result<Vec<Performance>, FatalError> {
+        let mut current: Vec<Performance> = Vec::new();
+        for (id, end_ms) in self.end_times.0.get(&venue.partition()).into_iter().flatten() {
+            if self.now_ms < *end_ms
+                && let Some(performance) = self.tables.performances.get::<Performance>(id.0)?
+                && performance.venue == venue
+                && performance.status == PerformanceStatus::Scheduled
+            {
+                current.push(performance);
+            }
+        }
+        current.sort_unstable_by_key(|performance| (performance.hall, performance.id));
+        Ok(current)
+    }
+}
