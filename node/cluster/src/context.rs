@@ -46,6 +46,7 @@ pub use crate::compat::context::*;
 use crate::load::LoadShedder;
 use crate::merchant_signals::MerchantSignals;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
+use crate::pacing::Pacer;
 use crate::planning::repair::Wait;
 use crate::provider_lookup::KnownProviders;
 use crate::replica::{Clock, Failure, Replica};
@@ -84,6 +85,8 @@ pub struct NodeContext {
     pub deliveries: DeliveriesInFlight,
     /// Detects a rush of sales on this node.
     pub rush: RushDetector,
+    /// Limits the rate of bulk work on this node.
+    pub pacer: Pacer,
     /// The signs that a seller cannot be paid.
     pub merchants: MerchantSignals,
     /// The waiting rooms of the groups that this node leads.
@@ -140,6 +143,7 @@ impl NodeContext {
             moves: MoveTracker::default(),
             deliveries: DeliveriesInFlight::default(),
             rush: RushDetector::default(),
+            pacer: Pacer::default(),
             merchants: MerchantSignals::default(),
             rooms: LeaderRooms::default(),
             traces: OrderTraces::default(),

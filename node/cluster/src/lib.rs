@@ -43,6 +43,7 @@
 //! | [`provider_lookup`] | the cluster's gateway and e-mail sender, for a node without such settings |
 //! | [`local_records`] | durable records that belong to one node |
 //! | [`load`] | deciding which work an overloaded node sheds |
+//! | [`pacing`] | limiting the rate of bulk work, so that it does not delay sales |
 //! | [`queue`], [`waiting_room`] | the waiting room's protocol; running it on a node |
 //! | [`wan`] | simulating wide-area network latency |
 //!
@@ -77,6 +78,7 @@ pub mod move_retry;
 pub mod named_records;
 pub mod net;
 pub mod opaque_arc;
+pub mod pacing;
 pub mod paused_sales;
 pub mod peer_names;
 pub mod peers;

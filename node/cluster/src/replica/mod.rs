@@ -45,6 +45,7 @@ use tokio::sync::watch;
 use crate::context::NodeContext;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::opaque_arc::OpaqueArc;
+use crate::pacing::Lane;
 use crate::public_cache::PublicState;
 use crate::queries::debts::FailedRefundCache;
 use crate::read_witness;
@@ -352,6 +353,9 @@ impl Replica {
         // Most commands are local, and need not allocate the much larger future that forwards them.
         if self.leads(context.owning_group(partition, self.0.id)) {
             self.check_feature_level(command.level())?;
+            if let Some(cost) = context.pacer.observe(command) {
+                context.pacer.admit(Lane::Commands, cost).await;
+            }
             return self.propose_encoded(encoded).await;
         }
         self.forward(command, partition, encoded, again).await
@@ -424,9 +428,16 @@ impl Replica {
 
     /// Like [`propose_forwarded`](Self::propose_forwarded), but keeps an extended answer.
     pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<LogAnswer, Failure> {
-        match LogCommand::decode(&command) {
-            Some(read) => self.check_feature_level(read.level())?,
+        let pacer = &self.0.context.pacer;
+        let cost = match LogCommand::decode(&command) {
+            Some(read) => {
+                self.check_feature_level(read.level())?;
+                pacer.observe(&read)
+            }
             None => return Err(Failure::TooNew { group: self.0.id, level: self.0.group.level() }),
+        };
+        if let Some(cost) = cost {
+            pacer.admit(Lane::Commands, cost).await;
         }
         self.propose_encoded(command).await
     }

@@ -7,7 +7,7 @@ use marquee_ledger::RequestKey;
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::catalog::command::Action;
 
-/// Maximum number of actions in flight. The Raft leader commits the queued actions in one batch.
+/// Maximum number of actions in flight. The Raft leader paces and batches them.
 const IN_FLIGHT_MAX: usize = 128;
 
 /// Runs actions in order until one fails. Returns the number completed and the error, if any.

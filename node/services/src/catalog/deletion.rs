@@ -13,7 +13,7 @@ use crate::{Problem, kinds};
 
 /// Maximum number of performances deleted along with their event.
 const PERFORMANCES_MAX: usize = 5_000;
-/// Maximum number of deletions in flight. The Raft leader commits them in one batch.
+/// Maximum number of deletions in flight. The Raft leader paces and batches them.
 const IN_FLIGHT_MAX: usize = 128;
 
 impl CatalogWriter {

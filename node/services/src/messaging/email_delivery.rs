@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::load::WorkClass;
+use marquee_cluster::pacing::{Lane, SLICE_COST};
 use marquee_cluster::queries::messages::OrderMessagesQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, BOOKING_TARGET};
@@ -33,7 +34,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 use crate::messaging::email_preferences;
-use crate::messaging::queueing::{queue_messages, submit_message_command};
+use crate::messaging::queueing::{is_broadcast, queue_messages, submit_message_command};
 use crate::office::member_notices;
 use crate::selling::waitlist::is_office_offline;
 
@@ -209,6 +210,13 @@ pub async fn run_email_worker(
     worker.run_on_leader(start).await;
 }
 
+/// Returns the [pacing](marquee_cluster::pacing) cost of an e-mail that one action can cause by the thousand.
+fn bulk_cost(draft: &MessageDraft) -> Option<usize> {
+    let is_cancellation =
+        matches!(draft.about, MessageSubject::Order { notice: OrderNotice::Cancelled { .. }, .. });
+    (is_cancellation || is_broadcast(draft)).then_some(SLICE_COST / 2)
+}
+
 /// Returns whether e-mail must leave the CPU to sales.
 fn should_yield(replica: &Replica) -> bool {
     let context = replica.context();
@@ -251,6 +259,9 @@ async fn send_due(
         let permit = permits.acquire().await;
         if worker.is_draining() || (nth >= trickle_len && should_yield(replica)) {
             return;
+        }
+        if let Some(cost) = bulk_cost(&message.draft) {
+            replica.context().pacer.admit(Lane::Email, cost).await;
         }
         let attempt = async {
             match withhold(replica, &message, now_ms).await {

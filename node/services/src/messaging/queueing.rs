@@ -13,12 +13,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use marquee_cluster::pacing::Lane;
 use marquee_cluster::queries::messages::RecipientLanguageQuery;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{AccountId, FatalError};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
-use marquee_state::messages::{Command, MessageDraft, NewNotification, Refusal};
+use marquee_state::messages::{Command, MessageDraft, MessageSubject, NewNotification, Refusal};
 use marquee_state::partition::Partition;
 
 use crate::organizations::organization_outlives;
@@ -100,7 +102,12 @@ impl MessageFanout {
             letters.push((shard, draft));
         }
         let answer_max = if self.has_successors { SHARD_TIMEOUT } else { Duration::MAX };
-        let write = |shard, drafts| with_timeout(answer_max, store_messages(replica, shard, drafts));
+        let write = |shard: u32, drafts: Vec<MessageDraft>| async move {
+            if drafts.iter().any(is_broadcast) {
+                replica.context().pacer.admit(Lane::Fanout, 1 + drafts.len()).await;
+            }
+            with_timeout(answer_max, store_messages(replica, shard, drafts)).await
+        };
         let failure = self.letters.send_batches(&self.silence, letters, write).await;
         self.failure = self.failure.take().or(failure);
         // An account's notification counts as proof that the e-mail was queued, so the e-mail must come
@@ -138,6 +145,15 @@ impl MessageFanout {
         self.has_gap = false;
         self.failure.take().map_or(Ok(()), Err)
     }
+}
+
+/// Returns whether a message is of a kind that goes to a whole audience at once.
+pub(super) const fn is_broadcast(draft: &MessageDraft) -> bool {
+    draft.about.topic().is_some()
+        || matches!(
+            draft.about,
+            MessageSubject::Order { notice: OrderNotice::Moved { .. } | OrderNotice::VenueChanged(_), .. }
+        )
 }
 
 /// Returns the account notification for a message, if the account and the e-mail address are in different

@@ -16,7 +16,7 @@
 //! |---|---|
 //! | `charges` | charges an order, polls the payment, and cancels it when the hold expires |
 //! | `hold_extension` | extends holds while the gateway is rate limiting |
-//! | `refunds` | pays refunds |
+//! | `refunds`, `refund_slots` | pay refunds, and limit how many are in progress |
 //! | `polling` | waits between polls of a payment or refund |
 //! | `gateway_webhooks` | handles the gateway's webhooks |
 //! | `external_reversals` | records the refunds and disputes that the gateway reports |
@@ -63,6 +63,7 @@ mod reconciliation;
 mod refund_alerts;
 mod refund_matching;
 mod refund_rejections;
+mod refund_slots;
 mod refunds;
 mod relay;
 mod settlement;
@@ -87,6 +88,7 @@ use in_flight::{InFlightCalls, SettledPayments};
 pub use lost_payments::{LostPayment, RecoveryError, RecoveryOutcome};
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
 use marquee_cluster::opaque_arc::OpaqueArc;
+use marquee_cluster::pacing::{COMMAND_COST, Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, TraceContext};
 use marquee_cluster::workers::Worker;
@@ -115,7 +117,7 @@ const MAX_CONCURRENT_TASKS: usize = 100_000;
 /// The batch size for reading the task table.
 const TASK_BATCH_SIZE: usize = 1_000;
 /// The number of orders of a canceled performance that one command cancels.
-const CANCEL_BATCH_SIZE: u32 = 200;
+const CANCEL_BATCH_SIZE: u32 = 20;
 const TASKS_WORKER_NAME: &str = "outbox-tasks";
 
 /// The configured payment gateways, by name.
@@ -158,6 +160,7 @@ struct Inner {
 struct RunHandle {
     tracker: TaskTracker,
     stopping: CancellationToken,
+    refunds: refund_slots::RefundSlots,
 }
 
 /// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same
@@ -389,6 +392,10 @@ impl Outbox {
             self.notify(notification);
             return Some(());
         }
+        let is_refund = matches!(task, OutboxTask::Refund { .. });
+        if is_refund && !self.0.work.load().refunds.take_or_queue(number) {
+            return Some(());
+        }
         let stopping = self.stop_token();
         let place = tokio::select! {
             place = Arc::clone(places).acquire_owned() => place.ok()?,
@@ -406,6 +413,9 @@ impl Outbox {
                     TraceHeaders::scope(headers, outbox.execute_catching_panics(number, &task, asked)),
                 ) => {}
                 () = stopping.cancelled() => {}
+            }
+            if is_refund && !stopping.is_cancelled() {
+                stopping.run_until_cancelled(Box::pin(outbox.execute_queued_refunds())).await;
             }
             outbox.0.under_way.fetch_sub(1, Ordering::Relaxed);
             drop(place);
@@ -443,6 +453,12 @@ impl Outbox {
 
     /// Charges are by far the most frequent tasks. The others are boxed, so that they do not enlarge a charge's future.
     async fn execute_task(&self, number: u64, task: &OutboxTask, asked: PriorAttempt) {
+        if matches!(
+            task,
+            OutboxTask::Refund { .. } | OutboxTask::Announce { .. } | OutboxTask::AnnounceVenueChange { .. }
+        ) {
+            self.0.replica.context().pacer.admit(Lane::Outbox, COMMAND_COST).await;
+        }
         match *task {
             OutboxTask::Charge { order, total, ref choice, ref email, ref purchase } => {
                 let key = self.0.metadata_key.get();
@@ -511,6 +527,8 @@ impl Outbox {
     async fn cancel_orders(&self, performance: PerformanceId) {
         let command = Command::CancelOrders { performance, limit: CANCEL_BATCH_SIZE };
         loop {
+            // The previous batch's refunds wait in the same lane, so cancellations cannot outrun them.
+            self.0.replica.context().pacer.admit(Lane::Outbox, SLICE_COST).await;
             match self.submit_with_retry(command.clone()).await {
                 Ok(Outcome::Treated { count }) if count < CANCEL_BATCH_SIZE => return,
                 Ok(_more) => {}

@@ -487,6 +487,31 @@ async fn refund_pending_for_a_day_is_not_paid_twice() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn charge_overtakes_a_refund_that_waits_for_a_slot() {
+    let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
+    let first = stage.buy_both_seats().await;
+    stage.outbox.launch();
+    stage.await_order(first, |order| order.status == OrderStatus::Booked).await;
+    let run = stage.outbox.0.work.load_full();
+    assert!((1..refund_slots::MAX_CONCURRENT_REFUNDS).all(|_slot| run.refunds.take_or_queue(0)));
+    for index in 0..2 {
+        let (tickets, reason) = (vec![first.ticket(index)], "ill".to_owned());
+        let ground = CancellingParty::Seller;
+        stage.submit(Command::CancelTickets { order: first, tickets, ground, reason, by: None }).await;
+    }
+    let second = stage.buy_both_seats().await;
+    stage.publish_stored_tasks();
+    let requested = || stage.gateway.0.lock().refunds.len();
+    stage.await_order(second, |order| order.status == OrderStatus::Booked && requested() > 0).await;
+    assert_eq!(requested(), 1, "the first refund is pending in the last slot");
+
+    stage.gateway.0.lock().is_solvent = true;
+    stage.await_order(first, |order| order.refunds[1].status == Returned::Settled).await;
+    assert_eq!(requested(), 2);
+    stage.close().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_payment_that_panics_is_reported_and_resumed() {
     let stage = OutboxFixture::<NonIdempotentGateway>::new().await;
     stage.gateway.0.lock().panics = true;
