@@ -5,6 +5,7 @@ use marquee_cluster::queries::sales::InventoryQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
 use marquee_state::partition::Partition;
 
@@ -40,6 +41,11 @@ impl CatalogWriter {
                 }
                 try_join_all(writes).await?;
             }
+            if !performances.is_empty() {
+                // The event's deletion checks this node's catalog, which lags behind other groups.
+                let are_gone = |catalog: &CatalogIndex| catalog.performances_of(event).next().is_none();
+                self.replica.context().await_catalog(&are_gone).await;
+            }
         }
         self.write(key, action).await?;
         Ok(())
@@ -71,6 +77,8 @@ impl CatalogWriter {
             if try_join_all(checks).await?.contains(&true) {
                 return Err(Problem::new(kinds::HAS_ORDERS));
             }
+            // Local checks never yield.
+            tokio::task::yield_now().await;
         }
         Ok(performances)
     }
