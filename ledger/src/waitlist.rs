@@ -27,6 +27,8 @@ use crate::{levels, rollback};
 pub const PARTY_SIZE_MAX: u8 = 10;
 /// Maximum number of waiting parties per performance.
 pub const WAITING_PARTIES_MAX: u32 = 10_000;
+/// Maximum number of parties that one [`WaitlistCommand::Close`] deletes, from feature level 16 on.
+pub const CLOSED_PARTIES_MAX: u32 = 100;
 /// Maximum number of lists examined and entries served or skipped after one command.
 pub const OFFER_STEPS_MAX: u32 = 64;
 
@@ -153,7 +155,7 @@ pub enum WaitlistCommand {
     /// Shortens an offer's hold to [`offer_deadline_ms`], once its e-mail was sent.
     #[stored(since = 12)]
     StartDeadline(HoldId),
-    /// Deletes the entries of all waiting parties. Open offers remain valid.
+    /// Deletes the entries of waiting parties, up to [`CLOSED_PARTIES_MAX`]. Open offers remain valid.
     #[stored(since = 12)]
     Close,
 }

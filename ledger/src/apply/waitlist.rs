@@ -11,6 +11,7 @@ use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, PerformanceId};
 use crate::inventory::Inventory;
+use crate::levels;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::{Buyer, Order, OrderStatus};
 use crate::pricing::SaleKind;
@@ -18,9 +19,9 @@ use crate::refusal::Refusal;
 use crate::tables;
 use crate::terms::PerformanceStatus;
 use crate::waitlist::{
-    OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson, QueueCursor, QueuedParty,
-    WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal, latest_expiry_ms, offer_deadline_ms,
-    offers_end_ms,
+    CLOSED_PARTIES_MAX, OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson,
+    QueueCursor, QueuedParty, WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal,
+    latest_expiry_ms, offer_deadline_ms, offers_end_ms,
 };
 
 impl LedgerEntry<'_> {
@@ -47,13 +48,17 @@ impl LedgerEntry<'_> {
             WaitlistCommand::Close => {
                 let list = self.inventory(performance)?.waitlist;
                 // All checks passed; no rejection past this point.
-                for (_item, QueuedParty(key)) in self.tables.offices.all(performance.0)? {
+                let limit = if self.level >= levels::BOUNDED_WORK { CLOSED_PARTIES_MAX } else { u32::MAX };
+                for (item, QueuedParty(key)) in self.tables.offices.some(performance.0, 0, limit as usize)? {
                     if let Some(entry) = self.tables.offices.one(performance.0, key.0)? {
                         self.delete_entry(performance, &entry)?;
                     }
+                    self.tables.offices.delete_record::<QueuedParty>(performance.0, item)?;
                 }
-                self.tables.offices.delete_records::<QueuedParty>(performance.0)?;
-                self.save_waitlist(performance, Waitlist { waiting: 0, ..list })?;
+                self.save_waitlist(
+                    performance,
+                    Waitlist { waiting: list.waiting.saturating_sub(limit), ..list },
+                )?;
             }
         }
         Ok(Outcome::Done)

@@ -71,6 +71,22 @@ fn accept(who: &str, (id, hold): &(HoldId, Hold)) -> Command {
 }
 
 #[test]
+fn long_waitlist_is_closed_in_steps_from_level_16_on() {
+    for (level, steps) in [(levels::TRANSACTIONS, [0, 0]), (levels::BOUNDED_WORK, [3, 0])] {
+        let mut stage = sold_out(".....", fixture::default_terms());
+        stage.level = level;
+        for number in 0..103 {
+            join(&mut stage, &format!("party{number}"), together(2)).unwrap();
+        }
+        for left in steps {
+            submit(&mut stage, WaitlistCommand::Close).unwrap();
+            assert_eq!(stage.read(|ledger| ledger.party_entries(PERFORMANCE).unwrap().len()), left);
+            stage.audit();
+        }
+    }
+}
+
+#[test]
 fn declined_seats_go_to_the_next_party_that_fits_and_the_rest_go_public() {
     let mut stage = sold_out(".....", fixture::default_terms());
     for (who, size) in [("five", 5), ("three", 3), ("two", 2)] {

@@ -14,8 +14,8 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::waitlist::{
-    EntryStatus, EntryToken, OpenOffer, Party, PartyEntry, Waitlist, WaitlistCommand, WaitlistRefusal,
-    offers_end_ms,
+    CLOSED_PARTIES_MAX, EntryStatus, EntryToken, OpenOffer, Party, PartyEntry, Waitlist, WaitlistCommand,
+    WaitlistRefusal, offers_end_ms,
 };
 use marquee_ledger::{AccountId, Command, HoldId, PerformanceId, Refusal, Request};
 use marquee_state::accounts::{EmailAddress, shard_of};
@@ -332,8 +332,10 @@ async fn process_waitlist(
         queue_messages(replica, cancellation_messages(performance, &entries)).await?;
     }
     let has_ended = replica.now_ms() >= offers_end_ms(sale.terms.starts_at_ms, sale.terms.sales_end_ms());
-    if list.waiting > 0 && (is_cancelled || has_ended || has_opted_out || !has_mail) {
-        submit(replica, performance, WaitlistCommand::Close).await?;
+    if is_cancelled || has_ended || has_opted_out || !has_mail {
+        for _step in 0..list.waiting.div_ceil(CLOSED_PARTIES_MAX) {
+            submit(replica, performance, WaitlistCommand::Close).await?;
+        }
     }
     let offers = replica.snapshot()?.ledger()?.open_offers(performance)?;
     let processed = stream::iter(offers).map(|(id, offer)| async move {

@@ -9,13 +9,16 @@ pub mod use_cases;
 
 #[doc(hidden)]
 pub use crate::compat::webhooks::*;
+use marquee_cluster::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, FatalError};
 use marquee_state::keys::random_bytes;
+use marquee_state::partition::Partition;
+use marquee_state::webhooks::command::REMOVAL_BATCH_MAX;
 use marquee_state::webhooks::{
-    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, Outcome, Refusal, ReplayProgress,
-    Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
+    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, ExtendedCommand, Outcome, Refusal,
+    ReplayProgress, Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
 
 /// The reason a webhook operation failed.
@@ -127,6 +130,7 @@ impl<'r> WebhookEndpoints<'r> {
     /// # Errors
     /// If the group does not respond.
     pub async fn remove(self, id: EndpointId) -> Result<(), Error> {
+        prepare_removal(self.replica, self.account, Some(id)).await?;
         self.submit(Command::Remove { account: self.account, id }).await.map(drop)
     }
 
@@ -166,6 +170,7 @@ impl<'r> WebhookEndpoints<'r> {
     pub async fn replay_since(self, id: EndpointId, since_ms: u64) -> Result<u32, Error> {
         let (mut count, mut after) = (0, (since_ms.saturating_sub(1), DeliveryId(u128::MAX)));
         loop {
+            self.replica.context().pacer.admit(Lane::Commands, 4 * SLICE_COST).await;
             let command = Command::ReplayAfter { account: self.account, id, after };
             let Outcome::Replayed(ReplayProgress { count: some, next }) = self.submit(command).await? else {
                 return Err(unexpected_outcome());
@@ -183,6 +188,32 @@ impl<'r> WebhookEndpoints<'r> {
     }
 }
 
+/// Deletes the long delivery logs of an account's endpoints, or `only` of one, in steps. If it is interrupted, the
+/// endpoint stays disabled.
+#[compile_once]
+async fn prepare_removal(
+    replica: &Replica,
+    account: AccountId,
+    only: Option<EndpointId>,
+) -> Result<(), Failure> {
+    let Some(local) = replica.replica_for(Partition::Shard(account.partition())) else { return Ok(()) };
+    let mut endpoints = local.snapshot()?.webhooks().endpoints(account)?;
+    endpoints.retain(|endpoint| only.is_none_or(|id| id == endpoint.id));
+    for endpoint in endpoints {
+        for _step in 0..endpoint.kept / REMOVAL_BATCH_MAX {
+            replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
+            let step = ExtendedCommand::PrepareRemoval { account, id: endpoint.id };
+            match replica.submit_extended(None, step).await {
+                Ok(Ok(_outcome)) => {}
+                // The endpoint is gone already, or its group can only remove it in one step.
+                Ok(Err(_)) | Err(Failure::TooNew { .. }) => break,
+                Err(failure) => return Err(failure),
+            }
+        }
+    }
+    Ok(())
+}
+
 fn extract_endpoint(outcome: Outcome) -> Result<Endpoint, Error> {
     if let Outcome::Endpoint(endpoint) = outcome { Ok(*endpoint) } else { Err(unexpected_outcome()) }
 }
@@ -197,6 +228,7 @@ fn unexpected_outcome() -> Error {
 /// # Errors
 /// If the group does not respond.
 pub async fn delete_account_endpoints(replica: &Replica, account: AccountId) -> Result<(), Failure> {
+    prepare_removal(replica, account, None).await?;
     match replica.submit_webhooks(Command::Forget { account }).await {
         // A group at an older feature level has no endpoints.
         Err(Failure::TooNew { .. }) => Ok(()),

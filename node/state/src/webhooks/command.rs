@@ -17,6 +17,8 @@ pub const ENDPOINTS_MAX: usize = 10;
 pub const URL_BYTES_MAX: usize = 500;
 /// The maximum number of deliveries that one command queues, settles or replays.
 pub const DELIVERY_BATCH_MAX: usize = 1_000;
+/// The maximum number of deliveries that one step of an endpoint's removal deletes.
+pub const REMOVAL_BATCH_MAX: u32 = 250;
 /// The number of deliveries kept per endpoint. The oldest are deleted first.
 pub const RETAINED_DELIVERIES_MAX: u32 = 50_000;
 /// The number of attempts kept per delivery.

@@ -5,6 +5,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::command::{Command, Outcome, Refusal};
+use super::entity::EndpointId;
 use crate::partition::Partition;
 
 /// A command that the exhaustive [`Command`] lacks.
@@ -19,18 +20,28 @@ pub enum ExtendedCommand {
         /// The acting account or API key.
         creator: AccountId,
     },
+    /// Disables an endpoint and deletes its oldest deliveries, up to
+    /// [`REMOVAL_BATCH_MAX`](super::command::REMOVAL_BATCH_MAX), so that removing it takes little work.
+    #[stored(since = 16, fields = 2)]
+    PrepareRemoval {
+        /// The endpoint's owner.
+        account: AccountId,
+        /// The endpoint that is about to be removed.
+        id: EndpointId,
+    },
 }
 
 impl ExtendedCommand {
     pub(crate) fn partition(&self) -> Partition {
         match self {
             Self::WithCreator { command, .. } => Partition::Shard(command.shard()),
+            Self::PrepareRemoval { account, .. } => Partition::Shard(account.partition()),
         }
     }
 
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
-            Self::WithCreator { .. } => true,
+            Self::WithCreator { .. } | Self::PrepareRemoval { .. } => true,
         }
     }
 
@@ -38,6 +49,7 @@ impl ExtendedCommand {
     pub(crate) fn fallback(&self) -> Option<Command> {
         match self {
             Self::WithCreator { command, .. } => Some(Command::clone(command)),
+            Self::PrepareRemoval { .. } => None,
         }
     }
 }

@@ -7,8 +7,9 @@ use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{
-    AttemptResult, Change, Command, DELIVERY_BATCH_MAX, ENDPOINTS_MAX, Outcome, RESPONSE_BYTES_MAX,
-    RETAINED_ATTEMPTS_MAX, RETAINED_DELIVERIES_MAX, Refusal, ReplayProgress, URL_BYTES_MAX,
+    AttemptResult, Change, Command, DELIVERY_BATCH_MAX, ENDPOINTS_MAX, Outcome, REMOVAL_BATCH_MAX,
+    RESPONSE_BYTES_MAX, RETAINED_ATTEMPTS_MAX, RETAINED_DELIVERIES_MAX, Refusal, ReplayProgress,
+    URL_BYTES_MAX,
 };
 use super::entity::{
     Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, WebhookEvent,
@@ -248,6 +249,13 @@ impl ApplyContext<'_> {
                 }
                 self.tables.put_extension(account, id, &extension)?;
                 Ok(Ok(ExtendedOutcome::Base(outcome)))
+            }
+            ExtendedCommand::PrepareRemoval { account, id } => {
+                let mut endpoint = self.endpoint(*account, *id)?;
+                endpoint.standing = EndpointStatus::Off;
+                endpoint.kept =
+                    endpoint.kept.saturating_sub(self.tables.remove_oldest(*id, REMOVAL_BATCH_MAX)?);
+                Ok(Ok(ExtendedOutcome::Base(self.save_endpoint(endpoint)?)))
             }
         }
     }

@@ -280,6 +280,29 @@ fn endpoints_are_limited_and_scoped_to_their_account() {
 }
 
 #[test]
+fn removal_step_disables_the_endpoint_and_deletes_one_batch() {
+    let mut bench = Fixture::new();
+    for id in [1, 2] {
+        bench.add_endpoint(ANN, id, &WebhookEventType::ALL).unwrap();
+    }
+    bench.queue_deliveries(ANN, (1..=252).map(booking_paid_event).collect());
+    for account in [BOB, ANN] {
+        let write = bench.state.begin_write().unwrap();
+        let (at, level) = (LogPosition { index: 1, now_ms: bench.now_ms }, levels::LATEST);
+        let entry =
+            EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
+        let step = ExtendedCommand::PrepareRemoval { account, id: EndpointId(1) };
+        assert_eq!(
+            bench.part.apply_extended(&entry, &step, &mut Vec::new()).unwrap().is_ok(),
+            account == ANN
+        );
+        write.commit().unwrap();
+    }
+    assert_eq!((bench.delivery_log(1), bench.endpoints_with_pending()), (vec![252, 251], vec![2]));
+    assert_eq!((bench.endpoint(1).kept, bench.endpoint(2).kept), (2, 252));
+}
+
+#[test]
 fn ids_round_trip_through_text() {
     let (endpoint, delivery) = (EndpointId(u128::MAX - 1), DeliveryId::from_cause(&[b"a", b"b"]));
     assert_eq!(endpoint.to_string().parse(), Ok(endpoint));
