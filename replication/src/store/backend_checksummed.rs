@@ -20,13 +20,14 @@
 //! * A page that was never written has checksum 0 and reads as zeros.
 //! * A file that predates page checksums has a different header, and is read and written unchanged.
 
+pub(super) mod scrub;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io;
 use std::ops::Range;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
 
 use parking_lot::Mutex;
 use redb::StorageBackend;
@@ -86,6 +87,9 @@ pub(crate) struct ChecksummedBackend<B> {
     table: Mutex<ChecksumCache>,
     /// Held during the read-modify-write of a partial page.
     part_of_page: Mutex<()>,
+    /// Fingerprints of the damaged pages that have more than one flipped bit. A crash leaves such pages among the
+    /// free ones, and the scrub must not repeat the slow search at each visit.
+    searched: Mutex<BTreeSet<u64>>,
     parity: Option<Parity>,
     rot: CorruptionFlag,
 }
@@ -132,6 +136,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             length: AtomicU64::new(0),
             table: Mutex::default(),
             part_of_page: Mutex::new(()),
+            searched: Mutex::default(),
             parity: None,
             rot: CorruptionFlag::default(),
         }
@@ -275,10 +280,14 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(damaged)
     }
 
+    fn pages_in_group(&self, group: u64) -> usize {
+        let end = self.length.load(Ordering::Acquire) / PAGE_BYTES_U64;
+        end.saturating_sub(logical_page(group, 0)).min(PAGES_PER_GROUP) as usize
+    }
+
     /// Reads a page group and repairs as many of its damaged pages as possible.
     fn repair_group(&self, parity: &Parity, group: u64) -> io::Result<ScrubResult> {
-        let end = self.length.load(Ordering::Acquire) / PAGE_BYTES_U64;
-        let count = end.saturating_sub(logical_page(group, 0)).min(PAGES_PER_GROUP) as usize;
+        let count = self.pages_in_group(group);
         let mut pages = vec![0; count * PAGE_BYTES];
         if self.inner.read(page_offset(group, 0), &mut pages).is_err() {
             for (page, number) in pages.chunks_exact_mut(PAGE_BYTES).zip(0..) {
@@ -299,9 +308,20 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             damaged.retain(|number| {
                 let (page, logical) =
                     (&mut pages[number * PAGE_BYTES..][..PAGE_BYTES], logical_page(group, *number as u64));
+                let sum = page_checksum(page, logical);
+                let fingerprint = sum.rotate_left(1) ^ sums[*number];
+                if self.searched.lock().contains(&fingerprint) {
+                    return true;
+                }
                 let compared = verify_and_repair(page, logical, sums[*number]);
-                if compared == ChecksumResult::Mended {
-                    self.write_repaired_page(page_offset(group, *number as u64), page, logical);
+                match compared {
+                    ChecksumResult::Sound => {}
+                    ChecksumResult::Mended => {
+                        self.write_repaired_page(page_offset(group, *number as u64), page, logical)
+                    }
+                    // After an error, the checksum is corrected again on the next read.
+                    ChecksumResult::SumRotted => _ = self.set_checksums(group, *number as u64, [sum]),
+                    ChecksumResult::Damaged => _ = self.searched.lock().insert(fingerprint),
                 }
                 compared == ChecksumResult::Damaged
             });
@@ -321,47 +341,6 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             false
         });
         Ok(ScrubResult { pages, mended: found - damaged.len(), damaged })
-    }
-
-    /// Scrubs the next page groups: reads them, repairs corruption, and updates their parity.
-    fn scrub_due_groups(&self) {
-        let Some(parity) = &self.parity else { return };
-        let pages = (self.length.load(Ordering::Acquire) / PAGE_BYTES_U64).saturating_sub(IN_PLACE_PAGES);
-        let mut covered = parity.covered.lock();
-        // After an error, the next sync tries again.
-        let _ = parity.truncate(pages.div_ceil(PAGES_PER_GROUP));
-        for group in covered.next_groups_to_scrub(pages.div_ceil(PAGES_PER_GROUP), Instant::now()) {
-            match self.scrub_group(parity, group, covered.is_covered(group)) {
-                Ok(0) => {}
-                Ok(pages) if covered.is_covered(group) => {
-                    tracing::warn!(group, pages, "repaired damaged pages");
-                }
-                Ok(pages) => {
-                    tracing::info!(group, pages, "repaired pages that were corrupt or torn by a crash");
-                }
-                Err(error) => return covered.disable(&error),
-            }
-            covered.mark_covered(group);
-        }
-    }
-
-    fn scrub_group(&self, parity: &Parity, group: u64, is_covered: bool) -> io::Result<usize> {
-        let ScrubResult { pages, mended, damaged } = self.repair_group(parity, group)?;
-        if !parity.is_stored() {
-            return Ok(mended);
-        }
-        let (known, mut sum) = (parity.read(group)?, parity::compute_parity(&pages));
-        if is_covered {
-            // Keep the old parity pages that cover damaged data pages. If one of two damaged pages with the
-            // same parity page becomes readable again, the other can then be reconstructed.
-            for lane in damaged.into_iter().map(parity::lane_range) {
-                sum[lane.clone()].copy_from_slice(&known[lane]);
-            }
-        }
-        if known != sum {
-            parity.write(group, &sum)?;
-        }
-        Ok(mended)
     }
 
     fn report_corrupt_page(&self, page: u64) -> io::Error {
@@ -443,7 +422,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         };
         let Some(parity) = &self.parity else { return write() };
         let mut covered = parity.covered.lock();
-        if !parity.is_stored() || !covered.is_covered(group) {
+        if !parity.is_stored() || covered.is_stopped {
             return write();
         }
         let mut before = vec![0; pages.len()];
@@ -549,22 +528,31 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
         let pages = length / PAGE_BYTES_U64;
         // Prevent page repairs while the file is being truncated.
         let mut covered = self.parity.as_ref().map(|parity| parity.covered.lock());
-        if length < self.length.load(Ordering::Acquire) {
-            if let Some(covered) = &mut covered {
-                covered.invalidate_from(pages.saturating_sub(IN_PLACE_PAGES) / PAGES_PER_GROUP);
-            }
+        let before = self.length.load(Ordering::Acquire);
+        if length < before {
             self.truncate_checksums(pages)?;
         }
         self.inner.set_len(physical_page_count(pages) * PAGE_BYTES_U64)?;
         self.length.store(length, Ordering::Release);
+        if let (Some(parity), Some(covered)) = (&self.parity, &mut covered)
+            && parity.is_stored()
+        {
+            // New pages are blank, and so is their parity. A shortened group needs its parity recomputed.
+            let kept = group_count(length.min(before));
+            let mut result = parity.truncate(kept);
+            if length < before && kept > 0 && !covered.is_stopped {
+                result = result.and_then(|()| self.rebuild_group(parity, kept - 1, false).map(drop));
+            }
+            if let Err(error) = result {
+                covered.disable(&error);
+            }
+        }
         Ok(())
     }
 
     fn sync_data(&self) -> io::Result<()> {
         self.flush_checksums()?;
-        self.inner.sync_data()?;
-        self.scrub_due_groups();
-        Ok(())
+        self.inner.sync_data()
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
@@ -584,6 +572,10 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
     }
 
     fn close(&self) -> io::Result<()> {
+        // Closing releases the file's lock, after which the scrub must not write.
+        if let Some(parity) = &self.parity {
+            parity.covered.lock().is_stopped = true;
+        }
         let written = self.flush_checksums();
         self.inner.close()?;
         written
@@ -637,6 +629,11 @@ fn to_usize_range(pages: &Range<u64>) -> Range<usize> {
 /// Converts a page number within a group to a logical page number.
 fn logical_page(group: u64, page: u64) -> u64 {
     IN_PLACE_PAGES + group * PAGES_PER_GROUP + page
+}
+
+/// Returns the number of page groups in a database of `length` bytes.
+fn group_count(length: u64) -> u64 {
+    (length / PAGE_BYTES_U64).saturating_sub(IN_PLACE_PAGES).div_ceil(PAGES_PER_GROUP)
 }
 
 fn in_place_offset(page: u64) -> u64 {

@@ -36,8 +36,8 @@ use std::fs::{self, File, OpenOptions, Permissions};
 use std::io;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak, mpsc};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -47,6 +47,7 @@ use redb::{Builder, Database, ReadTransaction, ReadableDatabase, StorageBackend}
 use tokio::sync::{oneshot, watch};
 
 pub(crate) use self::backend_checksummed::ChecksummedBackend;
+use self::backend_checksummed::scrub::{SCRUB_INTERVAL, SharedBackend, run_scrub};
 use self::backend_encrypted::EncryptedBackend;
 use self::commit_witness::CommitWitness;
 pub use self::conversion::compaction::{CompactedFile, compact_store};
@@ -199,6 +200,8 @@ struct OpenDatabases {
     state: Arc<Database>,
     log_jobs: JobSender<LogJob>,
     state_messages: JobSender<StateMessage>,
+    /// Dropping it ends the scrub.
+    _scrub: mpsc::Sender<()>,
 }
 
 impl fmt::Debug for Store {
@@ -282,6 +285,7 @@ impl Store {
 
         let (log_jobs, log_receiver) = drive.job_channel();
         let (state_messages, state_receiver) = drive.job_channel();
+        let (scrub, scrub_stop) = mpsc::channel();
         let inner = StoreInner {
             options,
             open: RwLock::new(Some(OpenDatabases {
@@ -290,6 +294,7 @@ impl Store {
                 state,
                 log_jobs,
                 state_messages,
+                _scrub: scrub,
             })),
             drive,
             workers: Mutex::default(),
@@ -300,6 +305,7 @@ impl Store {
             overwriters,
         };
         inner.start_workers(log_receiver, state_receiver, witness)?;
+        inner.start_scrub(scrub_stop)?;
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -483,6 +489,18 @@ impl StoreInner {
         Ok(())
     }
 
+    /// Starts the thread that scrubs `state.redb`, if the store is backed by files.
+    fn start_scrub(&self, stop: mpsc::Receiver<()>) -> Result<(), StoreError> {
+        let Some([_log, state]) = &self.overwriters else { return Ok(()) };
+        let file = Weak::clone(&state.checksummed);
+        let thread = std::thread::Builder::new()
+            .name("marquee-scrub".to_owned())
+            .spawn(move || run_scrub(&file, &stop, SCRUB_INTERVAL))
+            .map_err(|source| StoreError::Io { file: self.options.data_dir.clone(), source })?;
+        self.workers.lock().push(WorkerHandle::Thread(thread));
+        Ok(())
+    }
+
     fn spawn_worker(
         &self,
         name: &str,
@@ -545,13 +563,15 @@ pub(crate) fn open_overwritable_file(
     volume: DatabaseFile,
 ) -> Result<(Database, FileOverwriter), StoreError> {
     let backend = open_file(options, volume)?;
-    match volume {
-        DatabaseFile::Log => open_with_overwriter(backend, options, volume),
-        DatabaseFile::State => {
-            open_with_overwriter(checksummed_state_backend(backend, options), options, volume)
-        }
-        DatabaseFile::Feed => open_with_overwriter(ChecksummedBackend::new(backend), options, volume),
-    }
+    let inner = Arc::new(match volume {
+        DatabaseFile::Log => return open_with_overwriter(backend, options, volume),
+        DatabaseFile::State => checksummed_state_backend(backend, options),
+        DatabaseFile::Feed => ChecksummedBackend::new(backend),
+    });
+    let checksummed = Arc::downgrade(&inner);
+    let (database, mut overwriter) = open_with_overwriter(SharedBackend { inner }, options, volume)?;
+    overwriter.checksummed = checksummed;
+    Ok((database, overwriter))
 }
 
 /// Wraps the state file in page checksums, below the database and its encryption. If the parity file cannot
@@ -567,11 +587,11 @@ fn checksummed_state_backend(
         let _ = fs::remove_file(file);
         return checksummed.with_parity(Some(Parity::scrub_only()));
     }
-    let parity = Parity::open(&file);
-    let parity = parity
-        .inspect_err(|error| tracing::warn!(%error, "failed to open state.parity; continuing without parity"))
-        .ok();
-    checksummed.with_parity(parity)
+    let parity = Parity::open(&file).unwrap_or_else(|error| {
+        tracing::warn!(%error, "failed to open state.parity; continuing without parity");
+        Parity::scrub_only()
+    });
+    checksummed.with_parity(Some(parity))
 }
 
 pub(crate) fn open_database(

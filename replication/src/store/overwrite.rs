@@ -18,9 +18,10 @@ use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use parking_lot::Mutex;
+use redb::backends::FileBackend;
 use redb::{Database, Durability, Key, ReadableDatabase, StorageBackend, TableDefinition, TableError, Value};
 
-use super::backend_checksummed::PAGE_BYTES;
+use super::backend_checksummed::{ChecksummedBackend, PAGE_BYTES};
 use super::corruption::CorruptionFlag;
 use super::free_pages::DurableCommit;
 use super::locks::delegate_locks;
@@ -31,8 +32,7 @@ const STEP_ROWS_MAX: usize = 500;
 const STEP_BYTES_MAX: usize = 256 << 10;
 /// The database reuses the pages that a rewrite frees only after a durable commit.
 const STEPS_PER_SYNC: usize = 32;
-/// The number of pages between two syncs. Each sync also advances the rebuild of the parity by at least this much,
-/// so the parity is current when the overwriter reaches the end of the file.
+/// The number of pages between two syncs.
 const STEP_PAGES: usize = 512;
 /// How often to retry if another commit comes between saving the allocator and reading it.
 const ALLOCATOR_ATTEMPTS: usize = 100;
@@ -185,8 +185,12 @@ impl WriteTracker {
 impl TrackedBackend {
     pub(super) fn new(inner: Arc<dyn StorageBackend>, corruption: CorruptionFlag) -> (Self, FileOverwriter) {
         let tracker = Arc::<WriteTracker>::default();
-        let overwriter =
-            FileOverwriter { file: Arc::downgrade(&inner), tracker: Arc::clone(&tracker), corruption };
+        let overwriter = FileOverwriter {
+            file: Arc::downgrade(&inner),
+            tracker: Arc::clone(&tracker),
+            corruption,
+            checksummed: Weak::new(),
+        };
         (Self { inner, tracker }, overwriter)
     }
 }
@@ -238,6 +242,8 @@ pub(crate) struct FileOverwriter {
     file: Weak<dyn StorageBackend>,
     tracker: Arc<WriteTracker>,
     corruption: CorruptionFlag,
+    /// The layer of the file that has its checksums and parity, if any.
+    pub(super) checksummed: Weak<ChecksummedBackend<FileBackend>>,
 }
 
 impl FileOverwriter {
@@ -271,6 +277,13 @@ impl FileOverwriter {
                 self.overwrite_page(file, page)?;
             }
             self.tracker.sync(file)?;
+            if !pause(begun.elapsed()) {
+                return Ok(());
+            }
+        }
+        while let Some(checksummed) = self.checksummed.upgrade().filter(|file| file.has_unverified_parity()) {
+            let begun = Instant::now();
+            checksummed.scrub_step();
             if !pause(begun.elapsed()) {
                 break;
             }

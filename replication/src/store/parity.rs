@@ -13,15 +13,14 @@
 //!
 //! * A reconstructed page is used only if it matches the page's checksum. Parity that is stale or belongs to
 //!   another file is useless but harmless, so the file is not synced and can be deleted.
-//! * Parity is not trusted after a restart. The groups are scrubbed one by one while the file is in use, and
-//!   are [covered](ParityCoverage) from then on: every page write also updates the parity.
+//! * Every page write also updates the parity. A crash can still leave it outdated, so after a restart a group is
+//!   [covered](ParityCoverage) only once the scrub has verified it.
 
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
@@ -31,11 +30,6 @@ use super::open_path;
 /// The number of parity pages per group.
 const PARITY_PAGES_PER_GROUP: usize = 8;
 const PARITY_BYTES_PER_GROUP: u64 = (PARITY_PAGES_PER_GROUP * PAGE_BYTES) as u64;
-
-/// The number of page groups scrubbed on each sync, until all have up-to-date parity.
-const GROUPS_SCRUBBED_PER_SYNC: u64 = 4;
-/// Once all page groups have up-to-date parity, one group is scrubbed per interval.
-const SCRUB_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The parity of a file's pages.
 pub(super) struct Parity {
@@ -53,9 +47,8 @@ pub(super) struct ParityCoverage {
     upto: u64,
     /// The next page group to scrub in rotation, once all have up-to-date parity.
     next: u64,
-    checked_at: Option<Instant>,
-    /// Set if the parity cannot be written. It is retried after the next restart.
-    is_given_up: bool,
+    /// Set if the file is closed or the parity cannot be written. Ends the scrub and the updates of the parity.
+    pub(super) is_stopped: bool,
 }
 
 impl ParityCoverage {
@@ -68,32 +61,28 @@ impl ParityCoverage {
         self.upto = self.upto.min(group);
     }
 
-    /// Returns the groups to scrub at this sync, out of `groups` in total.
-    pub(super) fn next_groups_to_scrub(&mut self, groups: u64, now: Instant) -> Range<u64> {
-        if self.is_given_up || groups == 0 {
-            return 0..0;
+    /// Returns the next group to scrub, out of `groups` in total. Groups that are not covered come first.
+    pub(super) fn next_group_to_scrub(&mut self, groups: u64) -> Option<u64> {
+        if self.is_stopped || groups == 0 {
+            return None;
         }
         if self.upto < groups {
-            return self.upto..groups.min(self.upto + GROUPS_SCRUBBED_PER_SYNC);
+            return Some(self.upto);
         }
-        if self.checked_at.is_some_and(|checked| now.duration_since(checked) < SCRUB_INTERVAL) {
-            return 0..0;
-        }
-        self.checked_at = Some(now);
         let group = if self.next < groups { self.next } else { 0 };
         self.next = group + 1;
-        group..self.next
+        Some(group)
     }
 
-    /// Marks a group as scrubbed, with up-to-date parity.
+    /// Marks a group as scrubbed, unless an earlier one was invalidated in the meantime.
     pub(super) fn mark_covered(&mut self, group: u64) {
-        self.upto = self.upto.max(group + 1);
+        self.upto += u64::from(group == self.upto);
     }
 
     pub(super) fn disable(&mut self, error: &io::Error) {
         tracing::warn!(%error, "failed to check state.redb for corruption or to update state.parity; both are disabled until \
          the next start");
-        (self.upto, self.is_given_up) = (0, true);
+        (self.upto, self.is_stopped) = (0, true);
     }
 }
 
@@ -139,7 +128,7 @@ impl Parity {
     }
 
     /// Updates a page group's parity after its pages, starting at `first`, changed from `before` to `after`.
-    /// The parity must have been up to date.
+    /// Outdated parity stays outdated.
     pub(super) fn update(&self, group: u64, first: u64, before: &[u8], after: &[u8]) -> io::Result<()> {
         let mut parity = [0; PAGE_BYTES];
         for (number, (before, after)) in
@@ -215,18 +204,17 @@ mod tests {
 
     #[test]
     fn scrubbing_covers_all_groups_and_then_cycles() {
-        let (mut covered, begin) = (ParityCoverage::default(), Instant::now());
-        assert!(covered.next_groups_to_scrub(0, begin).is_empty());
+        let mut covered = ParityCoverage::default();
+        assert_eq!(covered.next_group_to_scrub(0), None);
         let mut read = Vec::new();
-        for half_second in 0..8 {
-            for group in covered.next_groups_to_scrub(6, begin + half_second * SCRUB_INTERVAL / 2) {
-                covered.mark_covered(group);
-                read.push(group);
-            }
+        for _step in 0..9 {
+            let group = covered.next_group_to_scrub(6).unwrap();
+            covered.mark_covered(group);
+            read.push(group);
         }
         assert_eq!(read, [0, 1, 2, 3, 4, 5, 0, 1, 2]);
         covered.invalidate_from(4);
         assert!(covered.is_covered(3) && !covered.is_covered(4));
-        assert_eq!(covered.next_groups_to_scrub(6, begin), 4..6);
+        assert_eq!(covered.next_group_to_scrub(6), Some(4));
     }
 }

@@ -1,6 +1,8 @@
 //! Tests that the checksummed backend behaves like plain storage, and repairs or rejects corrupt pages.
 
 use std::path::Path;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -78,7 +80,7 @@ proptest! {
             }
             prop_assert_eq!(storage.len().unwrap(), plain.len() as u64);
         }
-        // After this sync, parity covers all groups, even those that were truncated and grew again.
+        // Without any scrub, parity covers all groups, even those that were truncated and grew again.
         storage.sync_data().unwrap();
         let pages = plain.len() / PAGE_BYTES;
         if pages > IN_PLACE_PAGES as usize {
@@ -206,7 +208,7 @@ fn open_with_parity<B: StorageBackend>(disk: B, folder: &Path) -> ChecksummedBac
     ChecksummedBackend::new(disk).with_parity(Some(Parity::open(&folder.join("parity")).unwrap()))
 }
 
-/// Writes random pages across several restarts, some before parity covers their groups.
+/// Writes random pages across several restarts.
 fn sample_file_with_parity(folder: &Path) -> (Vec<u8>, Vec<u8>) {
     let disk = new_disk(Vec::new());
     let pages = 2 * PAGES_PER_GROUP + 40;
@@ -259,8 +261,52 @@ fn scrubbing_repairs_corruption_in_unread_pages() {
     let disk = new_disk(rotten);
     let storage = open_with_parity(disk.clone(), folder.path());
     assert!(storage.len().unwrap() > 0);
-    storage.sync_data().unwrap();
+    storage.scrub_step();
     assert!(disk.content() == file);
+}
+
+#[test]
+fn scrub_is_faster_only_while_parity_is_outdated() {
+    let (folder, disk) = (tempfile::tempdir().unwrap(), new_disk(Vec::new()));
+    let storage = ChecksummedBackend::new(disk.clone());
+    storage.set_len(logical_page(6, 0) * PAGE_BYTES_U64).unwrap();
+    for group in 0..6 {
+        storage.write(logical_page(group, 0) * PAGE_BYTES_U64, &[1; PAGE_BYTES]).unwrap();
+    }
+    storage.sync_data().unwrap();
+    for groups in [[6, 4], [4, 4]] {
+        let storage = open_with_parity(disk.clone(), folder.path());
+        assert!(storage.len().unwrap() > 0 && storage.has_unverified_parity());
+        assert_eq!([storage.scrub_step(), storage.scrub_step()], groups);
+        assert!(!storage.has_unverified_parity());
+        storage.close().unwrap();
+        assert_eq!(storage.scrub_step(), 0);
+    }
+}
+
+#[test]
+fn scrub_thread_keeps_concurrent_writes_and_repairs_an_idle_file() {
+    let (folder, disk) = (tempfile::tempdir().unwrap(), new_disk(Vec::new()));
+    let storage = Arc::new(open_with_parity(disk.clone(), folder.path()));
+    storage.set_len(20 * PAGE_BYTES_U64).unwrap();
+    let ((stop, stopped), file) = (mpsc::channel(), Arc::downgrade(&storage));
+    let thread = std::thread::spawn(move || scrub::run_scrub(&file, &stopped, Duration::from_micros(50)));
+    let (offset, mut page) = (logical_page(0, 3) * PAGE_BYTES_U64, [0; PAGE_BYTES]);
+    for byte in 0..=u8::MAX {
+        storage.write(offset, &[byte; PAGE_BYTES]).unwrap();
+        storage.set_len((10 + u64::from(byte % 7)) * PAGE_BYTES_U64).unwrap();
+        disk.read(page_offset(0, 3), &mut page).unwrap();
+        assert!(page == [byte; PAGE_BYTES]);
+    }
+    disk.write(page_offset(0, 3), &[0xA5; 100]).unwrap();
+    let is_repaired = (0..6_000).any(|_attempt| {
+        std::thread::sleep(Duration::from_millis(10));
+        disk.read(page_offset(0, 3), &mut page).unwrap();
+        page == [u8::MAX; PAGE_BYTES]
+    });
+    assert!(is_repaired);
+    drop(stop);
+    thread.join().unwrap();
 }
 
 #[test]
@@ -342,7 +388,7 @@ fn scrubbing_repairs_a_flipped_bit_without_parity() {
     let disk = new_disk(rotten);
     let storage = ChecksummedBackend::new(disk.clone()).with_parity(Some(Parity::scrub_only()));
     assert!(storage.len().unwrap() > 0);
-    storage.sync_data().unwrap();
+    storage.scrub_step();
     assert!(disk.content() == file);
 }
 
@@ -353,10 +399,10 @@ fn parity_rebuilds_one_of_two_damaged_pages_once_the_other_recovers() {
     let disk = new_disk(file.clone());
     let storage = open_with_parity(disk.clone(), folder.path());
     assert!(storage.len().unwrap() > 0);
-    storage.sync_data().unwrap();
+    storage.scrub_step();
     disk.write(page_offset(0, 5), &[0xA5; 100]).unwrap();
     disk.write(page_offset(0, 13), &[0x3C; 100]).unwrap();
-    storage.sync_data().unwrap();
+    storage.scrub_step();
     disk.write(page_offset(0, 5), &file[page_offset(0, 5) as usize..][..100]).unwrap();
     let mut out = vec![0; plain.len()];
     storage.read(0, &mut out).unwrap();
