@@ -40,6 +40,8 @@ pub(crate) struct LedgerCache {
     performances: BTreeMap<u32, BTreeSet<PerformanceId>>,
     /// Performances changed by the current entry.
     touched: BTreeSet<PerformanceId>,
+    /// See [`Ledger::take_erased_tables`](crate::Ledger::take_erased_tables).
+    pub(crate) erased_tables: BTreeSet<&'static str>,
     plans: BTreeMap<(HallId, u32), Weak<CompiledLayout>>,
     /// Open holds, ordered by expiry time.
     pub(crate) expiries: BTreeSet<(u64, HoldId)>,

@@ -1,18 +1,17 @@
 //! Removes erased data from this node's database files within `storage.erase_within`.
 //!
 //! A round starts every eighth of that time. It purges the log entries that are older than half of it, and
-//! overwrites them in `log.redb`. After a third of that time, a round also overwrites the deleted rows of
-//! `state.redb` and `feed.redb`. The rest of the time is a margin for slow rounds, for on-sales, during which a
-//! round waits, and for pages that a backup was still reading.
+//! overwrites them in `log.redb`. If data was erased from `state.redb` or `feed.redb`, a round also overwrites
+//! it there, at most once in a third of that time. The rest of the time is a margin for slow rounds, for on-sales,
+//! during which a round waits, and for pages that a backup was still reading.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use marquee_http::App;
 use marquee_replication::feed::FeedStoreError;
-use marquee_replication::{GroupId, Pause, Store, StoreError};
+use marquee_replication::{Pause, Store, StoreError};
 use tokio::runtime::Handle;
 use tokio::time::sleep;
 
@@ -39,9 +38,6 @@ enum RoundError {
     Marker(#[from] std::io::Error),
 }
 
-/// The applied index of each group when its rows were last rewritten. An unchanged group needs no rewrite.
-type RewrittenIndexes = BTreeMap<GroupId, u64>;
-
 /// Runs until the node stops. When it returns, it no longer uses the files.
 pub(crate) async fn run_overwrite_worker(app: App, store: Store) {
     if app.settings.storage.erase_within.is_zero() {
@@ -54,7 +50,7 @@ pub(crate) async fn run_overwrite_worker(app: App, store: Store) {
 
 async fn run_rounds(app: App, store: Store) {
     let interval = app.settings.storage.erase_within / 8;
-    let (mut delay, mut rewritten) = (interval.min(FIRST_ROUND_DELAY_MAX), RewrittenIndexes::new());
+    let mut delay = interval.min(FIRST_ROUND_DELAY_MAX);
     while app.stopping.run_until_cancelled(sleep(delay)).await.is_some() {
         let (app, store, runtime) = (app.clone(), store.clone(), Handle::current());
         let round = tokio::task::spawn_blocking(move || {
@@ -62,7 +58,7 @@ async fn run_rounds(app: App, store: Store) {
             let pause = |step: Duration| pause_after_step(&app, step, &wait_left);
             // A failure in one file must not keep the data in the others.
             let log = overwrite_log(&app, &store, &runtime, &pause);
-            let state = overwrite_state(&app, &store, &mut rewritten, &pause);
+            let state = overwrite_state(&app, &store, &pause);
             for error in [log, state].into_iter().filter_map(Result::err) {
                 tracing::error!(%error, "failed to overwrite erased data in the database files; will retry");
             }
@@ -73,11 +69,12 @@ async fn run_rounds(app: App, store: Store) {
                      for longer than that setting; increase it"
                 );
             }
-            rewritten
         });
         // After a panic, the supervisor restarts the worker.
-        let Ok(indexes) = round.await else { return };
-        (delay, rewritten) = (interval, indexes);
+        if round.await.is_err() {
+            return;
+        }
+        delay = interval;
     }
 }
 
@@ -120,28 +117,18 @@ fn overwrite_log(app: &App, store: &Store, runtime: &Handle, pause: Pause<'_>) -
     Ok(store.overwrite_purged_entries(pause)?)
 }
 
-fn overwrite_state(
-    app: &App,
-    store: &Store,
-    rewritten: &mut RewrittenIndexes,
-    pause: Pause<'_>,
-) -> Result<(), RoundError> {
+fn overwrite_state(app: &App, store: &Store, pause: Pause<'_>) -> Result<(), RoundError> {
     let storage = &app.settings.storage;
     let marker = storage.data_dir.join(MARKER_FILE);
     if file_age(&marker).is_some_and(|age| age < storage.erase_within / 3) {
         return Ok(());
     }
+    // The feed goes first, because it reads the marks that the rewrite removes.
+    let feed = overwrite_feed(app, pause);
     for replica in app.replica.context().replicas() {
-        let applied = replica.group().metrics().applied_index;
-        if rewritten.get(&replica.id()) != Some(&applied) {
-            replica.group().rewrite_rows(pause)?;
-            rewritten.insert(replica.id(), applied);
-        }
+        replica.group().rewrite_erased_tables(pause)?;
     }
-    store.overwrite_free_state_pages(pause)?;
-    if let Some(net) = &app.net {
-        net.feed.overwrite_deleted_objects(pause)?;
-    }
+    let has_overwritten = store.overwrite_erased_pages(pause)? | feed?;
     let damaged = storage.data_dir.join("state.redb.damaged");
     if damaged.exists() {
         tracing::warn!(
@@ -150,10 +137,24 @@ fn overwrite_state(
         );
     }
     // A shutdown ends each step early, so the round is incomplete.
-    if !app.stopping.is_cancelled() {
+    if has_overwritten && !app.stopping.is_cancelled() {
         std::fs::write(marker, "")?;
     }
     Ok(())
+}
+
+/// Returns whether the feed had anything to overwrite.
+fn overwrite_feed(app: &App, pause: Pause<'_>) -> Result<bool, RoundError> {
+    let Some(net) = &app.net else { return Ok(false) };
+    let mut is_due = net.feed.has_erased_bytes()?;
+    for replica in app.replica.context().replicas() {
+        // A version that did not record its erasures in the state did not record them in the feed either.
+        is_due |= replica.group().erased_tables()?.iter().any(String::is_empty);
+    }
+    if is_due {
+        net.feed.overwrite_deleted_objects(pause)?;
+    }
+    Ok(is_due)
 }
 
 /// Returns `None` if the file is missing or dated in the future.

@@ -119,6 +119,18 @@ pub trait Machine: Send + 'static {
         Ok(false)
     }
 
+    /// Returns the name prefixes of the tables from which [`apply`](Self::apply) has erased personal data or secrets
+    /// since the last call. [`Group::rewrite_erased_tables`](crate::Group::rewrite_erased_tables) rewrites them.
+    fn take_erased_tables(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Returns the names of the tables that are in no snapshot but contain personal data. Their keys and values must
+    /// have the type `&[u8]`.
+    fn local_tables(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Signals that everything applied since the last call is committed and visible to readers. Called before
     /// the responses are sent.
     fn committed(&mut self);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::erased_tables::Erased;
 use super::history::Cause;
 use super::ticket_limits::counted_tickets;
 use super::{CommandResult, LedgerEntry};
@@ -38,6 +39,7 @@ impl LedgerEntry<'_> {
     ) -> CommandResult {
         let mut count = 0;
         for id in orders {
+            self.note_erased(Erased::Buyer);
             let order = tables::read_order(&*self.tables.orders, *id)?;
             self.erase_from_discarded(
                 *id,
@@ -120,7 +122,10 @@ impl LedgerEntry<'_> {
     pub(super) fn redact_receipt(&mut self, till: TillId, number: u64) -> Result<(), FatalError> {
         let receipt = self.tables.offices.one::<Receipt>(till.0, number.into())?;
         match receipt.and_then(|receipt| receipt.redacted()) {
-            Some(redacted) => self.tables.offices.put_record(till.0, number.into(), &redacted),
+            Some(redacted) => {
+                self.note_erased(Erased::OfficeRow);
+                self.tables.offices.put_record(till.0, number.into(), &redacted)
+            }
             None => Ok(()),
         }
     }

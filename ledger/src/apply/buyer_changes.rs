@@ -3,6 +3,7 @@
 //! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
 //! codes.
 
+use super::erased_tables::Erased;
 use super::history::Cause;
 use super::orders::check_buyer;
 use super::{CommandResult, LedgerEntry};
@@ -62,6 +63,7 @@ impl LedgerEntry<'_> {
             }
         }
         order.buyer = buyer.clone();
+        self.note_erased(Erased::Buyer);
         let epoch = self.rollback_epoch(order.id.partition());
         let own = order.tickets.iter_mut().filter(|ticket| ticket.gift.is_none());
         for ticket in own.filter(|ticket| ticket.status == TicketStatus::Valid) {

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::erased_tables::Erased;
 use super::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use super::ticket_limits::counted_tickets;
 use super::{ApplyError, ExtendedCommandResult, LedgerEntry};
@@ -59,6 +60,7 @@ impl LedgerEntry<'_> {
                 self.import_returned_uses(&stored, &discarded.rows.returned_uses)?;
             }
         }
+        self.note_erased(Erased::Buyer);
         self.tables.offices.delete_record::<DiscardedChange>(group_scope(id.venue), id.item)
     }
 

@@ -63,6 +63,7 @@ mod debts;
 mod declined_holds;
 mod discarded;
 mod documents;
+mod erased_tables;
 mod exchanges;
 mod follow_up;
 mod gateway_calls;

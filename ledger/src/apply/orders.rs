@@ -2,6 +2,7 @@
 
 use redb::ReadableTable;
 
+use super::erased_tables::Erased;
 use super::state_updates::{booked_by, held_by, without_prices};
 use super::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
@@ -165,6 +166,7 @@ impl LedgerEntry<'_> {
     /// Removes completed tasks. Skips tasks of venues that this group does not sell, because the group that
     /// owns the venue completes them.
     pub(super) fn finish_tasks(&mut self, tasks: &[u64]) -> CommandResult {
+        let mut has_email = false;
         let mut finished = Vec::with_capacity(tasks.len());
         for number in tasks {
             let Some(bytes) = self.tables.outbox.get(*number)? else { continue };
@@ -177,6 +179,7 @@ impl LedgerEntry<'_> {
                 | OutboxTask::Report { .. }) => {
                     if self.memory.sells_venue(task.partition()) {
                         finished.push(*number);
+                        has_email |= matches!(task, OutboxTask::ForgetRecipient { .. });
                     }
                 }
                 OutboxTask::Charge { .. } | OutboxTask::Refund { .. } | OutboxTask::CancelOrders { .. } => {
@@ -185,6 +188,9 @@ impl LedgerEntry<'_> {
             }
         }
         // All checks passed; no rejection past this point.
+        if has_email {
+            self.note_erased(Erased::Task);
+        }
         for number in finished {
             self.remove_task(Some(number))?;
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use redb::ReadableTable;
 
+use super::erased_tables::Erased;
 use super::state_updates::FREE_SEAT;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
@@ -16,7 +17,7 @@ use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
 use crate::inventory::{Inventory, SeatOwner};
 use crate::layout::{Layout, SeatIndex};
 use crate::office::OfficeRefusal;
-use crate::office::rows::group_scope;
+use crate::office::rows::{OfficeRows, group_scope};
 use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{
@@ -24,7 +25,7 @@ use crate::tables::{
     customer_key, id_key, layout_key, order_key,
 };
 use crate::terms::{PerformanceStatus, Terms};
-use crate::waitlist::Waitlist;
+use crate::waitlist::{PartyEntry, Waitlist};
 
 impl LedgerEntry<'_> {
     pub(super) fn define_layout(&mut self, hall: HallId, version: u32, layout: &Layout) -> CommandResult {
@@ -134,6 +135,9 @@ impl LedgerEntry<'_> {
         self.memory.evict_performance(performance);
         self.memory.unindex_performance(performance);
         self.leave_room(performance)?;
+        if !self.tables.offices.some::<PartyEntry>(performance.0, 0, 1)?.is_empty() {
+            self.note_erased(Erased::OfficeRow);
+        }
         self.tables.offices.delete_scope(performance.0)?;
         self.tables.offices.delete_record::<Waitlist>(group_scope(performance.partition()), performance.0)?;
         self.tables.offers.remove(&id_key(performance.0))?;

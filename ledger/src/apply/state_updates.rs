@@ -2,6 +2,7 @@
 
 use redb::ReadableTable;
 
+use super::erased_tables::Erased;
 use super::office::RESERVATION_HOLDER;
 use super::{ApplyError, LedgerEntry};
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
@@ -103,6 +104,7 @@ impl LedgerEntry<'_> {
         self.forget_held_back(id, hold)?;
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
+            self.note_erased(Erased::OfficeRow);
         }
         self.tables.holds.remove(&id_key(id.0))?;
         Ok(())

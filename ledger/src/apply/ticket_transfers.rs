@@ -3,6 +3,7 @@
 //! Each step increments the ticket's serial and so changes its code. The sender has seen the original code,
 //! the code during the offer is shown to nobody, and the final code is shown only to the resulting holder.
 
+use super::erased_tables::Erased;
 use super::history::Cause;
 use super::orders::check_buyer;
 use super::{ApplyError, CommandResult, LedgerEntry};
@@ -22,7 +23,9 @@ impl LedgerEntry<'_> {
         self.check_history_length(&order, MAX_REMARKS_FOR_TRANSFERS)?;
         // All checks passed; no rejection past this point.
         self.add_holder_remark(&mut order, index, OrderAction::TransferOffered);
-        order.tickets[index].offered = Some(to.clone());
+        if order.tickets[index].offered.replace(to.clone()).is_some() {
+            self.note_erased(Erased::TicketHolder);
+        }
         if !to.language.is_empty() {
             self.notify_holder(order.id, index, TicketNotice::Offered)?;
         }
@@ -70,6 +73,7 @@ impl LedgerEntry<'_> {
         let ticket = &mut order.tickets[index];
         ticket.offered = None;
         ticket.gift = gift;
+        self.note_erased(Erased::TicketHolder);
         self.add_holder_remark(&mut order, index, OrderAction::TransferAccepted);
         self.reissue_ticket_code(order, index)
     }
@@ -81,6 +85,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         order.tickets[index].offered = None;
+        self.note_erased(Erased::TicketHolder);
         self.add_holder_remark(&mut order, index, OrderAction::TransferWithdrawn);
         self.reissue_ticket_code(order, index)
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::erased_tables::Erased;
 use super::holds::ValidatedHold;
 use super::party_seating::{acceptable_categories, seat_party};
 use super::pricing::PriceRequest;
@@ -139,6 +140,7 @@ impl LedgerEntry<'_> {
     }
 
     fn delete_entry(&mut self, performance: PerformanceId, entry: &PartyEntry) -> Result<(), FatalError> {
+        self.note_erased(Erased::OfficeRow);
         let (rows, key) = (&mut self.tables.offices, entry.token().key);
         for person in entry.contact.person_keys() {
             if rows.one::<PartyOfPerson>(performance.0, person.0)?.is_some_and(|row| row.key == key) {

@@ -208,6 +208,7 @@ impl ClusterNetwork {
         // A node with a small `storage.cache` is short of memory.
         let cache_bytes = FEED_CACHE_BYTES.min(settings.storage.cache.as_usize() / 8);
         let store = FeedStore::open(&FeedStoreOptions { data_dir, cache_bytes, key })?;
+        store.set_erasure_test(crate::public_cache::erases_personal_data);
         let options = FeedOptions { seed, interval: FEED_SYNC_INTERVAL, ..FeedOptions::default() };
         let feed = Feed::start(Arc::clone(&shared), &switch, store, gossip.clone(), options);
         let network = GroupNetwork::new(Arc::clone(&shared), &switch);

@@ -31,6 +31,7 @@ use marquee_state::accounts::{Revocations, Roles, SessionId};
 use marquee_state::catalog::{self, CatalogCache, SeatMap};
 use marquee_state::directory::{self, SharedDirectoryView};
 use marquee_state::machine::{ChangePublisher, PublicChange, PublicExtensions, PublicSnapshot};
+use marquee_state::organizations::Organization;
 use marquee_state::reviews::RatingSummary;
 use parking_lot::{Mutex, RwLock};
 use serde::Serialize;
@@ -630,6 +631,22 @@ fn belongs_to_venues(key: &FeedKey, venues: &BTreeSet<u32>) -> bool {
     let is_venues = matches!(key.kind, kind::VENUE | kind::HALL | kind::SEAT_MAP | kind::PERFORMANCE);
     let id = key.id.get(..16).and_then(|id| id.try_into().ok()).map(u128::from_be_bytes);
     is_venues && id.is_some_and(|id| venues.contains(&PerformanceId(id).partition()))
+}
+
+/// Returns whether replacing a feed object can remove a person's name or contact details.
+pub(crate) fn erases_personal_data(old: &FeedObject, new: &FeedObject) -> bool {
+    if old.key.kind != kind::ORGANIZATION {
+        return matches!(old.key.kind, kind::VENUE | kind::EVENT);
+    }
+    let [Some(old), Some(new)] =
+        [old, new].map(|object| object.body.as_ref().and_then(decode::<Organization>))
+    else {
+        return true;
+    };
+    // Each edit increments the version, so a recorded use of an API key is the only change of its version.
+    let mut keys = old.api_keys.iter().zip(&new.api_keys);
+    let is_key_use = keys.any(|(old, new)| old.id == new.id && old.last_used_ms != new.last_used_ms);
+    !is_key_use || new.version.checked_sub(old.version) != Some(1)
 }
 
 fn feed_key(kind: u8, id: u128) -> FeedKey {

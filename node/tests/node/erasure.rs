@@ -94,6 +94,8 @@ async fn wait_until_erased(show: &SalesFixture, people: &[&str]) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn erased_people_remain_in_no_table() {
     let (show, catcher) = start_with_mail().await;
+    let group = show.house.app.replica.group();
+    group.rewrite_erased_tables(&|_step| true).unwrap();
     let account = show.sign_up("accountholder@example.com", "Kim accountholder").await;
     let draft = MessageDraft {
         id: MessageId::from_cause(&"accountholder@example.com".parse().unwrap(), &[b"invitation"]),
@@ -116,6 +118,7 @@ async fn erased_people_remain_in_no_table() {
         wait_for_email(&catcher, &format!("{who}@example.com"), "Your tickets: Harbour Lights").await;
         assert!(tables_with(&show, who).iter().any(|table| table.ends_with("messages_messages")), "{who}");
     }
+    assert_eq!(group.erased_tables().unwrap(), Vec::<String>::new(), "sales erase nothing");
     let field = |index: usize, name: &str| orders[index][name].as_str().unwrap();
     let none = serde_json::Value::Null;
 
@@ -149,6 +152,7 @@ async fn erased_people_remain_in_no_table() {
         json!({"email": "supportguest@example.com", "subject": "Erasure", "message": "Please erase me"});
     assert_eq!(show.post("/v1/support", &[], &question).await.status, 201);
     wait_for_email(&catcher, "supportguest@example.com", "We have received your question").await;
+    let mut personal: Vec<String> = buyers.iter().flat_map(|who| tables_with(&show, who)).collect();
     let support = show.bearer(STRANGER, &[Role::Support]);
     let request = json!({"email": "SupportGuest@example.com", "search_all_orders": true});
     let result = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
@@ -167,6 +171,12 @@ async fn erased_people_remain_in_no_table() {
     assert!(tables_with(&show, "retainedguest").iter().any(|table| table.ends_with("ledger_orders")));
     apply_retention(replica, periods, replica.now_ms() + 2 * year_ms, &mut cursors).await.unwrap();
     wait_until_erased(&show, &["retainedguest"]).await;
+
+    let marked = group.erased_tables().unwrap();
+    let is_marked = |table: &str| marked.iter().any(|prefix| table.starts_with(prefix.as_str()));
+    personal.push(marquee_state::sales_index::table_name("g1"));
+    assert!(personal.iter().all(|table| is_marked(table)), "{personal:?} are not all in {marked:?}");
+    assert!(!is_marked("g1/ledger_journal") && !is_marked("g1/ledger_seats"), "{marked:?}");
     show.close().await;
 }
 

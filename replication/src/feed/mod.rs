@@ -273,6 +273,14 @@ impl Feed {
         })
     }
 
+    /// Returns whether `feed.redb` has bytes for [`overwrite_deleted_objects`](Self::overwrite_deleted_objects) to remove.
+    ///
+    /// # Errors
+    /// Fails if the feed is closed, or if the file cannot be read.
+    pub fn has_erased_bytes(&self) -> Result<bool, FeedStoreError> {
+        self.store.has_erased_bytes()
+    }
+
     /// Removes the bytes of deleted and replaced objects from `feed.redb`. Blocks.
     ///
     /// # Errors

@@ -12,9 +12,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::fs;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::{self, JoinHandle};
 
 use parking_lot::{Mutex, RwLock};
@@ -27,11 +26,12 @@ use super::object::{FeedKey, FeedObject, FeedState, FeedVersion};
 use super::record::{HeadRecord, decode_object};
 use super::tables::{
     CLEAN_SHUTDOWN_TABLE, FeedTables, GroupHeads, HEADS_TABLE, LOG_ORDER_TABLE, OBJECTS_TABLE,
+    OVERWRITE_BEGUN, OVERWRITE_FINISHED, OVERWRITTEN_TABLE,
 };
 use crate::identity::GroupId;
 use crate::store::{
     ChecksummedBackend, DatabaseFile, FileOverwriter, Pause, StorageKey, StoreError, StoreOptions,
-    open_overwritable_file, rewrite_table,
+    open_overwritable_file, rewrite_table, unless_interrupted,
 };
 
 /// The location and settings of the local feed copy.
@@ -126,6 +126,8 @@ struct FeedDatabase {
     /// `None` if the store is not backed by a file.
     file: Option<PathBuf>,
     is_dirty: AtomicBool,
+    /// See [`FeedStore::set_erasure_test`].
+    erases: OnceLock<fn(&FeedObject, &FeedObject) -> bool>,
     /// Set when a corrupt record is found or the file fails.
     is_rotten: AtomicBool,
 }
@@ -190,13 +192,46 @@ impl FeedStore {
         Ok(Self { keeper: Arc::new(keeper), driver: Arc::new(JobExecutor::Inline), overwriter: None })
     }
 
+    /// Sets the function that decides whether replacing its first argument by the second erases data that must be
+    /// overwritten. By default, every change of a body does. Only the first call has an effect.
+    pub fn set_erasure_test(&self, erases: fn(&FeedObject, &FeedObject) -> bool) {
+        let _ = self.keeper.erases.set(erases);
+    }
+
+    /// See [`Feed::has_erased_bytes`](super::Feed::has_erased_bytes).
+    pub(super) fn has_erased_bytes(&self) -> Result<bool, FeedStoreError> {
+        let read = self.keeper.database()?.begin_read()?;
+        let table = match read.open_table(OVERWRITTEN_TABLE) {
+            Err(redb::TableError::TableDoesNotExist(_)) => return Ok(false),
+            table => table?,
+        };
+        Ok(table.get(OVERWRITE_FINISHED)?.is_none())
+    }
+
     /// See [`Feed::overwrite_deleted_objects`](super::Feed::overwrite_deleted_objects).
     pub(super) fn overwrite_deleted_objects(&self, pause: Pause<'_>) -> Result<(), FeedStoreError> {
         let Some(overwriter) = &self.overwriter else { return Ok(()) };
         let database = self.keeper.database()?;
-        rewrite_table(&database, OBJECTS_TABLE, pause)
-            .and_then(|()| overwriter.overwrite_free_pages(&database, pause))
-            .map_err(FeedStoreError::from_database_error)
+        let mut write = database.begin_write()?;
+        write.set_quick_repair(true);
+        write.open_table(OVERWRITTEN_TABLE)?.remove(OVERWRITE_FINISHED)?;
+        write.open_table(OVERWRITTEN_TABLE)?.insert(OVERWRITE_BEGUN, ())?;
+        write.commit()?;
+        let is_complete = unless_interrupted(pause, |pause| {
+            rewrite_table(&database, OBJECTS_TABLE, pause)
+                .and_then(|()| overwriter.overwrite_free_pages(&database, pause))
+        });
+        if is_complete.map_err(FeedStoreError::from_database_error)? != Some(true) {
+            return Ok(());
+        }
+        let mut write = database.begin_write()?;
+        write.set_quick_repair(true);
+        let mut table = write.open_table(OVERWRITTEN_TABLE)?;
+        if table.get(OVERWRITE_BEGUN)?.is_some() {
+            table.insert(OVERWRITE_FINISHED, ())?;
+        }
+        drop(table);
+        Ok(write.commit()?)
     }
 
     /// Returns whether the store has its own thread, in which case sinks get threads too.
@@ -272,6 +307,13 @@ impl FeedStore {
 impl FeedDatabase {
     fn open(database: Database, file: Option<PathBuf>) -> Result<Self, FeedStoreError> {
         let write = database.begin_write()?;
+        if file.is_some() {
+            let is_new = write.list_tables()?.next().is_none();
+            let mut overwritten = write.open_table(OVERWRITTEN_TABLE)?;
+            if is_new {
+                overwritten.insert(OVERWRITE_FINISHED, ())?;
+            }
+        }
         drop(FeedTables::open(&write)?);
         let was_closed = write.open_table(CLEAN_SHUTDOWN_TABLE)?.remove(0)?.is_some();
         write.commit()?;
@@ -282,6 +324,7 @@ impl FeedDatabase {
             heads: RwLock::default(),
             file,
             is_dirty: AtomicBool::new(false),
+            erases: OnceLock::new(),
             is_rotten: AtomicBool::new(false),
         };
         keeper.verify_records()?;
@@ -340,6 +383,7 @@ impl FeedDatabase {
         let mut write = database.begin_write()?;
         write.set_durability(Durability::None)?;
         let mut tables = FeedTables::open(&write)?;
+        tables.erases = self.erases.get().copied();
         let replaced = if let StoreJob::Replace { group, .. } = &job { Some(*group) } else { None };
         let has_lost = replaced.is_some_and(|group| self.is_in_doubt && !self.told.lock().contains(&group));
         let outcome = apply_job(&mut tables, job, has_lost)?;
@@ -348,6 +392,11 @@ impl FeedDatabase {
         }
         if outcome.is_unchanged {
             return Ok(outcome);
+        }
+        if tables.has_erased && self.file.is_some() {
+            let mut overwritten = write.open_table(OVERWRITTEN_TABLE)?;
+            overwritten.remove(OVERWRITE_BEGUN)?;
+            overwritten.remove(OVERWRITE_FINISHED)?;
         }
         let come = std::mem::take(&mut tables.come);
         drop(tables);
@@ -562,5 +611,49 @@ impl FeedReader {
             self.keeper.is_rotten.store(true, Ordering::Relaxed);
         }
         object
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+
+    fn publish(store: &FeedStore, index: u64, body: &'static str) {
+        let (key, version) =
+            (FeedKey { kind: 1, id: Bytes::from_static(b"1") }, FeedVersion { epoch: 0, index });
+        let objects = vec![FeedObject { key, group: GroupId(1), version, body: Some(body.into()) }];
+        store.keeper.execute(StoreJob::Accept { objects, claim: None }).unwrap();
+    }
+
+    #[tokio::test]
+    async fn only_erased_bodies_need_an_overwrite() {
+        let folder = tempfile::tempdir().unwrap();
+        let options =
+            FeedStoreOptions { data_dir: folder.path().to_owned(), cache_bytes: 1 << 20, key: None };
+        let store = FeedStore::open(&options).unwrap();
+        store.set_erasure_test(|old, _new| old.version.index > 1);
+        for (index, body) in [(1, "counter"), (2, "Ada"), (3, "Ada")] {
+            publish(&store, index, body);
+            assert!(!store.has_erased_bytes().unwrap());
+        }
+        publish(&store, 4, "Grace");
+        store.close().await;
+
+        let store = FeedStore::open(&options).unwrap();
+        assert!(store.has_erased_bytes().unwrap());
+        store.overwrite_deleted_objects(&|_step| false).unwrap();
+        assert!(store.has_erased_bytes().unwrap(), "the pass was interrupted");
+        store
+            .overwrite_deleted_objects(&|_step| {
+                publish(&store, 5, "Edith");
+                true
+            })
+            .unwrap();
+        assert!(store.has_erased_bytes().unwrap(), "an erasure came during the pass");
+        store.overwrite_deleted_objects(&|_step| true).unwrap();
+        assert!(!store.has_erased_bytes().unwrap());
+        store.close().await;
     }
 }

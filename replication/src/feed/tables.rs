@@ -7,6 +7,7 @@
 //! | graves | group, index, key of tombstones | – |
 //! | heads | group | the group's head and watermark |
 //! | closed | 0 | –; present if the file was closed cleanly and so lost no writes |
+//! | overwritten | 0, 1 | –; present if nothing was erased since the last overwrite began (0), and it finished (1) |
 //!
 //! `order` and `graves` are indexes. Their rows only count if they match the stored object, so stale rows are
 //! harmless.
@@ -28,6 +29,9 @@ pub(super) const LOG_ORDER_TABLE: TableDefinition<'static, LogOrderKey, ()> = Ta
 const TOMBSTONES_TABLE: TableDefinition<'static, LogOrderKey, ()> = TableDefinition::new("graves");
 pub(super) const CLEAN_SHUTDOWN_TABLE: TableDefinition<'static, u64, ()> = TableDefinition::new("closed");
 pub(super) const HEADS_TABLE: TableDefinition<'static, u64, &'static [u8]> = TableDefinition::new("heads");
+pub(super) const OVERWRITTEN_TABLE: TableDefinition<'static, u64, ()> = TableDefinition::new("overwritten");
+pub(super) const OVERWRITE_BEGUN: u64 = 0;
+pub(super) const OVERWRITE_FINISHED: u64 = 1;
 
 pub(super) type GroupHeads = BTreeMap<GroupId, HeadRecord>;
 
@@ -41,6 +45,10 @@ pub(super) struct FeedTables<'t> {
     pub(super) come: GroupHeads,
     /// Whether a corrupt record was found.
     pub(super) is_rotten: bool,
+    /// Decides whether replacing the first object by the second erases data. With `None`, every change does.
+    pub(super) erases: Option<fn(&FeedObject, &FeedObject) -> bool>,
+    /// Whether this transaction erased data.
+    pub(super) has_erased: bool,
 }
 
 impl<'t> FeedTables<'t> {
@@ -52,6 +60,8 @@ impl<'t> FeedTables<'t> {
             heads: write.open_table(HEADS_TABLE)?,
             come: GroupHeads::new(),
             is_rotten: false,
+            erases: None,
+            has_erased: false,
         })
     }
 
@@ -61,6 +71,7 @@ impl<'t> FeedTables<'t> {
             Ok(object) => Ok(Some(object)),
             Err(_damaged) => {
                 self.is_rotten = true;
+                self.has_erased = true;
                 Ok(None)
             }
         }
@@ -94,6 +105,9 @@ impl<'t> FeedTables<'t> {
         object: FeedObject,
     ) -> Result<Option<FeedObject>, FeedStoreError> {
         if let Some(stored) = &stored {
+            self.has_erased |= stored.body.is_some()
+                && stored.body != object.body
+                && self.erases.is_none_or(|erases| erases(stored, &object));
             let place = (stored.group.0, stored.version.index, key);
             self.order.remove(place)?;
             self.graves.remove(place)?;

@@ -27,6 +27,8 @@ pub(super) trait AnyMachine: Any + Send {
         commands: &[Bytes],
     ) -> Result<AnyAnswers, MachineError>;
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError>;
+    fn take_erased_tables(&mut self) -> Vec<String>;
+    fn local_tables(&self) -> Vec<String>;
     fn committed(&mut self);
 }
 
@@ -66,6 +68,14 @@ impl<M: Machine> AnyMachine for M {
 
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
         Machine::maintain(self, state)
+    }
+
+    fn take_erased_tables(&mut self) -> Vec<String> {
+        Machine::take_erased_tables(self)
+    }
+
+    fn local_tables(&self) -> Vec<String> {
+        Machine::local_tables(self)
     }
 
     fn committed(&mut self) {

@@ -17,10 +17,10 @@ use tokio::sync::oneshot;
 use super::diverged_states::ARCHIVED_TABLE_INFIX;
 use crate::identity::GroupId;
 use crate::machine::MachineError;
-use crate::store::Store;
 use crate::store::log::{LogChange, LogJob};
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
+use crate::store::{ErasureMarks, Store};
 
 /// Returns the groups of which the store has tables or log entries, each with its last applied index.
 ///
@@ -97,6 +97,13 @@ impl StateJob for DeleteJob {
         }
         ApplyProgress::delete(state, group)?;
         Ok(GroupProgress { group, progress: ApplyProgress::default() })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        ErasureMarks::update(state, self.0.0, &|marks| {
+            marks.tables.clear();
+            marks.mark(&[]);
+        })
     }
 
     fn committed(self: Box<Self>) {}

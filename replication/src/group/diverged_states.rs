@@ -21,6 +21,7 @@ use super::snapshot::SnapshotTables;
 use super::state::RunningMachine;
 use crate::identity::GroupId;
 use crate::machine::MachineError;
+use crate::store::ErasureMarks;
 use crate::store::progress::ApplyProgress;
 use crate::store::record::{RecordCorruption, add_checksum, verify_checksum};
 use crate::store::state::{GroupProgress, StateJob};
@@ -148,6 +149,10 @@ impl StateJob for RemoveJob {
         }
         let progress = self.running.lock().progress.clone();
         Ok(GroupProgress { group: self.group.0, progress })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        ErasureMarks::update(state, self.group.0, &|marks| marks.mark(&[]))
     }
 
     fn committed(self: Box<Self>) {

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use redb::TableDefinition;
+
 use super::Group;
 use crate::machine::Machine;
-use crate::store::{Pause, StoreError};
+use crate::store::{ErasureMarks, Pause, StoreError, unless_interrupted};
 
 /// The approximate number of bytes that are read from the log at once.
 const READ_BYTES: usize = 1 << 20;
@@ -48,12 +50,54 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// Fails if the store is closed, or if the state cannot be read or written.
     pub fn rewrite_rows(&self, pause: Pause<'_>) -> Result<(), StoreError> {
+        self.rewrite_tables(&|_name| true, pause)
+    }
+
+    /// Returns the name prefixes of the tables that still have erased bytes. The empty prefix means that erasures may
+    /// have gone unrecorded, as before an upgrade.
+    ///
+    /// # Errors
+    /// Fails if the store is closed, or if the state cannot be read.
+    pub fn erased_tables(&self) -> Result<Vec<String>, StoreError> {
+        Ok(self.erasure_marks()?.tables.into_keys().collect())
+    }
+
+    /// Like [`rewrite_rows`](Self::rewrite_rows), but only for the [erased tables](Self::erased_tables).
+    ///
+    /// # Errors
+    /// Fails if the store is closed, or if the state cannot be read or written.
+    pub fn rewrite_erased_tables(&self, pause: Pause<'_>) -> Result<(), StoreError> {
+        let (lasting, before) = (&self.inner.lasting, self.erasure_marks()?);
+        let is_marked = |name: &str| before.tables.keys().any(|prefix| name.starts_with(prefix.as_str()));
+        if before.tables.is_empty()
+            || unless_interrupted(pause, |pause| self.rewrite_tables(&is_marked, pause))?.is_none()
+        {
+            return Ok(());
+        }
+        lasting.store.update_erasure_marks(lasting.receiver.group.0, &|marks| {
+            marks.tables.retain(|_prefix, number| *number > before.latest);
+            // The erased bytes are in free pages now.
+            marks.mark(&[]);
+        })
+    }
+
+    fn erasure_marks(&self) -> Result<ErasureMarks, StoreError> {
+        let lasting = &self.inner.lasting;
+        Ok(lasting.store.erasure_marks()?.remove(&lasting.receiver.group.0).unwrap_or_default())
+    }
+
+    fn rewrite_tables(&self, is_selected: &dyn Fn(&str) -> bool, pause: Pause<'_>) -> Result<(), StoreError> {
         let lasting = &self.inner.lasting;
         for table in lasting.receiver.tables.iter() {
-            if !pause(Duration::ZERO) {
-                break;
+            if is_selected(table.name()) && pause(Duration::ZERO) {
+                table.rewrite(&lasting.store, pause)?;
             }
-            table.rewrite(&lasting.store, pause)?;
+        }
+        let local = lasting.receiver.running.lock().machine.local_tables();
+        for name in &local {
+            if is_selected(name) && pause(Duration::ZERO) {
+                lasting.store.rewrite_state_table(TableDefinition::<&[u8], &[u8]>::new(name), pause)?;
+            }
         }
         Ok(())
     }

@@ -32,7 +32,7 @@ use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::{EntryPosition, MachineError};
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
-use crate::store::{InjectedBugs, Store, StoreError};
+use crate::store::{ErasureMarks, InjectedBugs, Store, StoreError};
 
 /// The state machine and its progress. Only jobs on the state thread hold the lock for long, and they run one
 /// at a time, so it is not contended.
@@ -181,7 +181,7 @@ pub(super) async fn open_machine(
 ) -> Result<(Arc<Mutex<RunningMachine>>, ApplyProgress, SnapshotTables), StoreError> {
     let running = Arc::new(Mutex::new(RunningMachine { machine, progress: ApplyProgress::default() }));
     let (done, opened) = oneshot::channel();
-    let job = OpenJob { group, running: Arc::clone(&running), tables: None, done };
+    let job = OpenJob { group, running: Arc::clone(&running), tables: None, had_staged_rows: false, done };
     store.submit_state_job(Box::new(job))?;
     let (progress, tables) = opened.await.map_err(|_dropped| store.stopped_error())?;
     // Sync first, because the returned progress is treated as durable.
@@ -193,6 +193,7 @@ struct OpenJob {
     group: GroupId,
     running: Arc<Mutex<RunningMachine>>,
     tables: Option<SnapshotTables>,
+    had_staged_rows: bool,
     done: oneshot::Sender<(ApplyProgress, SnapshotTables)>,
 }
 
@@ -206,10 +207,27 @@ impl StateJob for OpenJob {
         let tables = running.machine.tables()?;
         for table in tables.iter() {
             // Remove any incomplete snapshot left by a crash.
-            table.clear_incoming(state)?;
+            self.had_staged_rows |= table.clear_incoming(state)?;
         }
         self.tables = Some(tables);
         Ok(GroupProgress { group: self.group.0, progress })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        let running = self.running.lock();
+        let is_new = running.progress.applied.is_none();
+        if is_new {
+            ErasureMarks::create(state, self.group.0)?;
+        }
+        // Below the latest level, an earlier version may have run in the meantime and erased data without marking it.
+        let is_unknown = !is_new && running.progress.level < running.machine.level_max();
+        ErasureMarks::update(state, self.group.0, &|marks| {
+            if is_unknown {
+                marks.mark(&[String::new()]);
+            } else if self.had_staged_rows {
+                marks.mark(&[]);
+            }
+        })
     }
 
     fn committed(self: Box<Self>) {
@@ -260,6 +278,14 @@ impl StateJob for ApplyJob {
             running.progress.write(state, self.group.0)?;
         }
         Ok(GroupProgress { group: self.group.0, progress: running.progress.clone() })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        let prefixes = self.running.lock().machine.take_erased_tables();
+        if prefixes.is_empty() {
+            return Ok(());
+        }
+        ErasureMarks::update(state, self.group.0, &|marks| marks.mark(&prefixes))
     }
 
     fn committed(self: Box<Self>) {

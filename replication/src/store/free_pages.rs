@@ -34,6 +34,7 @@ const TREE_DEPTH_MAX: usize = 32;
 const NORMAL_TABLE: u8 = 3;
 /// The system tables whose values list the pages that are unreachable but not yet free.
 const PENDING_TABLES: [&[u8]; 2] = [b"data_pages_unreachable", b"system_pages_unreachable"];
+/// A key of these tables begins with the id of the transaction that released the pages.
 const PENDING_KEY_BYTES: usize = 16;
 const ALLOCATOR_TABLE: &[u8] = b"allocator_state";
 /// A key of the allocator table is a tag followed by a region number.
@@ -51,6 +52,8 @@ pub(super) struct SystemTables {
     used: Vec<bool>,
     /// Whether this commit saved the allocator.
     pub(super) has_allocator: bool,
+    /// The oldest transaction that released pages of user tables which are not yet free, or `u64::MAX`.
+    pub(super) oldest_pending: u64,
 }
 
 /// The last durable commit of a file.
@@ -86,15 +89,20 @@ impl<'f> DurableCommit<'f> {
     /// header, because read transactions do not protect the system tables.
     pub(super) fn read_system_tables(&self) -> Option<SystemTables> {
         let mut used = vec![false; usize::try_from(self.file.len().ok()?).ok()? / PAGE_BYTES];
-        let (mut allocator, mut pending) = (Vec::new(), Vec::new());
+        let (mut allocator, mut pending, mut oldest_pending) = (Vec::new(), Vec::new(), u64::MAX);
         for (name, root) in self.mark_tables(self.system_root?, &mut used)? {
             if name == ALLOCATOR_TABLE {
                 allocator = self.read_rows(root, Some(ALLOCATOR_KEY_BYTES))?;
             } else if PENDING_TABLES.contains(&name.as_slice()) {
-                pending.extend(self.read_rows(root, Some(PENDING_KEY_BYTES))?);
+                for (key, list) in self.read_rows(root, Some(PENDING_KEY_BYTES))? {
+                    if name == PENDING_TABLES[0] {
+                        oldest_pending = oldest_pending.min(u64_at(&key, 0)?);
+                    }
+                    pending.push(list);
+                }
             }
         }
-        for (_key, list) in pending {
+        for list in pending {
             for entry in 0..u16_at(&list, 0)? {
                 self.mark_page(u64_at(&list, 2 + 8 * entry)?, &mut used)?;
             }
@@ -102,7 +110,7 @@ impl<'f> DurableCommit<'f> {
         let has_allocator = allocator
             .iter()
             .any(|(key, value)| key[0] == TRANSACTION_TAG && u64_at(value, 0) == Some(self.transaction));
-        Some(SystemTables { allocator, used, has_allocator })
+        Some(SystemTables { allocator, used, has_allocator, oldest_pending })
     }
 
     /// Returns, for each page of the file, whether it was free at this commit. Pages that an open read

@@ -9,6 +9,7 @@ mod backend_encrypted;
 mod commit_witness;
 mod conversion;
 mod corruption;
+mod erasure_marks;
 mod error;
 mod executor;
 mod failure;
@@ -53,6 +54,7 @@ use self::commit_witness::CommitWitness;
 pub use self::conversion::compaction::{CompactedFile, compact_store};
 pub use self::conversion::{encrypt_store, reencrypt_store};
 pub use self::corruption::{CorruptionFlag, QuarantinedFile, quarantine_corrupt_state};
+pub(crate) use self::erasure_marks::ErasureMarks;
 pub use self::error::{StoreError, StoreFailure};
 pub use self::executor::{InjectedBugs, PipelinePacer, PipelineStep, SimulationOptions};
 use self::executor::{JobReceiver, JobSender, PipelineExecutor, WorkerHandle};
@@ -66,7 +68,7 @@ use self::log::{LogCounters, LogJob, LogMetadata, LogReadError, LogWriter};
 pub(crate) use self::offline_files::OfflineFiles;
 pub use self::overwrite::Pause;
 use self::overwrite::TrackedBackend;
-pub(crate) use self::overwrite::{FileOverwriter, rewrite_table};
+pub(crate) use self::overwrite::{FileOverwriter, rewrite_table, unless_interrupted};
 use self::parity::Parity;
 use self::progress::ApplyProgress;
 use self::record::LogRecord;
@@ -481,6 +483,7 @@ impl StoreInner {
             durable: Arc::clone(&self.durable),
             counts: Arc::clone(&self.state_counts),
             sync_interval: self.options.sync_interval,
+            marks_erasures: self.overwriters.is_some(),
             drive: self.drive.clone(),
         };
         let mut workers = self.workers.lock();

@@ -2,8 +2,8 @@
 //!
 //! redb leaves such bytes in two places:
 //!
-//! * The unused end of a page that one transaction changed more than once. [`rewrite_table`] moves every row to a
-//!   new page, which frees the old one.
+//! * Pages in use: the unused end of a leaf that one transaction changed more than once, and the separators of
+//!   branches. [`rewrite_table`] replaces these pages, which frees them.
 //! * Free pages. [`FileOverwriter`] fills them with zeros, below the database and above encryption, checksums and
 //!   parity. It skips pages that are blank already, so neither the file nor its disk usage grows.
 //!
@@ -11,27 +11,25 @@
 //! and has not been written since before that commit. No reader and no crash recovery needs such a page. If the
 //! database has allocated it in the meantime, its own write is still to come.
 
+mod rewrite;
+
+use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::ops::Bound;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use parking_lot::Mutex;
 use redb::backends::FileBackend;
-use redb::{Database, Durability, Key, ReadableDatabase, StorageBackend, TableDefinition, TableError, Value};
+use redb::{Database, Key, ReadableDatabase, StorageBackend, TableDefinition, Value};
 
+pub(crate) use self::rewrite::rewrite_table;
 use super::backend_checksummed::{ChecksummedBackend, PAGE_BYTES};
 use super::corruption::CorruptionFlag;
 use super::free_pages::DurableCommit;
 use super::locks::delegate_locks;
 use super::{DatabaseFile, Store, StoreError, log};
 
-/// The limits of one transaction of [`rewrite_table`], which bound how long it delays other writers.
-const STEP_ROWS_MAX: usize = 500;
-const STEP_BYTES_MAX: usize = 256 << 10;
-/// The database reuses the pages that a rewrite frees only after a durable commit.
-const STEPS_PER_SYNC: usize = 32;
 /// The number of pages between two syncs.
 const STEP_PAGES: usize = 512;
 /// How often to retry if another commit comes between saving the allocator and reading it.
@@ -42,6 +40,19 @@ const BLANK_PAGE: [u8; PAGE_BYTES] = [0; PAGE_BYTES];
 /// the operation early.
 pub type Pause<'p> = &'p dyn Fn(Duration) -> bool;
 
+/// Runs `work`, and returns `None` if `pause` ended it early.
+pub(crate) fn unless_interrupted<T, E>(
+    pause: Pause<'_>,
+    work: impl FnOnce(Pause<'_>) -> Result<T, E>,
+) -> Result<Option<T>, E> {
+    let is_running = Cell::new(true);
+    let result = work(&|step: Duration| {
+        is_running.set(is_running.get() && pause(step));
+        is_running.get()
+    })?;
+    Ok(is_running.get().then_some(result))
+}
+
 impl Store {
     /// Removes the bytes of purged and truncated entries from `log.redb`. Blocks.
     ///
@@ -51,7 +62,7 @@ impl Store {
         let Some([overwriter, _state]) = &self.inner.overwriters else { return Ok(()) };
         let database = self.with_databases(|open| Arc::clone(&open.log))?;
         rewrite_table(&database, log::ENTRIES_TABLE, pause)
-            .and_then(|()| overwriter.overwrite_free_pages(&database, pause))
+            .and_then(|()| overwriter.overwrite_free_pages(&database, pause).map(drop))
             .map_err(|error| self.database_error(DatabaseFile::Log, error))
     }
 
@@ -61,12 +72,19 @@ impl Store {
     /// # Errors
     /// Fails if the store is closed, or if the file cannot be read or written.
     pub fn overwrite_free_state_pages(&self, pause: Pause<'_>) -> Result<(), StoreError> {
-        let Some([_log, overwriter]) = &self.inner.overwriters else { return Ok(()) };
-        let database = self.with_databases(|open| {
-            open.snapshots.clear();
-            Arc::clone(&open.state)
-        })?;
-        let overwritten = overwriter.overwrite_free_pages(&database, pause);
+        self.overwrite_state_pages(pause).map(drop)
+    }
+
+    /// Runs [`FileOverwriter::overwrite_free_pages`] on the state.
+    pub(super) fn overwrite_state_pages(&self, pause: Pause<'_>) -> Result<bool, StoreError> {
+        let Some([_log, overwriter]) = &self.inner.overwriters else { return Ok(true) };
+        let (database, snapshots) =
+            self.with_databases(|open| (Arc::clone(&open.state), Arc::clone(&open.snapshots)))?;
+        snapshots.clear();
+        let overwritten = overwriter.overwrite_free_pages(&database, &|step: Duration| {
+            snapshots.clear();
+            pause(step)
+        });
         overwritten.map_err(|error| self.database_error(DatabaseFile::State, error))
     }
 
@@ -86,63 +104,6 @@ impl Store {
         rewrite_table(&database, table, &pause)
             .map_err(|error| self.database_error(DatabaseFile::State, error))
     }
-}
-
-/// Removes and reinserts each row of a table, in short transactions. Does nothing if the table does not exist.
-pub(crate) fn rewrite_table<K: Key + 'static, V: Value + 'static>(
-    database: &Database,
-    definition: TableDefinition<'_, K, V>,
-    pause: Pause<'_>,
-) -> Result<(), redb::Error> {
-    let (mut after, mut steps) = (None::<Vec<u8>>, 0_usize);
-    loop {
-        let begun = Instant::now();
-        after = rewrite_rows(database, definition, after.as_deref())?;
-        steps += 1;
-        if steps.is_multiple_of(STEPS_PER_SYNC) {
-            save_allocator(database)?;
-        }
-        if !pause(begun.elapsed()) || after.is_none() {
-            return Ok(());
-        }
-    }
-}
-
-/// Rewrites the rows that follow the key `after`. Returns the last key if more rows may follow.
-fn rewrite_rows<K: Key + 'static, V: Value + 'static>(
-    database: &Database,
-    definition: TableDefinition<'_, K, V>,
-    after: Option<&[u8]>,
-) -> Result<Option<Vec<u8>>, redb::Error> {
-    let mut write = database.begin_write()?;
-    write.set_durability(Durability::None)?;
-    // No other commit is possible now, so both transactions see the same rows.
-    let read = database.begin_read()?;
-    let source = match read.open_table(definition) {
-        Err(TableError::TableDoesNotExist(_)) => return Ok(None),
-        source => source?,
-    };
-    let mut table = write.open_table(definition)?;
-    let (mut rows, mut bytes, mut last) = (0, 0, None);
-    let after = after.map_or(Bound::Unbounded, |key| Bound::Excluded(K::from_bytes(key)));
-    for row in source.range::<K::SelfType<'_>>((after, Bound::Unbounded))? {
-        let (key, value) = row?;
-        // Replacing the value would copy the old page with its unused end. A removal builds a new page.
-        if table.remove(key.value())?.is_none() {
-            return Err(redb::Error::Corrupted(format!("a row of table {definition} is out of order")));
-        }
-        table.insert(key.value(), value.value())?;
-        let (key, value) = (key.value(), value.value());
-        rows += 1;
-        bytes += V::as_bytes(&value).as_ref().len();
-        if rows >= STEP_ROWS_MAX || bytes >= STEP_BYTES_MAX {
-            last = Some(K::as_bytes(&key).as_ref().to_vec());
-            break;
-        }
-    }
-    drop(table);
-    write.commit()?;
-    Ok(last)
 }
 
 /// Makes all commits durable, and saves the page allocator with them.
@@ -247,25 +208,34 @@ pub(crate) struct FileOverwriter {
 }
 
 impl FileOverwriter {
-    /// Fills the free pages with zeros. `database` is the one that uses the file.
+    /// Fills the free pages with zeros. `database` is the one that uses the file. Returns `false` if pages that were
+    /// released before the call remain, because a reader still needs them or `pause` ended the operation.
     pub(crate) fn overwrite_free_pages(
         &self,
         database: &Database,
         pause: Pause<'_>,
-    ) -> Result<(), redb::Error> {
-        let Some(file) = self.file.upgrade() else { return Ok(()) };
+    ) -> Result<bool, redb::Error> {
+        Ok(unless_interrupted(pause, |pause| self.run_pass(database, pause))? == Some(true))
+    }
+
+    fn run_pass(&self, database: &Database, pause: Pause<'_>) -> Result<bool, redb::Error> {
+        let Some(file) = self.file.upgrade() else { return Ok(true) };
         let _running = self.tracker.running.lock();
+        save_allocator(database)?;
+        let released_until = durable_transaction(&*file, database)?;
         // A page becomes free up to two durable commits after the transaction that released it.
         for _commit in 0..2 {
             let begun = Instant::now();
             save_allocator(database)?;
             if !pause(begun.elapsed()) {
-                return Ok(());
+                return Ok(false);
             }
         }
         *self.tracker.written.lock() = Some(BTreeSet::new());
-        let result = find_free_pages(&*file, database, pause)
-            .and_then(|free| self.overwrite_pages(&*file, &free, pause).map_err(redb::Error::from));
+        let result = find_free_pages(&*file, database, pause).and_then(|(free, oldest_pending)| {
+            self.overwrite_pages(&*file, &free, pause)?;
+            Ok(oldest_pending > released_until)
+        });
         *self.tracker.written.lock() = None;
         result
     }
@@ -312,19 +282,31 @@ impl FileOverwriter {
     }
 }
 
+fn failed(reason: &str) -> redb::Error {
+    io::Error::other(format!("no page was overwritten: {reason}")).into()
+}
+
+fn unreadable() -> redb::Error {
+    failed("the list of free pages is unreadable or includes a page that is in use")
+}
+
+/// Returns the id of the last durable transaction.
+fn durable_transaction(file: &dyn StorageBackend, database: &Database) -> Result<u64, redb::Error> {
+    // An open write transaction keeps other commits from replacing the header and the saved allocator.
+    let writer = database.begin_write()?;
+    let transaction = DurableCommit::read(file).ok_or_else(unreadable)?.transaction;
+    writer.abort()?;
+    Ok(transaction)
+}
+
 /// Returns which pages were free at a commit that began after this call, or none if `pause` ends the operation.
+/// Also returns the oldest transaction whose released pages were not yet free.
 fn find_free_pages(
     file: &dyn StorageBackend,
     database: &Database,
     pause: Pause<'_>,
-) -> Result<Vec<bool>, redb::Error> {
-    let failed =
-        |reason: &str| redb::Error::from(io::Error::other(format!("no page was overwritten: {reason}")));
-    let unreadable = || failed("the list of free pages is unreadable or includes a page that is in use");
-    // An open write transaction keeps other commits from replacing the header and the saved allocator.
-    let writer = database.begin_write()?;
-    let earlier = DurableCommit::read(file).ok_or_else(unreadable)?.transaction;
-    writer.abort()?;
+) -> Result<(Vec<bool>, u64), redb::Error> {
+    let earlier = durable_transaction(file, database)?;
     for _attempt in 0..ALLOCATOR_ATTEMPTS {
         let begun = Instant::now();
         // Keeps the commit's trees intact while they are checked, which takes too long to block other writers.
@@ -335,14 +317,15 @@ fn find_free_pages(
             DurableCommit::read(file).filter(|commit| commit.transaction > earlier).ok_or_else(unreadable)?;
         let system = commit.read_system_tables().ok_or_else(unreadable)?;
         writer.abort()?;
+        let oldest_pending = system.oldest_pending;
         let free =
             if system.has_allocator { Some(commit.free_pages(system).ok_or_else(unreadable)?) } else { None };
         drop(reader);
         if !pause(begun.elapsed()) {
-            return Ok(Vec::new());
+            return Ok((Vec::new(), 0));
         }
         if let Some(free) = free {
-            return Ok(free);
+            return Ok((free, oldest_pending));
         }
     }
     Err(failed("the database did not save its list of free pages"))
@@ -356,7 +339,7 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
-    use redb::ReadableTable;
+    use redb::{ReadableTable, ReadableTableMetadata};
 
     use super::*;
     use crate::store::{StoreOptions, open_overwritable_file};
@@ -403,16 +386,62 @@ mod tests {
             write_rows(&database, 0..ROWS, true);
             let snapshot = database.begin_read().unwrap();
             write_rows(&database, (0..ROWS).step_by(3), false);
-            overwriter.overwrite_free_pages(&database, &|_step| true).unwrap();
+            assert!(!overwriter.overwrite_free_pages(&database, &|_step| true).unwrap(), "{file}");
             assert_rows(&snapshot, ROWS, true);
             assert!(folder_has_secret(folder.path()), "{file}");
             drop(snapshot);
 
             rewrite_table(&database, TABLE, &|_step| true).unwrap();
-            overwriter.overwrite_free_pages(&database, &|_step| true).unwrap();
+            assert!(overwriter.overwrite_free_pages(&database, &|_step| true).unwrap(), "{file}");
             assert!(!folder_has_secret(folder.path()), "{file}");
             assert_rows(&database.begin_read().unwrap(), ROWS, false);
             assert!(database.check_integrity().unwrap(), "{file}");
+        }
+    }
+
+    /// Adjacent keys with the secret differ only at their end, so the separators between them contain it. Leaves stay
+    /// too full to merge.
+    #[test]
+    fn deleted_keys_do_not_remain_as_separators() {
+        const INDEX: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("index");
+        let folder = tempfile::tempdir().unwrap();
+        let (mut database, overwriter) =
+            open_overwritable_file(&StoreOptions::new(folder.path()), DatabaseFile::State).unwrap();
+        let key =
+            |row: usize| format!("{:0200}{}{}", row / 5, if row % 5 < 2 { SECRET } else { "kept" }, row % 5);
+        let write = database.begin_write().unwrap();
+        let mut table = write.open_table(INDEX).unwrap();
+        for row in 0..6_000 {
+            table.insert(key(row).as_bytes(), vec![1_u8; row % 13 * 9].as_slice()).unwrap();
+        }
+        for row in (0..6_000).filter(|row| row % 5 < 2) {
+            table.remove(key(row).as_bytes()).unwrap();
+        }
+        assert!(table.stats().unwrap().tree_height() >= 3);
+        drop(table);
+        write.commit().unwrap();
+
+        // Reinserting the rows cleans the leaves, so only the separators keep the secret.
+        let kept = || (0..6_000).filter(|row| row % 5 >= 2).map(key);
+        let write = database.begin_write().unwrap();
+        let mut table = write.open_table(INDEX).unwrap();
+        for key in kept() {
+            table.remove(key.as_bytes()).unwrap();
+            table.insert(key.as_bytes(), b"value".as_slice()).unwrap();
+        }
+        drop(table);
+        write.commit().unwrap();
+        assert!(overwriter.overwrite_free_pages(&database, &|_step| true).unwrap());
+        assert!(folder_has_secret(folder.path()));
+
+        rewrite_table(&database, INDEX, &|_step| true).unwrap();
+        assert!(overwriter.overwrite_free_pages(&database, &|_step| true).unwrap());
+        assert!(!folder_has_secret(folder.path()));
+        assert!(database.check_integrity().unwrap());
+        let table = database.begin_read().unwrap().open_table(INDEX).unwrap();
+        assert_eq!(table.len().unwrap(), 3_600);
+        for key in kept() {
+            assert_eq!(table.get(key.as_bytes()).unwrap().unwrap().value(), b"value");
         }
     }
 
@@ -435,7 +464,7 @@ mod tests {
         write_rows(&database, 0..ROWS, false);
         let file = overwriter.file.upgrade().unwrap();
         *overwriter.tracker.written.lock() = Some(BTreeSet::new());
-        let free = find_free_pages(&*file, &database, &|_step| true).unwrap();
+        let (free, _oldest_pending) = find_free_pages(&*file, &database, &|_step| true).unwrap();
         write_rows(&database, ROWS..2 * ROWS, false);
         let is_reused = |page: &u64| free.get(*page as usize) == Some(&true);
         assert!(overwriter.tracker.written.lock().iter().flatten().any(is_reused));

@@ -34,6 +34,11 @@ pub(crate) trait StateJob: Send {
     /// Writes to the transaction, including the group's progress, and returns that progress.
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError>;
 
+    /// Updates the [marks](super::ErasureMarks) for the data that [`apply`](Self::apply) erased, in its transaction.
+    fn mark_erasures(&self, _state: &WriteTransaction) -> Result<(), redb::Error> {
+        Ok(())
+    }
+
     /// Called once the transaction is committed and visible to readers.
     fn committed(self: Box<Self>);
 }
@@ -70,6 +75,8 @@ pub(super) struct StateWriter {
     pub(super) durable: DurableProgressSenders,
     pub(super) counts: Arc<StateCounters>,
     pub(super) sync_interval: Duration,
+    /// Whether the store has files in which erased data is overwritten.
+    pub(super) marks_erasures: bool,
     pub(super) drive: PipelineExecutor,
 }
 
@@ -170,6 +177,9 @@ impl StateWriter {
         for job in jobs {
             let progress =
                 job.apply(&state).map_err(|error| StoreFailure::Machine { reason: error.format_chain() })?;
+            if self.marks_erasures {
+                job.mark_erasures(&state).map_err(storage_failure)?;
+            }
             come.push(progress);
         }
         self.snapshots.suspend_during(|| state.commit().map_err(storage_failure))?;

@@ -9,6 +9,7 @@ mod crash;
 mod disaster_recovery;
 mod divergence;
 mod encryption_at_rest;
+mod erasure;
 mod feature_levels;
 mod feed;
 mod gossip;

@@ -3,6 +3,7 @@
 use redb::ReadableTable;
 
 use crate::apply::LedgerEntry;
+use crate::apply::erased_tables::Erased;
 use crate::change::OutboxTask;
 use crate::command::Outcome;
 use crate::error::FatalError;
@@ -23,6 +24,7 @@ impl LedgerEntry<'_> {
     ) -> Result<Outcome, FatalError> {
         let mut cursors = self.memory.cleanups.remove(&venue).unwrap_or_default();
         self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Leaving })?;
+        self.note_erased(Erased::Buyer);
         let mut left = limit as usize;
         let performances = self.memory.venue_performances(venue);
         let first = performances.partition_point(|performance| performance.0 < cursors.performances);

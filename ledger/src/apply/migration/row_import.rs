@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use redb::ReadableTable;
 
+use crate::apply::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::error::FatalError;
@@ -39,6 +40,8 @@ impl LedgerEntry<'_> {
 
     /// Stores one batch of a migration: its rows and its responses for idempotency keys.
     pub(super) fn import_batch(&mut self, venue: u32, piece: &RowBatch) -> Result<(), FatalError> {
+        // A row can replace an earlier copy from before an erasure.
+        self.note_erased(Erased::Buyer);
         for row in &piece.rows {
             self.import_row(venue, row)?;
         }

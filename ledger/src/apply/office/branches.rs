@@ -1,6 +1,7 @@
 //! The branch's side of allotments: accepting them, selling from them and returning them.
 
 use super::{invalid_refusal, not_found_refusal};
+use crate::apply::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::command::{BestAvailable, Outcome, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
@@ -251,6 +252,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point. Keep the sales: a venue that is taken over from a
         // stale replica may request them again.
+        self.note_erased(Erased::OfficeRow);
         let rows = &mut self.tables.offices;
         for (order, mut sold) in rows.some::<BranchOrder>(branch.0, id.0, consignment.orders as usize)? {
             sold.sale.buyer = Buyer::default();

@@ -1,6 +1,7 @@
 //! Enrolling box office members and issuing their access keys.
 
 use super::{invalid_refusal, not_found_refusal};
+use crate::apply::erased_tables::Erased;
 use crate::apply::{CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
@@ -28,6 +29,7 @@ impl LedgerEntry<'_> {
                 Ok(Outcome::Done)
             }
             MemberCommand::Dismiss(number) => {
+                self.note_erased(Erased::OfficeRow);
                 self.tables.offices.delete_record::<Member>(office.0, (*number).into())?;
                 self.tables.offices.delete_record::<MemberCreator>(office.0, (*number).into())?;
                 Ok(Outcome::Done)

@@ -2,6 +2,7 @@
 
 use super::till_transactions::check_counter_sale_window;
 use super::{check_same_venue, invalid_refusal};
+use crate::apply::erased_tables::Erased;
 use crate::apply::history::Cause;
 use crate::apply::holds::ValidatedHold;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
@@ -69,6 +70,9 @@ impl LedgerEntry<'_> {
         self.check_history_length(&order, MAX_REMARKS)?;
         // All checks passed; no rejection past this point.
         self.tables.offices.put_record(order.performance.0, id.0, note)?;
+        if !before.text.is_empty() && before.text != note.text {
+            self.note_erased(Erased::OfficeRow);
+        }
         if before != *note && self.has_after_sales_rules() {
             let deed = OrderAction::DoorNoteChanged { is_blocked: note.is_blocked };
             self.add_remark(&mut order, deed, &Cause { reason: &note.text, actor });

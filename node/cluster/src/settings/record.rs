@@ -12,7 +12,7 @@ use crate::queries::ReadQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{decode_message, encode_message};
 
-pub(super) const RECORD_NAME: &str = "settings";
+pub(super) const RECORD_NAME: &str = marquee_state::directory::SETTINGS_RECORD;
 const ENCRYPTION_CONTEXT: &str = "marquee 2026 cluster settings";
 /// The oldest entries of a longer history are dropped.
 const HISTORY_MAX: usize = 2_000;

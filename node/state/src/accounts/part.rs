@@ -34,6 +34,8 @@ const SWEEP_BATCH_MAX: usize = 8;
 /// The accounts of one group.
 pub struct Accounts {
     names: TableNames,
+    /// Set when a verification can have replaced an e-mail address by the pending one. The state machine resets it.
+    pub(crate) has_replaced_email: bool,
     revocations: Arc<Revocations>,
 }
 
@@ -41,7 +43,7 @@ impl Accounts {
     /// Creates the part with its tables under `namespace`. Opening it populates `revocations`.
     #[must_use]
     pub fn new(namespace: &str, revocations: Arc<Revocations>) -> Self {
-        Self { names: TableNames::new(namespace), revocations }
+        Self { names: TableNames::new(namespace), has_replaced_email: false, revocations }
     }
 
     /// Returns the shards that contain at least one account. Scans all accounts.
@@ -78,6 +80,10 @@ impl Part for Accounts {
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names)?;
+        if let Command::ProveAddress { account, .. } = command {
+            self.has_replaced_email |=
+                tables.account(*account)?.is_some_and(|account| account.address.next.is_some());
+        }
         let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, level: entry.level, changes };
         step.sweep_expired_sessions()?;
         match step.apply(command) {

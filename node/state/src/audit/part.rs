@@ -53,13 +53,15 @@ pub enum Refusal {
 /// The audit logs of one group's account shards.
 pub struct Audit {
     names: TableNames,
+    /// Set when a command deletes expired entries. The state machine resets it.
+    pub(crate) has_expired_rows: bool,
 }
 
 impl Audit {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace) }
+        Self { names: TableNames::new(namespace), has_expired_rows: false }
     }
 
     /// Returns the account shards that have entries.
@@ -100,7 +102,8 @@ impl Part for Audit {
             return Ok(Err(Refusal::TooLarge));
         }
         let (mut tables, now_ms) = (Tables::open(entry.state, &self.names)?, entry.at.now_ms);
-        tables.delete_before(now_ms.saturating_sub(RETENTION_MS), 2 * ENTRIES_MAX)?;
+        self.has_expired_rows |=
+            tables.delete_before(now_ms.saturating_sub(RETENTION_MS), 2 * ENTRIES_MAX)?;
         for new in entries {
             tables.add(*log, &AuditEntry { at_ms: new.at_ms.min(now_ms), ..new.clone() })?;
         }

@@ -89,18 +89,18 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Deletes up to `limit` entries that are older than `cutoff_ms`.
-    pub(super) fn delete_before(&mut self, cutoff_ms: u64, limit: usize) -> Result<(), FatalError> {
+    /// Deletes up to `limit` entries that are older than `cutoff_ms`. Returns whether there were any.
+    pub(super) fn delete_before(&mut self, cutoff_ms: u64, limit: usize) -> Result<bool, FatalError> {
         let mut expired = Vec::new();
         for row in self.ages.range(..(cutoff_ms, 0_u128, 0_u128))?.take(limit) {
             expired.push(row?.0.value());
         }
-        for (at_ms, log, id) in expired {
+        for &(at_ms, log, id) in &expired {
             self.entries.remove((log, at_ms, id))?;
             self.ids.remove((log, id))?;
             self.ages.remove((at_ms, log, id))?;
         }
-        Ok(())
+        Ok(!expired.is_empty())
     }
 }
 

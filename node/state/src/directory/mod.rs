@@ -46,3 +46,6 @@ pub use view::{DirectoryView, SharedDirectoryView};
 
 /// The group that holds the directory. It is also the first node's own group.
 pub const DIRECTORY_GROUP: GroupId = GroupId(1);
+
+/// The name of the record with the cluster settings. It is the only named record that contains secrets.
+pub const SETTINGS_RECORD: &str = "settings";

@@ -14,6 +14,7 @@
 //! them.
 
 mod command;
+mod erased_tables;
 mod extended;
 mod parts;
 mod placements;
@@ -90,6 +91,8 @@ pub struct GroupStateMachine {
     public: Vec<(u64, PublicChange)>,
     /// The extended answers of the last entry, by the position of their commands.
     extended_answers: BTreeMap<usize, Bytes>,
+    /// The name prefixes, without the namespace, of the tables from which the parts' commands have erased data.
+    erased_tables: BTreeSet<&'static str>,
     /// Whether messages were queued since the last commit.
     is_written: bool,
     /// Whether support e-mails became due since the last commit.
@@ -135,6 +138,7 @@ impl GroupStateMachine {
             ledger_changes: Vec::new(),
             public: Vec::new(),
             extended_answers: BTreeMap::new(),
+            erased_tables: BTreeSet::new(),
             is_written: false,
             is_answered: false,
             is_reported: false,
@@ -241,14 +245,16 @@ impl GroupStateMachine {
                     let mut entry =
                         EntryContext { state, at: parts_at, level, sales: &mut sales, residents: &residents };
                     let (journal, placed) = (&mut self.journal, &self.placed);
-                    match &command {
+                    let answer: LogAnswer = match &command {
                         LogCommand::Base(command) => {
                             self.parts.apply(journal, placed, &mut entry, command)?.into()
                         }
                         LogCommand::Extended(key, command) => {
                             self.parts.apply_extended(journal, placed, &mut entry, *key, command)?
                         }
-                    }
+                    };
+                    self.erased_tables.extend(erased_tables::erased_by(&command, &answer.base));
+                    answer
                 }
                 None if level >= levels::STOP_ON_UNREADABLE => {
                     return Err(unreadable_command_error(at.index));
@@ -345,6 +351,14 @@ impl marquee_replication::Machine for GroupStateMachine {
 
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
         Ok(self.sales_index.build_step(state, &self.ledger)?)
+    }
+
+    fn take_erased_tables(&mut self) -> Vec<String> {
+        self.take_erased_prefixes()
+    }
+
+    fn local_tables(&self) -> Vec<String> {
+        vec![crate::sales_index::table_name(&self.group.table_prefix())]
     }
 
     fn committed(&mut self) {

@@ -35,13 +35,15 @@ const SWEEP_BATCH_MIN: usize = 8;
 /// The messages of one group.
 pub struct Messages {
     names: TableNames,
+    /// Set when a command deletes expired messages. The state machine resets it.
+    pub(crate) has_expired_rows: bool,
 }
 
 impl Messages {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace) }
+        Self { names: TableNames::new(namespace), has_expired_rows: false }
     }
 
     /// Returns the shards that contain messages, opt-outs or waitlists.
@@ -95,7 +97,7 @@ impl Part for Messages {
             Command::Settle { results, .. } if results.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
             Command::Tell { notes, .. } if notes.len() > MESSAGE_BATCH_MAX => Ok(Err(Refusal::TooMany)),
             Command::Write { shard, messages } => {
-                tables
+                self.has_expired_rows |= tables
                     .sweep_expired(now_ms.saturating_sub(RETENTION_MS), messages.len() + SWEEP_BATCH_MIN)?;
                 let mut people = has_people.then(people).transpose()?;
                 let mut quotas = (entry.level >= levels::MESSAGE_QUOTAS).then(quotas).transpose()?;

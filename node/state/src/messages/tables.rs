@@ -170,14 +170,15 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Deletes up to `max` of the oldest messages created before `before_ms`.
-    pub(super) fn sweep_expired(&mut self, before_ms: u64, max: usize) -> Result<(), FatalError> {
+    /// Deletes up to `max` of the oldest messages created before `before_ms`. Returns whether there were any.
+    pub(super) fn sweep_expired(&mut self, before_ms: u64, max: usize) -> Result<bool, FatalError> {
         let mut old = Vec::new();
         for row in self.ages.range(..(before_ms, 0, 0))?.take(max) {
             let (_written_ms, shard, id) = row?.0.value();
             old.extend(self.message(shard, MessageId(id))?.map(|message| (shard, message)));
         }
-        old.iter().try_for_each(|(shard, message)| self.remove(*shard, message))
+        old.iter().try_for_each(|(shard, message)| self.remove(*shard, message))?;
+        Ok(!old.is_empty())
     }
 
     /// Returns all messages to an e-mail address.

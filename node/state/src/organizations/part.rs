@@ -29,6 +29,8 @@ use crate::partition::Partition;
 /// The organizations of the cluster.
 pub struct Organizations {
     names: TableNames,
+    /// Set when a command deletes expired invitations. The state machine resets it.
+    pub(crate) has_expired_rows: bool,
     /// The extensions of the records that were reported as changes, until they are published.
     extensions: PublicExtensions,
 }
@@ -40,7 +42,11 @@ impl Organizations {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace), extensions: PublicExtensions::default() }
+        Self {
+            names: TableNames::new(namespace),
+            has_expired_rows: false,
+            extensions: PublicExtensions::default(),
+        }
     }
 
     pub(crate) fn take_extensions(&mut self) -> PublicExtensions {
@@ -71,6 +77,7 @@ impl Organizations {
             level: entry.level,
             changes,
             extensions: &mut self.extensions,
+            has_expired_rows: &mut self.has_expired_rows,
             outcome: Outcome { versions: Vec::new(), api_key: None },
         })
     }
@@ -149,6 +156,7 @@ struct ApplyContext<'t, 'c> {
     level: Level,
     changes: &'c mut Vec<Arc<Organization>>,
     extensions: &'c mut PublicExtensions,
+    has_expired_rows: &'c mut bool,
     outcome: Outcome,
 }
 
@@ -445,6 +453,7 @@ impl ApplyContext<'_, '_> {
                 extension.revoke_sign_ins(before, &record);
             }
         }
+        *self.has_expired_rows |= self.tables.invitations(record.id, 0)?.len() > invitations.len();
         self.tables.put_invitations(record.id, &invitations)?;
         extension.prune(&record);
         if self.level >= levels::EXTENSIONS {

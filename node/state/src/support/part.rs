@@ -27,13 +27,15 @@ const SWEEP_BATCH_MAX: usize = 2;
 /// The conversations of one group.
 pub struct Support {
     names: TableNames,
+    /// Set when a command deletes expired conversations. The state machine resets it.
+    pub(crate) has_expired_rows: bool,
 }
 
 impl Support {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace) }
+        Self { names: TableNames::new(namespace), has_expired_rows: false }
     }
 
     /// Returns the shards that contain conversations.
@@ -72,8 +74,14 @@ impl Part for Support {
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names)?;
         let tells_helpers = entry.level >= levels::AGENT_NOTIFICATIONS;
-        let mut step =
-            ApplyContext { tables, now_ms: entry.at.now_ms, index: entry.at.index, tells_helpers, changes };
+        let mut step = ApplyContext {
+            tables,
+            now_ms: entry.at.now_ms,
+            index: entry.at.index,
+            tells_helpers,
+            changes,
+            has_expired_rows: &mut self.has_expired_rows,
+        };
         let answer = match command {
             Command::Open(opening) => step.open_conversation(opening),
             Command::Say { conversation, by, text, seen, is_mailed } => {
@@ -177,6 +185,7 @@ struct ApplyContext<'s> {
     /// Whether the feature level notifies agents of new questions.
     tells_helpers: bool,
     changes: &'s mut Vec<Change>,
+    has_expired_rows: &'s mut bool,
 }
 
 impl ApplyContext<'_> {
@@ -196,7 +205,8 @@ impl ApplyContext<'_> {
         }
         let written = self.next_daily_count(self.latest_conversation(&opening.requester)?.as_ref())?;
         // No refusals past this point.
-        self.tables.sweep_inactive(self.now_ms.saturating_sub(RETENTION_MS), SWEEP_BATCH_MAX)?;
+        *self.has_expired_rows |=
+            self.tables.sweep_inactive(self.now_ms.saturating_sub(RETENTION_MS), SWEEP_BATCH_MAX)?;
         let conversation = Conversation {
             id: self.unused_id(shard)?,
             requester: opening.requester.clone(),

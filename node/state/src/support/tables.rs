@@ -168,8 +168,8 @@ impl<'t> Tables<'t> {
         rows.rev().take(limit).map(|row| Ok(ConversationId(row?.0.value().2))).collect()
     }
 
-    /// Deletes up to `max` conversations that have been inactive since before `before_ms`.
-    pub(super) fn sweep_inactive(&mut self, before_ms: u64, max: usize) -> Result<(), FatalError> {
+    /// Deletes up to `max` conversations that have been inactive since before `before_ms`. Returns whether there were any.
+    pub(super) fn sweep_inactive(&mut self, before_ms: u64, max: usize) -> Result<bool, FatalError> {
         let mut old = Vec::new();
         for state in ConversationStatus::ALL {
             let rank = state.key_byte();
@@ -177,7 +177,8 @@ impl<'t> Tables<'t> {
                 old.push(ConversationId(row?.0.value().2));
             }
         }
-        old.into_iter().try_for_each(|id| self.remove(id))
+        old.iter().try_for_each(|id| self.remove(*id))?;
+        Ok(!old.is_empty())
     }
 
     /// Returns the shards that contain a conversation.

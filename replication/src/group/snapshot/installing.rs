@@ -14,9 +14,9 @@ use super::super::state::{GroupStatus, RunningMachine};
 use super::tables::SnapshotTables;
 use crate::identity::{GroupId, NodeId};
 use crate::machine::MachineError;
-use crate::store::Store;
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
+use crate::store::{ErasureMarks, Store};
 
 /// The handles needed to install a snapshot into a group.
 pub(in crate::group) struct SnapshotInstaller<'a> {
@@ -84,6 +84,12 @@ impl StateJob for InstallJob {
         running.machine.open(state)?;
         running.progress = self.progress.clone();
         Ok(GroupProgress { group: self.group.0, progress: self.progress.clone() })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        // The snapshot can lack data that the old tables had, and that the local ones were derived from.
+        let local = self.running.lock().machine.local_tables();
+        ErasureMarks::update(state, self.group.0, &|marks| marks.mark(&local))
     }
 
     fn committed(self: Box<Self>) {

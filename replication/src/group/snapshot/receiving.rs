@@ -21,7 +21,7 @@ use crate::identity::{GroupId, Level, NodeId};
 use crate::machine::MachineError;
 use crate::store::progress::ApplyProgress;
 use crate::store::state::{GroupProgress, StateJob};
-use crate::store::{Store, StoreError};
+use crate::store::{ErasureMarks, Store, StoreError};
 use crate::transport::{DuplexStream, FrameReceiver, Transport, TransportError};
 
 /// Receives snapshots for a group, one at a time.
@@ -339,6 +339,13 @@ impl StateJob for ImportJob {
         }
         let progress = self.running.lock().progress.clone();
         Ok(GroupProgress { group: self.group.0, progress })
+    }
+
+    fn mark_erasures(&self, state: &WriteTransaction) -> Result<(), redb::Error> {
+        match self.import {
+            ImportStep::Clear => ErasureMarks::update(state, self.group.0, &|marks| marks.mark(&[])),
+            ImportStep::Rows { .. } => Ok(()),
+        }
     }
 
     fn committed(self: Box<Self>) {

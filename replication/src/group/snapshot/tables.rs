@@ -43,8 +43,8 @@ pub(in crate::group) trait SnapshotTable: Send + Sync {
     /// Returns whether these bytes decode as a row of this table.
     fn takes(&self, key: &[u8], value: &[u8]) -> bool;
 
-    /// Deletes the staging table.
-    fn clear_incoming(&self, state: &WriteTransaction) -> Result<(), MachineError>;
+    /// Deletes the staging table. Returns whether it existed.
+    fn clear_incoming(&self, state: &WriteTransaction) -> Result<bool, MachineError>;
 
     /// Inserts rows into the staging table. Each must have passed [`takes`](Self::takes).
     fn insert_incoming(&self, state: &WriteTransaction, rows: Bytes) -> Result<(), MachineError>;
@@ -192,9 +192,8 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for TypedTable<K, V> {
             && catch_unwind(AssertUnwindSafe(reads)).is_ok()
     }
 
-    fn clear_incoming(&self, state: &WriteTransaction) -> Result<(), MachineError> {
-        state.delete_table(self.staging_table())?;
-        Ok(())
+    fn clear_incoming(&self, state: &WriteTransaction) -> Result<bool, MachineError> {
+        Ok(state.delete_table(self.staging_table())?)
     }
 
     fn insert_incoming(&self, state: &WriteTransaction, mut rows: Bytes) -> Result<(), MachineError> {
