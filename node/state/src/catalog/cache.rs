@@ -10,11 +10,12 @@
 //!
 //! **Architecture invariant**: no lookup or list returns a draft or its performances unless the method's name
 //! says so. The exceptions need input that only an owner has: the performances of an event that was already
-//! looked up, lookups by external key, and hall occupancy checks. The `…schedule` and `organization_…` methods
+//! looked up, lookups by external key, and hall occupancy checks. The lists in `ranges`, `unfinished` and `event_scopes` also
 //! serve staff and workers, and include drafts too.
 
 mod drafts;
 mod entities;
+mod event_scopes;
 mod guard;
 mod listings;
 mod ranges;
@@ -22,7 +23,6 @@ mod unfinished;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -36,8 +36,10 @@ use marquee_search::places::{Point, PostalCode};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use self::entities::EntityMap;
+pub use self::event_scopes::EventScope;
+use self::event_scopes::{EventIndexes, adjust_count, set_membership};
 pub use self::guard::CatalogGuard;
-pub use self::usage::{CatalogUsage, stored_size};
+pub use self::usage::{CatalogUsage, PastUsage, stored_size};
 use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
 use super::images::ImageIndex;
@@ -51,6 +53,7 @@ use crate::reviews::RatingSummary;
 const BLOOM_EXPECTED_IDS: usize = 2_000_000;
 /// The Bloom filter's target false positive rate.
 const BLOOM_FALSE_POSITIVE_RATE: f64 = 0.01;
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// The in-memory copy of the catalog.
 pub struct CatalogCache {
@@ -157,18 +160,16 @@ pub struct CatalogIndex {
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
     /// Performances by the owner of their event.
     by_seller: BTreeSet<(AccountId, u64, PerformanceId)>,
-    /// The venues at which an owner has had performances since this node started.
-    seller_venues: BTreeSet<(AccountId, VenueId)>,
-    owner_events: BTreeSet<(AccountId, EventId)>,
+    /// Performances by *run*: one event at one venue.
+    by_run: BTreeSet<((EventId, VenueId), u64, PerformanceId)>,
+    /// The performances that last or sell for more than a day after their start, by their end.
+    long_running: BTreeMap<VenueId, BTreeSet<(u64, PerformanceId)>>,
+    /// The number of each event's performances by hall and seat map version.
+    seat_map_uses: BTreeMap<(EventId, HallId, u32), usize>,
     owner_venues: BTreeSet<(AccountId, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: BTreeSet<(u64, PerformanceId)>,
-    /// Events by performer. The key is the [`name_hash`], because full names would take several times as much
-    /// memory.
-    by_performer: BTreeSet<(u64, EventId)>,
-    /// Published events by [`Event::announced_ms`].
-    by_announcement: BTreeSet<(u64, EventId)>,
-    long_sales: unfinished::LongSales,
+    scopes: EventIndexes,
     drafts: drafts::Drafts,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
@@ -180,6 +181,8 @@ pub struct CatalogIndex {
     pictures: ImageIndex,
     usage: BTreeMap<AccountId, CatalogUsage>,
     stored_bytes: BTreeMap<AccountId, u64>,
+    /// Usage by owner and by the UTC day of its last performance or change, whichever is later.
+    usage_by_day: BTreeMap<(AccountId, u64), PastUsage>,
     generation: u64,
     dirty: DirtyEntities,
 }
@@ -349,9 +352,9 @@ impl CatalogIndex {
 
     /// Iterates over a performer's listed events, newest first. The name is matched ignoring case and accents.
     pub fn events_by_performer(&self, name: &str) -> impl Iterator<Item = &Arc<Event>> {
-        let hash = name_hash(name);
-        let events = self.by_performer.range((hash, EventId(0))..=(hash, EventId(u128::MAX)));
-        events.rev().filter_map(|(_, event)| self.listed_event(*event))
+        self.events_in(EventScope::performer(name), None)
+            .rev()
+            .filter_map(|event| self.listed_event(event.id))
     }
 
     /// Counts a venue's performances that start at or after `from_ms`, up to 1,000.
@@ -371,7 +374,6 @@ impl CatalogIndex {
         from_ms: u64,
         until_ms: u64,
     ) -> Option<&Arc<Performance>> {
-        const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
         let first = (hall.venue, from_ms.saturating_sub(DAY_MS), PerformanceId(0));
         let shown = self.by_venue.range(first..(hall.venue, until_ms, PerformanceId(0)));
         let mut shown = shown.filter_map(|(_, _, id)| self.performances.get(id));
@@ -442,11 +444,16 @@ impl CatalogIndex {
             }
             // Seat maps are loaded on demand.
             Change::SeatMap(..) | Change::SeatMapGone(..) => {}
-            Change::Event(event) => self.insert_event(event),
+            Change::Event(event) => {
+                let id = event.id;
+                self.set_event_indexed(id, false);
+                self.set_seller(id, Some(event.stamp.owner));
+                self.insert_event(event);
+                self.set_event_indexed(id, true);
+            }
             Change::EventGone(id) => {
-                self.unindex_announcement(id);
-                self.unindex_performers(id);
-                self.unindex_owner(id);
+                self.set_event_indexed(id, false);
+                self.set_seller(id, None);
                 if let Some(known) = self.events.remove(&id) {
                     self.remove_external_key(EntityKind::Event, &known.event.stamp);
                 }
@@ -499,11 +506,11 @@ impl CatalogIndex {
         }
     }
 
-    /// Skips the performances that had started by `changed_ms`, because the search index omits them.
+    /// Skips events that had left the venue well before the change: search covers only upcoming performances.
     fn mark_venue_events_dirty(&mut self, venue: VenueId, changed_ms: u64) {
-        let shown = (venue, changed_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
-        let shown = self.by_venue.range(shown).filter_map(|(_, _, id)| self.performances.get(id));
-        self.dirty.events.extend(shown.map(|shown| shown.event));
+        let from_ms = changed_ms.saturating_sub(7 * DAY_MS);
+        let events: Vec<_> = self.current_events_at(venue, from_ms).map(|event| event.id).collect();
+        self.dirty.events.extend(events);
     }
 
     fn set_rating(&mut self, event: EventId, summary: RatingSummary) {
@@ -532,27 +539,16 @@ impl CatalogIndex {
         self.venues.insert(venue.id, known);
     }
 
-    fn unindex_performers(&mut self, id: EventId) {
-        for name in self.events.get(&id).into_iter().flat_map(|known| &known.event.facts.performers) {
-            self.by_performer.remove(&(name_hash(name), id));
-        }
-    }
-
     fn insert_event(&mut self, event: Arc<Event>) {
         self.insert_external_key(EntityKind::Event, &event.stamp, event.id.0);
-        self.index_owner(&event);
-        self.unindex_announcement(event.id);
         if event.is_draft() {
             self.events.remove(&event.id);
             return self.drafts.insert(event);
         }
         if self.drafts.remove(event.id).is_some() {
-            let venues: Vec<_> = self.performances_of(event.id).map(|shown| shown.venue).collect();
+            let venues: Vec<_> = self.event_venues(event.id).collect();
             self.dirty.venues.extend(venues);
         }
-        self.unindex_performers(event.id);
-        self.by_announcement.insert((event.announced_ms(), event.id));
-        self.by_performer.extend(event.facts.performers.iter().map(|name| (name_hash(name), event.id)));
         let facts = &event.facts;
         let people = facts.performers.iter().chain(&facts.genres).map(String::as_str);
         let words = Document::new([facts.title.as_str(), &facts.host].into_iter().chain(people));
@@ -566,39 +562,37 @@ impl CatalogIndex {
         {
             Arc::make_mut(&mut performance).sale = sale;
         }
-        let start = performance.schedule.starts_at_ms;
         self.insert_external_key(EntityKind::Performance, &performance.stamp, performance.id.0);
-        self.long_sales.insert(&performance);
-        self.by_start.insert((start, performance.id));
-        if performance.schedule.on_sale_from_ms > performance.id.millis() {
-            self.by_sale_start.insert((performance.schedule.on_sale_from_ms, performance.id));
-        }
-        self.by_event.insert((performance.event, start, performance.id));
-        self.by_venue.insert((performance.venue, start, performance.id));
-        if let Some(seller) = self.event_or_draft(performance.event).map(|event| event.stamp.owner) {
-            self.by_seller.insert((seller, start, performance.id));
-            self.seller_venues.insert((seller, performance.venue));
-        }
-        self.performances.insert(performance.id, performance);
+        self.performances.insert(performance.id, Arc::clone(&performance));
+        self.set_performance_indexed(&performance, true);
     }
 
     fn remove_performance(&mut self, id: PerformanceId) {
-        let Some(known) = self.performances.remove(&id) else { return };
-        self.remove_external_key(EntityKind::Performance, &known.stamp);
-        let start = known.schedule.starts_at_ms;
-        self.long_sales.remove(&known);
-        self.by_start.remove(&(start, id));
-        self.by_sale_start.remove(&(known.schedule.on_sale_from_ms, id));
-        self.by_event.remove(&(known.event, start, id));
-        self.by_venue.remove(&(known.venue, start, id));
-        if let Some(seller) = self.event_or_draft(known.event).map(|event| event.stamp.owner) {
-            self.by_seller.remove(&(seller, start, id));
-        }
+        let Some(performance) = self.performances.get(&id).cloned() else { return };
+        self.remove_external_key(EntityKind::Performance, &performance.stamp);
+        self.set_performance_indexed(&performance, false);
+        self.performances.remove(&id);
     }
-}
 
-/// Hashes a name, ignoring case and accents. A name without letters is hashed as is.
-fn name_hash(name: &str) -> u64 {
-    let folded = fold(name);
-    BuildHasherDefault::<DefaultHasher>::new().hash_one(if folded.is_empty() { name } else { &folded })
+    /// Adds a stored performance to all indexes, or removes it from them.
+    fn set_performance_indexed(&mut self, performance: &Performance, is_present: bool) {
+        let Performance { id, event, venue, hall, seat_map_version, schedule, .. } = *performance;
+        let (start, last_days) = (schedule.starts_at_ms, self.last_days(event, venue));
+        set_membership(&mut self.by_start, (start, id), is_present);
+        set_membership(&mut self.by_event, (event, start, id), is_present);
+        set_membership(&mut self.by_venue, (venue, start, id), is_present);
+        set_membership(&mut self.by_run, ((event, venue), start, id), is_present);
+        if let Some(seller) = self.event_or_draft(event).map(|event| event.stamp.owner) {
+            set_membership(&mut self.by_seller, (seller, start, id), is_present);
+        }
+        if schedule.on_sale_from_ms > id.millis() {
+            set_membership(&mut self.by_sale_start, (schedule.on_sale_from_ms, id), is_present);
+        }
+        let end = schedule.on_sale_until_ms.max(schedule.ticket_expiry_ms());
+        if end > start.saturating_add(DAY_MS) {
+            set_membership(self.long_running.entry(venue).or_default(), (end, id), is_present);
+        }
+        adjust_count(&mut self.seat_map_uses, (event, hall, seat_map_version), is_present);
+        self.update_last_days(event, venue, last_days);
+    }
 }

@@ -2,11 +2,10 @@
 //!
 //! Events are ordered by their next matching performance. A query resumes from its cursor, so its cost
 //! depends on the page size, not the catalog size. A location filter first narrows the scan to the
-//! performances of matching venues. Only a rare search word scans the whole catalog; full-text search uses a
+//! performances of matching venues. Only a rare search word scans all events; full-text search uses a
 //! separate index.
 
-use std::collections::{BTreeSet, HashMap};
-use std::ops::Bound;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -17,7 +16,7 @@ use marquee_search::matching::{Document, Query};
 pub use marquee_search::places::CityName;
 use marquee_search::places::Point;
 
-use super::cache::{CatalogIndex, IndexedVenue};
+use super::cache::{CatalogIndex, EventScope, IndexedVenue};
 use super::entity::{Event, EventKind, Performance, Venue};
 #[doc(hidden)]
 pub use crate::compat::catalog::query::*;
@@ -131,20 +130,16 @@ impl CatalogIndex {
     ) -> Page<ListedEvent, EventCursor> {
         let from_ms = cursor.map_or(now_ms, |cursor| cursor.from_ms);
         let mut search = EventSearch::new(self, filter, from_ms);
-        let mut items = Vec::with_capacity(limit);
+        let mut items = Vec::new();
         let mut last = None;
         let after = cursor.map(|cursor| cursor.after);
         if !matches!(after, Some(CursorPosition::Event(_))) {
-            for (start, id) in search.candidate_performances(after) {
-                let Some(performance) = self.performances.get(&id) else { continue };
-                if !search.matches_performance(performance) || search.has_earlier_match(performance) {
-                    continue;
-                }
+            for performance in search.first_matches(after, limit.saturating_add(1)) {
                 let Some(event) = self.listed_event(performance.event) else { continue };
                 if items.len() == limit {
                     return Page { items, next: last.map(|after| EventCursor { from_ms, after }) };
                 }
-                last = Some(CursorPosition::Performance(start, id));
+                last = Some(CursorPosition::Performance(performance.schedule.starts_at_ms, performance.id));
                 items.push(ListedEvent { event: Arc::clone(event), next: Some(Arc::clone(performance)) });
             }
         }
@@ -152,23 +147,44 @@ impl CatalogIndex {
             return Page { items, next: None };
         }
         let older = match after {
-            Some(CursorPosition::Event(id)) => Bound::Excluded(id),
-            Some(CursorPosition::Performance(..)) | None => Bound::Unbounded,
+            Some(CursorPosition::Event(id)) => Some(id),
+            Some(CursorPosition::Performance(..)) | None => None,
         };
-        for (id, known) in self.events.range((Bound::Unbounded, older)).rev() {
+        for event in self.events_in(EventScope::kind(filter.kind), older).rev() {
+            let Some(known) = self.events.get(&event.id) else { continue };
             if !search.matches_event(&known.event, &known.words)
-                || search.first_match(*id).is_some()
-                || self.listed_event(*id).is_none()
+                || search.first_match(event.id).is_some()
+                || self.listed_event(event.id).is_none()
             {
                 continue;
             }
             if items.len() == limit {
                 return Page { items, next: last.map(|after| EventCursor { from_ms, after }) };
             }
-            last = Some(CursorPosition::Event(*id));
+            last = Some(CursorPosition::Event(event.id));
             items.push(ListedEvent { event: Arc::clone(&known.event), next: None });
         }
         Page { items, next: None }
+    }
+
+    /// Returns the `limit` most recently announced of all the [events](Self::events) that match.
+    #[must_use]
+    pub fn newest_events(&self, filter: &EventFilter, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
+        if filter.requires_performance() || !filter.query.is_empty() {
+            let mut events = self.events(filter, None, now_ms, usize::MAX).items;
+            events.sort_unstable_by_key(|listed| {
+                std::cmp::Reverse((listed.event.announced_ms(), listed.event.id))
+            });
+            events.truncate(limit);
+            return events;
+        }
+        let events =
+            self.events_by_announcement(filter.kind, 0).rev().filter_map(|event| self.listed_event(event.id));
+        let events = events.take(limit).map(|event| ListedEvent {
+            event: Arc::clone(event),
+            next: self.next_performance(event.id, now_ms).cloned(),
+        });
+        events.collect()
     }
 
     /// Returns a page of an event's performances by start time, including canceled ones.
@@ -181,15 +197,10 @@ impl CatalogIndex {
         after: Option<(u64, PerformanceId)>,
         limit: usize,
     ) -> Page<Arc<Performance>, (u64, PerformanceId)> {
-        let begin = match after {
-            Some((start, id)) => Bound::Excluded((event, start, id)),
-            None => Bound::Included((event, 0, PerformanceId(0))),
-        };
-        let end = Bound::Included((event, u64::MAX, PerformanceId(u128::MAX)));
+        let from_ms = from.map_or(0, TimeBound::earliest_ms).max(after.map_or(0, |(start, _id)| start));
         let mut items: Vec<Arc<Performance>> = Vec::new();
-        for (_, _, id) in self.by_event.range((begin, end)) {
-            let Some(performance) = self.performances.get(id) else { continue };
-            if !self.starts_between(performance, from, to) {
+        for performance in self.event_schedule(event, from_ms..to.map_or(u64::MAX, TimeBound::latest_ms)) {
+            if Some(position(performance)) <= after || !self.starts_between(performance, from, to) {
                 continue;
             }
             if items.len() == limit {
@@ -318,6 +329,11 @@ impl TimeBound {
     }
 }
 
+/// Returns a performance's sort key in all lists.
+const fn position(performance: &Performance) -> (u64, PerformanceId) {
+    (performance.schedule.starts_at_ms, performance.id)
+}
+
 fn utc_midnight_ms(day: Date) -> u64 {
     let midnight = jiff::tz::TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0));
     midnight.ok().and_then(|at| u64::try_from(at.as_millisecond()).ok()).unwrap_or(0)
@@ -360,6 +376,58 @@ impl<'a> EventSearch<'a> {
         }
     }
 
+    /// Returns the first matching performances of the next `count` listed events.
+    ///
+    /// Scanning performances suits many events with few performances each. A cinema chain is the opposite, so every
+    /// performance that adds nothing also collects one current event. Once all of those are known, they are looked up
+    /// directly. The cost is thus about that of the cheaper method.
+    fn first_matches(&mut self, after: Option<CursorPosition>, count: usize) -> Vec<&'a Arc<Performance>> {
+        let index = self.index;
+        let (mut matches, mut seen, mut current) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        let mut uncollected = self.candidate_events();
+        for (start, id) in self.candidate_performances(after) {
+            if matches.len() == count {
+                break;
+            }
+            let Some(performance) = index.performances.get(&id) else { continue };
+            if self.matches_performance(performance)
+                && seen.insert(performance.event)
+                && index.listed_event(performance.event).is_some()
+                && (after.is_none()
+                    || self.first_match(performance.event).is_some_and(|first| first.id == id))
+            {
+                matches.push(performance);
+            } else if let Some(event) = uncollected.next() {
+                current.insert(event.id);
+            } else {
+                let mut remaining = BTreeMap::new();
+                for &event in current.difference(&seen) {
+                    if index.listed_event(event).is_some()
+                        && let Some(first) = self.first_match(event)
+                        && position(first) > (start, id)
+                    {
+                        remaining.insert(position(first), first);
+                    }
+                }
+                matches.extend(remaining.into_values());
+                matches.truncate(count);
+                break;
+            }
+        }
+        matches
+    }
+
+    /// Iterates over the events that may have a matching performance. An event can occur several times.
+    fn candidate_events(&self) -> Box<dyn Iterator<Item = &'a Arc<Event>> + 'a> {
+        let (index, from_ms) = (self.index, self.from_ms);
+        match self.venues.clone() {
+            Some(venues) => {
+                Box::new(venues.into_iter().flat_map(move |venue| index.current_events_at(venue, from_ms)))
+            }
+            None => Box::new(index.current_events(EventScope::kind(self.filter.kind), from_ms)),
+        }
+    }
+
     /// Iterates over the candidate performances by start time.
     fn candidate_performances(
         &self,
@@ -376,36 +444,51 @@ impl<'a> EventSearch<'a> {
         let Some(venues) = &self.venues else {
             return Box::new(self.index.by_start.range(begin..=end).copied());
         };
-        let mut shown: Vec<_> = venues
-            .iter()
-            .flat_map(|venue| self.index.by_venue.range((*venue, begin.0, begin.1)..=(*venue, end.0, end.1)))
-            .map(|(_, start, id)| (*start, *id))
-            .collect();
-        shown.sort_unstable();
-        Box::new(shown.into_iter())
+        // Merges the venues' schedules by keeping the next performance of each.
+        let index = self.index;
+        let first_from = move |venue: VenueId, (start, id): (u64, PerformanceId)| {
+            let &(found_venue, start, id) = index.by_venue.range((venue, start, id)..).next()?;
+            (found_venue == venue && (start, id) <= end).then_some(((start, id), venue))
+        };
+        let mut heads: BTreeSet<_> = venues.iter().filter_map(|venue| first_from(*venue, begin)).collect();
+        Box::new(std::iter::from_fn(move || {
+            let ((start, id), venue): ((u64, PerformanceId), VenueId) = heads.pop_first()?;
+            heads.extend(first_from(venue, (start, PerformanceId(id.0.saturating_add(1)))));
+            Some((start, id))
+        }))
     }
 
     /// Returns an event's first matching performance.
-    fn first_match(&mut self, event: EventId) -> Option<PerformanceId> {
-        let index = self.index;
-        if self.from_ms > self.to_ms {
-            return None;
+    fn first_match(&mut self, event: EventId) -> Option<&'a Arc<Performance>> {
+        let (index, window) = (self.index, self.from_ms..self.to_ms);
+        let first =
+            index.event_schedule(event, window.clone()).next().filter(|_first| self.matches_kind(event))?;
+        if self.matches_performance(first) {
+            return Some(first);
         }
-        let shown = (event, self.from_ms, PerformanceId(0))..=(event, self.to_ms, PerformanceId(u128::MAX));
-        let mut shown = index.by_event.range(shown).filter_map(|(_, _, id)| index.performances.get(id));
-        shown.find(|performance| self.matches_performance(performance)).map(|performance| performance.id)
+        let venues: Vec<VenueId> =
+            self.filter.venue.map_or_else(|| index.event_venues(event).collect(), |venue| vec![venue]);
+        let firsts = venues.into_iter().filter_map(|venue| {
+            if !self.matches_venue(venue) || !self.matches_words(event, venue) {
+                return None;
+            }
+            index
+                .run_schedule(event, venue, window.clone())
+                .find(|performance| self.matches_performance(performance))
+        });
+        firsts.min_by_key(|performance| position(performance))
     }
 
-    fn has_earlier_match(&mut self, performance: &Performance) -> bool {
-        self.first_match(performance.event) != Some(performance.id)
+    fn matches_venue(&self, venue: VenueId) -> bool {
+        self.venues.as_ref().is_none_or(|venues| venues.contains(&venue))
     }
 
     fn matches_performance(&mut self, performance: &Performance) -> bool {
         performance.status == PerformanceStatus::Scheduled
-            && self.venues.as_ref().is_none_or(|venues| venues.contains(&performance.venue))
+            && self.matches_venue(performance.venue)
             && self.matches_kind(performance.event)
             && self.index.starts_between(performance, self.filter.from, self.filter.to)
-            && self.matches_words(performance)
+            && self.matches_words(performance.event, performance.venue)
     }
 
     // Whether an event matches on its own, without a performance.
@@ -418,19 +501,19 @@ impl<'a> EventSearch<'a> {
         self.index.event(event).is_some_and(|event| event.facts.kind == kind)
     }
 
-    fn matches_words(&mut self, performance: &Performance) -> bool {
+    fn matches_words(&mut self, event: EventId, venue: VenueId) -> bool {
         let query = &self.filter.query;
         if query.is_empty() {
             return true;
         }
         let index = self.index;
-        let in_event = self.event_words.entry(performance.event).or_insert_with_key(|event| {
+        let in_event = self.event_words.entry(event).or_insert_with_key(|event| {
             index.events.get(event).map_or(0, |known| query.matched_word_mask(&known.words))
         });
         if *in_event == query.full_word_mask() {
             return true;
         }
-        let in_venue = self.venue_words.entry(performance.venue).or_insert_with_key(|venue| {
+        let in_venue = self.venue_words.entry(venue).or_insert_with_key(|venue| {
             index.venues.get(venue).map_or(0, |known| query.matched_word_mask(&known.words))
         });
         *in_event | *in_venue == query.full_word_mask()

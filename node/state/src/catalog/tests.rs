@@ -10,7 +10,7 @@ use marquee_replication::Level;
 use marquee_search::matching::Query;
 use redb::ReadableDatabase as _;
 
-use super::cache::{CatalogCache, DirtyEntities};
+use super::cache::{CatalogCache, DirtyEntities, EventScope};
 use super::command::{
     Action, Actor, Change, Command, CreatedEntity, OfferedPrice, Outcome, PerformanceOffer, Refusal,
 };
@@ -741,4 +741,88 @@ fn unknown_ids_are_filtered_and_changes_are_drained_once() {
     assert_eq!(bench.copy.drain_dirty().events, BTreeSet::from([shown]));
     let before = bench.copy.read().upcoming_for_event(shown, 0).count();
     assert_eq!(before, 0);
+}
+
+#[test]
+fn event_pages_of_a_chain_equal_a_scan_of_all_performances() {
+    let mut fixture = Fixture::new();
+    let cities = ["Oakland", "Oakland", "Fresno"];
+    let venues = cities.map(|city| fixture.create_venue("Rex", city, "94612", (37.8, -122.3), "UTC"));
+    let halls = venues.map(|venue| fixture.create_hall(venue));
+    // Each film opens after most performances of the one before, and at another venue.
+    for film in 0..5_usize {
+        let event = fixture.create_event(EventKind::Movie, "Film");
+        for nth in 0..18_usize {
+            fixture.create_performance(event, halls[(film + nth) % 3], (1 + film * 100 + nth * 7) as u64);
+        }
+    }
+    let catalog = fixture.copy.read();
+    let place = LocationFilter { city: Some(CityName::new("Oakland")), zip: None };
+    for (filter, matching_venues) in [
+        (EventFilter::default(), &venues[..]),
+        (EventFilter { place, ..EventFilter::default() }, &venues[..2]),
+        (EventFilter { venue: Some(venues[1]), ..EventFilter::default() }, &venues[1..2]),
+        (EventFilter { query: Query::new("film fresno"), ..EventFilter::default() }, &venues[2..]),
+    ] {
+        for (hours, limit) in [(0, 1), (0, 9), (110, 2), (250, 1), (900, 3)] {
+            let (now_ms, mut seen) = (NOW_MS + hours * HOUR_MS, BTreeSet::new());
+            let expected: Vec<PerformanceId> = catalog
+                .schedule(now_ms..u64::MAX)
+                .filter(|found| matching_venues.contains(&found.venue) && seen.insert(found.event))
+                .map(|found| found.id)
+                .collect();
+            let (mut listed, mut cursor) = (Vec::<PerformanceId>::new(), None);
+            loop {
+                let page = catalog.events(&filter, cursor, now_ms, limit);
+                listed.extend(page.items.iter().filter_map(|item| item.next.as_ref()).map(|next| next.id));
+                cursor = page.next;
+                if cursor.is_none() {
+                    break;
+                }
+            }
+            assert_eq!(listed, expected, "{filter:?} after {hours} hours, {limit} per page");
+        }
+    }
+}
+
+#[test]
+fn event_indexes_and_past_usage_follow_changes_in_any_order() {
+    let (mut fixture, venue, hall, event, first) = oakland_fixture();
+    let last = fixture.create_performance(event, hall, 100);
+    let seller = marquee_ledger::OrganizationId::from_owner(OWNER.account);
+    let later_ms = NOW_MS + 50 * HOUR_MS;
+    let check = |performances: usize, current: usize, past: (u64, u64)| {
+        let catalog = fixture.copy.read();
+        for scope in
+            [EventScope::All, EventScope::Organization(seller), EventScope::performer("zoe angstrom")]
+        {
+            assert_eq!(catalog.current_events(scope, later_ms).count(), current, "{scope:?}");
+            assert_eq!(catalog.events_by_next_performance(scope, later_ms).count(), 1, "{scope:?}");
+        }
+        assert_eq!(catalog.current_events_at(venue, later_ms).count(), current);
+        assert_eq!(catalog.performance_count(event), performances);
+        assert_eq!(catalog.organization_schedule(seller, 0..u64::MAX).count(), performances);
+        assert_eq!(catalog.venues_played_by(seller).count(), performances.min(1));
+        let usage = catalog.past_usage(OWNER.account, later_ms);
+        assert_eq!((usage.events, usage.performances), past);
+        assert_eq!(usage.bytes == 0, past == (0, 0));
+    };
+    check(2, 1, (0, 1));
+    // The event arrives after its performances, and then again.
+    let record = Arc::clone(fixture.copy.read().event(event).unwrap());
+    fixture.copy.publish([
+        Change::EventGone(event),
+        Change::Event(Arc::clone(&record)),
+        Change::Event(record),
+    ]);
+    check(2, 1, (0, 1));
+    fixture.copy.publish([Change::PerformanceGone(last)]);
+    check(1, 0, (1, 1));
+    // A change makes a past performance count toward the quotas again.
+    let mut edited = Arc::clone(fixture.copy.read().performance(first).unwrap());
+    Arc::make_mut(&mut edited).stamp.updated_ms = later_ms;
+    fixture.copy.publish([Change::Performance(edited)]);
+    check(1, 0, (1, 0));
+    fixture.copy.publish([Change::PerformanceGone(first)]);
+    check(0, 0, (0, 0));
 }

@@ -5,7 +5,7 @@ use marquee_ledger::{AccountId, EventId, HallId, Order, OrganizationId, Performa
 use super::entity::{Membership, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
-use crate::catalog::cache::CatalogIndex;
+use crate::catalog::cache::{CatalogIndex, EventScope};
 use crate::catalog::images::ImageOwner;
 
 /// An authenticated account or API key.
@@ -113,6 +113,12 @@ impl Grant {
             Authority::Operator => true,
             Authority::Support => false,
         }
+    }
+
+    /// Returns the scope that contains all events that the grant [covers](Self::covers).
+    #[must_use]
+    pub const fn event_scope(&self) -> EventScope {
+        if self.is_operator() { EventScope::All } else { EventScope::Organization(self.organization) }
     }
 
     /// Returns whether the principal's venue limit, if any, allows changing a resource.
@@ -337,9 +343,7 @@ impl Resource {
             }
             Self::Event(id) => {
                 permission == Permission::View
-                    || catalog
-                        .performances_of(id)
-                        .all(|performance| membership.covers(performance.id.partition()))
+                    || catalog.event_venues(id).all(|venue| membership.covers(venue.partition()))
             }
         }
     }

@@ -81,16 +81,10 @@ impl CatalogIndex {
     /// Iterates over the performances that became public at or after `from_ms`, by being created or through
     /// their event's publication.
     pub fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
-        let published = self.by_announcement.range((from_ms, EventId(0))..);
-        let drafted = published.flat_map(|(_, event)| self.performances_of(*event));
+        let published = self.events_by_announcement(None, from_ms);
+        let drafted = published.flat_map(|event| self.performances_of(event.id));
         drafted
             .filter(move |performance| performance.id.millis() < from_ms)
             .chain(self.performances_created_since(from_ms))
-    }
-
-    pub(super) fn unindex_announcement(&mut self, id: EventId) {
-        if let Some(announced_ms) = self.event(id).map(|event| event.announced_ms()) {
-            self.by_announcement.remove(&(announced_ms, id));
-        }
     }
 }

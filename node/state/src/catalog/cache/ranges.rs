@@ -4,12 +4,12 @@
 //! Everything here includes drafts and canceled performances, so public pages must filter the results.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{Bound, Range};
 use std::sync::Arc;
 
-use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 
-use super::CatalogIndex;
+use super::{CatalogIndex, EventScope};
 use crate::catalog::entity::{Event, Performance, Venue};
 
 impl CatalogIndex {
@@ -52,9 +52,7 @@ impl CatalogIndex {
         &self,
         organization: OrganizationId,
     ) -> impl DoubleEndedIterator<Item = &Arc<Event>> {
-        let owner = organization.owner();
-        let keys = self.owner_events.range((owner, EventId(0))..=(owner, EventId(u128::MAX)));
-        keys.filter_map(|(_, id)| self.event_or_draft(*id))
+        self.events_in(EventScope::Organization(organization), None)
     }
 
     /// Iterates over the venues that an organization owns, in creation order.
@@ -64,33 +62,64 @@ impl CatalogIndex {
         keys.filter_map(|(_, id)| self.venue(*id))
     }
 
+    /// Iterates over the performances of an event or draft at one venue that start in the range.
+    pub fn run_schedule(
+        &self,
+        event: EventId,
+        venue: VenueId,
+        starts_ms: Range<u64>,
+    ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
+        ids_in(&self.by_run, (event, venue), starts_ms).filter_map(|id| self.performances.get(id))
+    }
+
+    /// Iterates over the venues where an event has past or upcoming performances, with one lookup for each.
+    pub fn event_venues(&self, event: EventId) -> impl Iterator<Item = VenueId> {
+        let mut begin = Bound::Included(((event, VenueId(0)), 0_u64, PerformanceId(0)));
+        std::iter::from_fn(move || {
+            let (run, _, _) =
+                *self.by_run.range((begin, Bound::Unbounded)).next().filter(|key| key.0.0 == event)?;
+            begin = Bound::Excluded((run, u64::MAX, PerformanceId(u128::MAX)));
+            Some(run.1)
+        })
+    }
+
+    /// Iterates over the halls and seat map versions of an event, each with its number of performances.
+    pub fn event_seat_maps(&self, event: EventId) -> impl Iterator<Item = (HallId, u32, usize)> {
+        let uses = self.seat_map_uses.range((event, HallId(0), 0)..=(event, HallId(u128::MAX), u32::MAX));
+        uses.map(|((_, hall, version), count)| (*hall, *version, *count))
+    }
+
+    /// Returns the number of an event's performances, including past ones.
+    #[must_use]
+    pub fn performance_count(&self, event: EventId) -> usize {
+        self.event_seat_maps(event).map(|(_hall, _version, count)| count).sum()
+    }
+
+    /// Returns the number of an event's performances that start at or after `from_ms`.
+    #[must_use]
+    pub fn upcoming_count(&self, event: EventId, from_ms: u64) -> usize {
+        let count = ids_in(&self.by_event, event, from_ms..u64::MAX).count();
+        marquee_ledger::rows_read::count(count as u64);
+        count
+    }
+
     /// Iterates over the venues at which an organization may have sold, as their owner or as a guest.
     pub fn seller_venues(&self, organization: OrganizationId) -> impl Iterator<Item = &Arc<Venue>> {
-        let owner = organization.owner();
-        let keys = self.seller_venues.range((owner, VenueId(0))..=(owner, VenueId(u128::MAX)));
-        keys.filter_map(|(_, id)| self.venue(*id))
+        self.venues_played_by(organization).filter_map(|id| self.venue(id))
     }
 
-    /// Indexes an event under its owner, with any performances that arrived before it.
-    pub(super) fn index_owner(&mut self, event: &Event) {
-        let owner = event.stamp.owner;
-        if self.owner_events.contains(&(owner, event.id)) {
+    /// Indexes an event's performances, which may have arrived first, under its owner. Must run before the event is
+    /// stored or removed.
+    pub(super) fn set_seller(&mut self, event: EventId, seller: Option<AccountId>) {
+        let previous = self.event_or_draft(event).map(|event| event.stamp.owner);
+        if previous == seller {
             return;
         }
-        self.unindex_owner(event.id);
-        self.owner_events.insert((owner, event.id));
-        let keys = self.by_event.range(keys_in(event.id, 0..u64::MAX));
-        let performances = keys.clone().filter_map(|(_, _, id)| self.performances.get(id));
-        self.seller_venues.extend(performances.map(|performance| (owner, performance.venue)));
-        self.by_seller.extend(keys.map(|(_, start, id)| (owner, *start, *id)));
-    }
-
-    /// Must run before the event is replaced or removed.
-    pub(super) fn unindex_owner(&mut self, event: EventId) {
-        let Some(owner) = self.event_or_draft(event).map(|event| event.stamp.owner) else { return };
-        self.owner_events.remove(&(owner, event));
-        for (_, start, id) in self.by_event.range(keys_in(event, 0..u64::MAX)) {
-            self.by_seller.remove(&(owner, *start, *id));
+        for &(_, start, id) in self.by_event.range(keys_in(event, 0..u64::MAX)) {
+            if let Some(previous) = previous {
+                self.by_seller.remove(&(previous, start, id));
+            }
+            self.by_seller.extend(seller.map(|seller| (seller, start, id)));
         }
     }
 }

@@ -4,8 +4,9 @@ use marquee_ledger::record::encode_without_checksum;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use serde::Serialize;
 
-use super::CatalogIndex;
+use super::{CatalogIndex, DAY_MS};
 use crate::catalog::command::Change;
+use crate::catalog::entity::Event;
 use crate::catalog::presentation::CatalogImage;
 
 /// An amount of catalog data.
@@ -23,6 +24,28 @@ pub struct CatalogUsage {
     pub performances: u64,
     /// Total size of the master images. A file counts once for each event, venue or logo that uses it.
     pub image_bytes: u64,
+}
+
+/// The part of an account's catalog data that belongs to past seasons.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PastUsage {
+    /// Number of events. An event without performances is never past.
+    pub events: u64,
+    /// Number of performances.
+    pub performances: u64,
+    /// Their share of [`CatalogIndex::stored_bytes`].
+    pub bytes: u64,
+}
+
+impl PastUsage {
+    fn combined(self, other: Self, combine: fn(u64, u64) -> u64) -> Self {
+        Self {
+            events: combine(self.events, other.events),
+            performances: combine(self.performances, other.performances),
+            bytes: combine(self.bytes, other.bytes),
+        }
+    }
 }
 
 /// Returns the number of bytes that a value counts toward [`CatalogIndex::stored_bytes`].
@@ -55,6 +78,14 @@ impl CatalogIndex {
         self.stored_bytes.get(&owner).copied().unwrap_or_default()
     }
 
+    /// Returns an account's events and performances that last took place, and were last changed, before the UTC day
+    /// of `before_ms`.
+    #[must_use]
+    pub fn past_usage(&self, owner: AccountId, before_ms: u64) -> PastUsage {
+        let days = self.usage_by_day.range((owner, 0)..(owner, before_ms / DAY_MS));
+        days.fold(PastUsage::default(), |total, (_day, usage)| total.combined(*usage, u64::saturating_add))
+    }
+
     /// Iterates over the owners of everything in the catalog.
     pub fn owners(&self) -> impl Iterator<Item = AccountId> {
         self.usage
@@ -71,9 +102,31 @@ impl CatalogIndex {
         self.update_usage(entity, u64::saturating_add);
     }
 
+    /// Adds or removes the dated usage of an event whose last performance is on `last_day`.
+    pub(super) fn date_event_usage(&mut self, event: &Event, last_day: u64, is_present: bool) {
+        let day = last_day.max(event.stamp.updated_ms / DAY_MS);
+        let part = PastUsage { events: 1, performances: 0, bytes: stored_size(event) };
+        let combine: fn(u64, u64) -> u64 = if is_present { u64::saturating_add } else { u64::saturating_sub };
+        self.update_day(event.stamp.owner, day, part, combine);
+    }
+
+    fn update_day(&mut self, owner: AccountId, day: u64, part: PastUsage, combine: fn(u64, u64) -> u64) {
+        let total = self.usage_by_day.entry((owner, day)).or_default();
+        *total = total.combined(part, combine);
+        if *total == PastUsage::default() {
+            self.usage_by_day.remove(&(owner, day));
+        }
+    }
+
     fn update_usage(&mut self, entity: Option<CountedEntity>, combine: fn(u64, u64) -> u64) {
         let Some((owner, part)) = entity.and_then(|entity| self.usage_of_entity(entity)) else { return };
         let size = entity.and_then(|entity| self.size_of_entity(entity)).unwrap_or_default();
+        if let Some(CountedEntity::Performance(id)) = entity
+            && let Some(performance) = self.performance_or_draft(id)
+        {
+            let day = performance.schedule.starts_at_ms.max(performance.stamp.updated_ms) / DAY_MS;
+            self.update_day(owner, day, PastUsage { events: 0, performances: 1, bytes: size }, combine);
+        }
         let bytes = self.stored_bytes.entry(owner).or_default();
         *bytes = combine(*bytes, size);
         let total = self.usage.entry(owner).or_default();
