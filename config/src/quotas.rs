@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::ByteSize;
 
-/// Quotas per organizer. Zero means no limit. Operators are exempt.
+/// Quotas per organizer. Zero means no limit. Operators are exempt, and past seasons do not count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatalogQuotas {
@@ -17,7 +17,7 @@ pub struct CatalogQuotas {
     pub seats: u64,
     /// Maximum number of events, including drafts. Default: 100,000.
     pub events: u64,
-    /// Maximum number of performances, including past ones. Default: 2,000,000.
+    /// Maximum number of performances. Default: 2,000,000.
     pub performances: u64,
     /// Maximum total size of the stored images of events and venues. Default: 20 GiB.
     pub images: ByteSize,

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use marquee_config::{ByteSize, CatalogQuotas};
-use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage, stored_size};
+use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage, PastUsage, stored_size};
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::images::ImageEdit;
@@ -25,6 +25,9 @@ const APPLICANT_QUOTAS: CatalogQuotas = CatalogQuotas {
 };
 /// The approximate stored size of one price.
 const PRICE_BYTES: u64 = 8;
+/// How long events and performances count after they took place or were changed. Without this delay, an organizer
+/// could store any amount of data under past dates.
+const COUNTED_PAST_MS: u64 = 30 * 24 * 3_600_000;
 
 /// The error for a write that would exceed a quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -55,7 +58,9 @@ impl CatalogWriter {
             return Ok(());
         }
         let catalog = self.replica.catalog_cache().read();
-        let used = catalog.usage(self.by.account);
+        let (mut used, past) = (catalog.usage(self.by.account), self.exempt_usage(&catalog));
+        used.events = used.events.saturating_sub(past.events);
+        used.performances = used.performances.saturating_sub(past.performances);
         if !catalog.organizations().status(self.organization()).is_approved() {
             check(APPLICANT_QUOTAS, used, added).map_err(|error| QuotaExceeded {
                 origin: Some("until the organization is approved"),
@@ -78,11 +83,21 @@ impl CatalogWriter {
         };
         let own = catalog.organizations().extension(self.organization()).controls.catalog_bytes_max;
         let (max, added) = (own.unwrap_or(configured.as_u64()), bytes_added_by(&catalog, action));
-        if !self.by.operator && exceeds(max, catalog.stored_bytes(self.by.account), added) {
+        let used = catalog.stored_bytes(self.by.account).saturating_sub(self.exempt_usage(&catalog).bytes);
+        if !self.by.operator && exceeds(max, used, added) {
             let origin = own.map(|_max| "set by the operator for this organization");
             return Err(QuotaExceeded { quota, max, unit: "bytes of catalog data", origin });
         }
         Ok(())
+    }
+
+    /// Returns the past seasons of an approved organization. They cannot be deleted once they have orders, so
+    /// counting them would eventually stop every seller.
+    fn exempt_usage(&self, catalog: &CatalogIndex) -> PastUsage {
+        if !catalog.organizations().status(self.organization()).is_approved() {
+            return PastUsage::default();
+        }
+        catalog.past_usage(self.by.account, self.replica.now_ms().saturating_sub(COUNTED_PAST_MS))
     }
 }
 
