@@ -14,6 +14,7 @@ use crate::commerce::Transaction;
 use crate::error::FatalError;
 use crate::ids::{EventId, OrganizationId, PerformanceId};
 use crate::migration::{TableKind, venue_from_key};
+use crate::office::door::AdmissionRules;
 use crate::office::rows::{OfficeRecord, OfficeRows};
 use crate::order::Order;
 use crate::read::Reader;
@@ -37,6 +38,15 @@ pub enum SourceRow {
     Order(Box<Order>),
     /// The sales totals of a performance.
     SalesTotals(PerformanceId, Box<SalesTotals>),
+    /// The door rules of a performance, or a venue's default rules.
+    DoorRules {
+        /// The venue's number.
+        venue: u32,
+        /// Identifies the performance or office.
+        subject: u128,
+        /// How long after the start the rules admit.
+        closes_ms_after: u64,
+    },
     /// A row of the accounting journal.
     Journal {
         /// The venue's number.
@@ -60,6 +70,11 @@ impl SourceRow {
                 let performance = PerformanceId(u128::from_be_bytes(*sized(key)?));
                 Self::SalesTotals(performance, Box::new(decode_sales_totals(bytes)?))
             }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&AdmissionRules::KIND) => {
+                let key: &PairKey = sized(key)?;
+                let closes_ms_after = record::decode::<AdmissionRules>(bytes)?.closes_ms_after;
+                Self::DoorRules { venue: venue_from_key(key), subject: split_pair(key).0, closes_ms_after }
+            }
             [OFFICES, key @ ..] => {
                 let key: &PairKey = sized(key)?;
                 let row = match key[KIND_POSITION] {
@@ -82,13 +97,15 @@ impl SourceRow {
         match self {
             Self::Order(order) => Some((order.performance, Some(order.event))),
             Self::SalesTotals(performance, _) => Some((*performance, None)),
+            Self::DoorRules { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
     }
 }
 
 fn is_source(table: u8, key: &[u8]) -> bool {
-    table != OFFICES || matches!(key[KIND_POSITION], JournalEntry::KIND | Transaction::KIND)
+    table != OFFICES
+        || matches!(key[KIND_POSITION], JournalEntry::KIND | Transaction::KIND | AdmissionRules::KIND)
 }
 
 fn row_name(table: u8, key: &[u8]) -> Vec<u8> {

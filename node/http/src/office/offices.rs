@@ -1,6 +1,7 @@
 //! A box office and its performances: the data that a till or scanner loads first.
 
 use axum::extract::State;
+use marquee_cluster::replica::Failure;
 use marquee_ledger::office::till::{LATE_SALE_WINDOW_MS, Till};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::PerformanceStatus;
@@ -281,15 +282,22 @@ fn current_performances(
     limit: usize,
 ) -> Result<Vec<(u64, PerformanceId)>, Problem> {
     let (now_ms, level) = (app.replica.now_ms(), office_level(&app.replica, office));
-    // No door rule and no duration keeps a performance open for longer than this.
-    let earliest_ms = now_ms.saturating_sub(u64::from(MINUTES_MAX) * MINUTE_MS);
-    let after = after.unwrap_or((earliest_ms, PerformanceId(0)));
     let venue = super::staff::office_venue(app, office)?.id;
-    let candidates: Vec<_> = (app.replica.catalog_cache().read())
-        .upcoming_at_venue(venue, after.0)
-        .filter(|performance| (performance.schedule.starts_at_ms, performance.id) > after)
-        .map(|performance| (performance.id, performance.schedule))
-        .collect();
+    let longest_ms =
+        app.replica.snapshot()?.sales_index()?.longest_admission_ms(office.venue()).map_err(Failure::from)?;
+    // Until the index is built, assume the longest rule that can be set.
+    let longest_ms = longest_ms.unwrap_or(u64::from(MINUTES_MAX) * MINUTE_MS);
+    // The unfinished performances already include those of the day before.
+    let since_ms = now_ms.saturating_sub(longest_ms.saturating_sub(LATE_SALE_WINDOW_MS));
+    let candidates: Vec<_> = {
+        let catalog = app.replica.catalog_cache().read();
+        catalog
+            .unfinished_at_venue(venue, since_ms)
+            .filter(|performance| Some((performance.schedule.starts_at_ms, performance.id)) > after)
+            .filter(|performance| catalog.draft(performance.event).is_none())
+            .map(|performance| (performance.id, performance.schedule))
+            .collect()
+    };
     Ok(read_ledger(&app.replica, |ledger| {
         let mut listed = Vec::new();
         for (id, schedule) in &candidates {

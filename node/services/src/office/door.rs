@@ -6,14 +6,12 @@ use jiff::tz::TimeZone;
 use marquee_cluster::audit_notes::note_change;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::office::closing::CLOSING_AFTER_END_MS;
 use marquee_ledger::office::door::{AdmissionRules, Denial, DoorCommand, Scan, ScanResult, ScanUndo};
 use marquee_ledger::office::till::{DeskCommand, DoorNote};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -105,10 +103,10 @@ pub fn admits_performance(replica: &Replica, named: &[PerformanceId], performanc
         return true;
     }
     let Some(venue) = staff::office_venue(replica, performance.office()) else { return true };
-    let longest_ms = u64::from(*DURATION_MINUTES_RANGE.end()) * 60_000 + CLOSING_AFTER_END_MS;
     let catalog = replica.catalog_cache().read();
     let mut candidates = catalog
-        .upcoming_at_venue(venue.id, now_ms.saturating_sub(longest_ms))
+        .unfinished_at_venue(venue.id, now_ms)
+        .filter(|other| catalog.draft(other.event).is_none())
         .take_while(|other| other.schedule.starts_at_ms < now_ms + ADMISSION_WINDOW_MS);
     !candidates.any(|other| other.status == PerformanceStatus::Scheduled && is_today(&other.schedule))
 }

@@ -2,7 +2,10 @@
 
 use futures_util::future::join_all;
 use marquee_config::Settings;
+use marquee_ledger::office::door::AdmissionRules;
 use marquee_node::catalog::{Change, Event};
+use marquee_services::office::door::set_rules;
+use marquee_state::catalog::Performance;
 use serde_json::{Value, json};
 
 use super::{expect_str, set_up_box_office, till_path};
@@ -151,6 +154,25 @@ async fn only_the_door_page_may_use_the_camera() {
     let (show, ..) = set_up_box_office(Settings::default()).await;
     for (page, camera) in [("/door", "camera=(self)"), ("/till", "camera=()"), ("/", "camera=()")] {
         assert!(show.house.get(page).await.header("permissions-policy").contains(camera), "{page}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_past_performance_is_listed_while_its_door_rules_admit() {
+    const DAY_MS: u64 = 86_400_000;
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let replica = &show.house.app.replica;
+    let mut past = Performance::clone(replica.catalog_cache().read().performance(show.performance).unwrap());
+    past.schedule.starts_at_ms = replica.now_ms() - 3 * DAY_MS;
+    past.schedule.on_sale_until_ms = past.schedule.starts_at_ms;
+    past.schedule.occupancy = None;
+    replica.catalog_cache().publish([Change::Performance(past.into())]);
+    for (days, is_listed) in [(4, true), (2, false)] {
+        let rules = AdmissionRules { closes_ms_after: days * DAY_MS, ..AdmissionRules::default() };
+        set_rules(replica, office, Some(show.performance), rules).await.unwrap();
+        let program = clerk.get(&format!("offices/{office}/performances")).await;
+        assert_eq!(program["items"][0]["id"] == json!(show.performance), is_listed, "{days} days");
     }
     show.close().await;
 }

@@ -1,5 +1,7 @@
 //! The views of the index. Each module defines what a source row contributes, and how to read it back.
 
+mod door_closings;
+
 use marquee_ledger::sources::SourceRow;
 
 use super::Sale;
@@ -23,6 +25,8 @@ pub enum View {
     DailySales = 40,
     /// Sums of the accounting journal.
     Books = 50,
+    /// Door rules by their closing time.
+    DoorClosings = 90,
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
@@ -31,6 +35,9 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
     match (row, sale) {
         (SourceRow::Order(order), Some(sale)) => {
             entries.post(View::Orders, sale.scope, &[&order.id.0.to_be_bytes()], Vec::new());
+        }
+        (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
+            door_closings::post(&mut entries, *venue, *subject, *closes_ms_after);
         }
         _ => {}
     }
