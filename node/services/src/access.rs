@@ -76,8 +76,8 @@ pub fn default_code_venue(
     if grant.is_within_venue_limit(&catalog, Resource::Organization(grant.organization)) {
         return Ok(None);
     }
-    let mut venues = catalog.performances_of(event).map(|performance| performance.venue);
-    let only = venues.next().filter(|first| venues.all(|other| other == *first));
+    let mut venues = catalog.event_venues(event);
+    let only = venues.next().filter(|_first| venues.next().is_none());
     only.map(Some)
         .ok_or_else(|| Problem::invalid("/venue_id", "is required, because your access is limited to venues"))
 }

@@ -346,12 +346,9 @@ pub(crate) async fn close_seller_period(
 
 /// Returns the venues that an organization owns or has performances at.
 pub(crate) fn selling_venues(replica: &Replica, organization: OrganizationId) -> BTreeSet<VenueId> {
-    let (catalog, owner) = (replica.catalog_cache().read(), organization.owner());
-    let events = catalog.events_and_drafts().filter(|event| event.stamp.owner == owner);
-    let played =
-        events.flat_map(|event| catalog.performances_of(event.id)).map(|performance| performance.venue);
-    let owned = catalog.venues_all().filter(|venue| venue.stamp.owner == owner).map(|venue| venue.id);
-    played.chain(owned).collect()
+    let catalog = replica.catalog_cache().read();
+    let owned = catalog.organization_venues(organization).map(|venue| venue.id);
+    catalog.venues_played_by(organization).chain(owned).collect()
 }
 
 #[compile_once]

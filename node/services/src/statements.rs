@@ -142,13 +142,10 @@ pub fn check_party(grant: &Grant, venue: &VenueBooks, kind: &StatementItemKind) 
 pub fn guests(books: &Books) -> BTreeSet<OrganizationId> {
     let own: BTreeSet<VenueId> =
         books.venues.iter().filter(|venue| venue.is_own).map(|venue| venue.id).collect();
-    let (catalog, mut guests) = (books.replica.catalog_cache().read(), BTreeSet::new());
-    for event in catalog.events_and_drafts().filter(|event| event.stamp.owner != books.seller.owner()) {
-        if catalog.performances_of(event.id).any(|performance| own.contains(&performance.venue)) {
-            guests.insert(OrganizationId::from_owner(event.stamp.owner));
-        }
-    }
-    guests
+    let catalog = books.replica.catalog_cache().read();
+    let guests =
+        catalog.sellers_and_venues().filter(|(seller, venue)| *seller != books.seller && own.contains(venue));
+    guests.map(|(seller, _venue)| seller).collect()
 }
 
 /// Lists the entries whose value date is one of `days`, including imported and reversed ones.

@@ -1,7 +1,9 @@
 //! Machine-readable listings: calendars, feeds, sitemaps and structured data.
 
+use std::sync::Arc;
+
 use marquee_ledger::EventId;
-use marquee_node::catalog::{Action, Actor, Command, Outcome};
+use marquee_node::catalog::{Action, Actor, Change, Command, Event, Outcome};
 use serde_json::Value;
 
 use crate::sales_fixture::{ORGANIZER, SalesFixture, event_facts};
@@ -127,5 +129,36 @@ async fn events_appear_in_feeds_and_sitemaps() {
     {
         assert!(!rules.iter().any(|rule| path.starts_with(rule)), "{path}: {robots}");
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_event_calendar_keeps_its_tag_until_it_changes() {
+    let show = SalesFixture::open().await;
+    let path = format!("/events/{}/calendar.ics", show.event);
+    let tag = show.get(&path, &[]).await.header("etag").to_owned();
+    let condition = [("if-none-match", tag.as_str())];
+    assert_eq!(show.get(&path, &condition).await.status, 304);
+    rename_event(&show, "Encore").await;
+    assert!(String::from_utf8_lossy(&show.get(&path, &condition).await.body).contains("SUMMARY:Encore"));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_performer_page_links_to_all_events() {
+    let show = SalesFixture::open().await;
+    let cache = show.house.app.replica.catalog_cache();
+    let mut event = Event::clone(cache.read().event(show.event).unwrap());
+    event.facts.performers = vec!["Ada".to_owned()];
+    for nth in 1..=61_u64 {
+        event.id = EventId::from_parts(nth, 0, 0);
+        event.facts.title = format!("Opus {nth}.");
+        cache.publish([Change::Event(Arc::new(event.clone()))]);
+    }
+    let first = String::from_utf8(show.get("/people/Ada", &[]).await.body.to_vec()).unwrap();
+    assert!(first.contains("Opus 2.") && !first.contains("Opus 1."));
+    let next = first.split_once("\" rel=\"next\"").unwrap().0.rsplit('"').next().unwrap();
+    let second = String::from_utf8(show.get(next, &[]).await.body.to_vec()).unwrap();
+    assert!(second.contains("Opus 1.") && !second.contains("Opus 2."));
     show.close().await;
 }

@@ -17,6 +17,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_services::organizations::shares;
+use marquee_state::catalog::cache::EventScope;
 use marquee_state::catalog::entity::{EventDetails, PriceCategory, Schedule};
 use marquee_state::catalog::seat_map::SeatColumns;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
@@ -345,7 +346,9 @@ impl<'k> ImportBuilder<'k> {
         };
         let titled: Vec<EventId> = {
             let catalog = self.reader.replica.catalog_cache().read();
-            let own = catalog.events_and_drafts().filter(|event| event.stamp.owner == self.reader.owner);
+            let own = catalog
+                .events_in(EventScope::title(word), None)
+                .filter(|event| event.stamp.owner == self.reader.owner);
             own.filter(|event| names_match(&event.facts.title, word)).map(|event| event.id).collect()
         };
         match titled.as_slice() {
@@ -453,9 +456,12 @@ impl<'k> ImportBuilder<'k> {
     pub(crate) fn stored_performances(&self, event: usize, hall: usize) -> Vec<StoredPerformance> {
         let Some(event) = self.checked.events[event].known else { return Vec::new() };
         let catalog = self.reader.replica.catalog_cache().read();
-        let own = catalog.performances_of(event).filter(|stored| {
-            Some(stored.hall) == self.checked.halls[hall].known && stored.stamp.owner == self.reader.owner
-        });
+        let Some(hall) = self.checked.halls[hall].known.and_then(|id| catalog.hall(id)) else {
+            return Vec::new();
+        };
+        let own = catalog
+            .run_schedule(event, hall.venue, 0..u64::MAX)
+            .filter(|stored| stored.hall == hall.id && stored.stamp.owner == self.reader.owner);
         own.filter_map(|stored| {
             let at_ms = stored.schedule.starts_at_ms;
             let is_on_sale = stored.status == PerformanceStatus::Scheduled && at_ms > self.reader.now_ms;
@@ -502,8 +508,9 @@ impl<'k> ImportBuilder<'k> {
     pub fn default_terms(&self, event: usize, hall: usize) -> Option<TermsForm> {
         let (event, hall) = (self.checked.events.get(event)?.known?, self.checked.halls.get(hall)?.known?);
         let catalog = self.reader.replica.catalog_cache().read();
-        let performances = catalog.performances_of(event).filter(|known| known.hall == hall);
-        let last = performances.max_by_key(|known| known.schedule.starts_at_ms)?;
+        let last = catalog
+            .run_schedule(event, catalog.hall(hall)?.venue, 0..u64::MAX)
+            .rfind(|known| known.hall == hall)?;
         let summary = catalog.hall(hall)?.map_summary(last.seat_map_version)?;
         Some(TermsForm::from_sale(&last.sale, summary))
     }

@@ -9,6 +9,7 @@ pub mod content_encoding;
 pub mod cookies;
 pub mod csrf;
 pub(crate) mod dispatch;
+pub mod document_cache;
 pub mod group_servers;
 mod header_timeout;
 pub mod host_names;

@@ -40,6 +40,10 @@ impl CachedBody {
         Self { level: Compression::default(), ..self }
     }
 
+    pub(crate) fn with_content_type(self, content_type: &'static str) -> Self {
+        Self { content_type, ..self }
+    }
+
     /// Sets an additional response header.
     pub(crate) fn with_header(self, said: Option<(HeaderName, HeaderValue)>) -> Self {
         Self { said, ..self }

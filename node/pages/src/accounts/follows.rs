@@ -10,7 +10,7 @@ use marquee_ledger::EventId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::accounts::interests;
 use marquee_state::accounts::FollowTarget;
-use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::query::ListedEvent;
 use marquee_state::organizations::{Capability, Resource};
 use marquee_texts::Texts;
@@ -22,9 +22,6 @@ use crate::catalog::performer::find_portrait;
 use crate::web::visit::{
     NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
 };
-
-/// Maximum number of a performer's events or a venue's performances scanned to find the next one.
-const SCAN_LIMIT: usize = 50;
 
 /// View model of the `follow_button` macro.
 pub(crate) struct FollowButton {
@@ -149,7 +146,7 @@ impl FollowedItemRow {
                             ImageView::venue_backdrop(venue),
                         )
                     });
-                let mut ahead = catalog.upcoming_at_venue(*id, now_ms).take(SCAN_LIMIT);
+                let mut ahead = catalog.upcoming_at_venue(*id, now_ms);
                 (
                     known,
                     ahead.find(|shown| {
@@ -159,13 +156,13 @@ impl FollowedItemRow {
                 )
             }
             FollowTarget::Performer(name) => {
-                let (name, events) = (
-                    name.as_str(),
-                    catalog.events_by_performer(name.as_str()).take(SCAN_LIMIT).collect::<Vec<_>>(),
-                );
-                let portrait = find_portrait(&events, name);
-                let picture = portrait.or_else(|| Some(ImageView::backdrop(events.first()?)));
-                let dates = events.iter().filter_map(|event| catalog.next_performance(event.id, now_ms));
+                let name = name.as_str();
+                let picture = find_portrait(catalog, name)
+                    .or_else(|| Some(ImageView::backdrop(catalog.events_by_performer(name).next()?)));
+                let dates = catalog
+                    .current_events(EventScope::performer(name), now_ms)
+                    .filter_map(|event| catalog.listed_event(event.id))
+                    .filter_map(|event| catalog.next_performance(event.id, now_ms));
                 let known = picture.map(|picture| (name.to_owned(), "person", performer_path(name), picture));
                 (known, dates.min_by_key(|shown| shown.schedule.starts_at_ms))
             }

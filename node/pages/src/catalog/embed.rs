@@ -140,9 +140,8 @@ impl EmbeddedSchedulePage {
 
 impl EmbeddedEvent {
     fn new(catalog: &CatalogIndex, texts: Texts, event: &Event, venue: VenueId, now_ms: u64) -> Self {
-        let is_here =
-            |date: &&Arc<Performance>| date.venue == venue && date.status == PerformanceStatus::Scheduled;
-        let dates = || catalog.upcoming_for_event(event.id, now_ms).filter(is_here);
+        let is_scheduled = |date: &&Arc<Performance>| date.status == PerformanceStatus::Scheduled;
+        let dates = || catalog.run_schedule(event.id, venue, now_ms..u64::MAX).filter(is_scheduled);
         let mut days: Vec<Vec<Showtime>> = Vec::new();
         for date in dates().take(SHOWTIMES_MAX) {
             let showtime = Showtime::new(catalog, texts, date, now_ms);

@@ -6,9 +6,11 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_http::Problem;
+use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_http::search::performer_path;
 use marquee_search::fold::fold;
 use marquee_state::accounts::FollowTarget;
+use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::entity::Event;
 
 use crate::accounts::follows::{FollowButton, load_follows};
@@ -16,9 +18,7 @@ use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
-/// Number of a performer's latest events scanned, and number shown.
-const EVENT_SCAN_LIMIT: usize = 500;
-const EVENTS_SHOWN_MAX: usize = 60;
+const PAGE_SIZE: usize = 60;
 
 #[derive(Template)]
 #[template(path = "person.html")]
@@ -28,6 +28,7 @@ struct PerformerPage {
     backdrop: ImageView,
     follow: Option<FollowButton>,
     cards: Vec<EventCard>,
+    next: Option<String>,
 }
 
 /// View model of the `face` macro.
@@ -47,12 +48,18 @@ impl PerformerView {
     }
 }
 
-/// Finds a performer's portrait among `events`, which are ordered newest first. Only the organizer who first
-/// listed the performer can supply it.
-pub(crate) fn find_portrait(events: &[&Arc<Event>], name: &str) -> Option<ImageView> {
-    let first = events.last()?.stamp.owner;
-    events
-        .iter()
+/// Returns the oldest listed event of a performer.
+fn first_event<'c>(catalog: &'c CatalogIndex, name: &str) -> Option<&'c Arc<Event>> {
+    catalog.events_in(EventScope::performer(name), None).find_map(|event| catalog.listed_event(event.id))
+}
+
+/// Finds a performer's newest portrait. Only the organizer who first listed the performer can supply it.
+pub(crate) fn find_portrait(catalog: &CatalogIndex, name: &str) -> Option<ImageView> {
+    let first = first_event(catalog, name)?.stamp.owner;
+    catalog
+        .events_in(EventScope::portrait(name), None)
+        .rev()
+        .filter_map(|event| catalog.listed_event(event.id))
         .filter(|event| event.stamp.owner == first)
         .find_map(|event| ImageView::portrait(event, name))
 }
@@ -60,34 +67,45 @@ pub(crate) fn find_portrait(events: &[&Arc<Event>], name: &str) -> Option<ImageV
 /// Shows a performer's events, ordered by next performance. Events without one come last.
 pub(crate) async fn show_performer(
     page_context: PageContext,
-    Path(asked): Path<String>,
+    Path(requested_name): Path<String>,
+    pagination: Pagination,
 ) -> Result<Response, Problem> {
+    let skip = pagination.decode_cursor::<usize>()?.unwrap_or(0);
     let (now_ms, texts, frame) =
         (page_context.app.now_ms(), page_context.texts(), page_context.layout(NavItem::Elsewhere));
     let followed = load_follows(&page_context).await;
     let page = {
         let catalog = page_context.app.replica.catalog_cache().read();
-        let mut events: Vec<_> = catalog.events_by_performer(&asked).take(EVENT_SCAN_LIMIT).collect();
+        let not_found = || Problem::not_found("performer");
         // Take the name's spelling from the earliest event, so that later events cannot change it.
-        let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
-        let name =
-            names.find(|name| fold(name) == fold(&asked)).ok_or_else(|| Problem::not_found("performer"))?;
-        let person = PerformerView::new(name, find_portrait(&events, name));
-        events.sort_by_cached_key(|event| {
-            catalog.next_performance(event.id, now_ms).map_or(u64::MAX, |next| next.schedule.starts_at_ms)
-        });
+        let first = first_event(&catalog, &requested_name).ok_or_else(not_found)?;
+        let name = first
+            .facts
+            .performers
+            .iter()
+            .find(|name| fold(name) == fold(&requested_name))
+            .ok_or_else(not_found)?;
+        let person = PerformerView::new(name, find_portrait(&catalog, name));
+        let events: Vec<_> = catalog
+            .events_by_next_performance(EventScope::performer(&requested_name), now_ms)
+            .filter_map(|event| catalog.listed_event(event.id))
+            .skip(skip)
+            .take(PAGE_SIZE + 1)
+            .collect();
+        let next = events.get(PAGE_SIZE).and_then(|_more| encode_cursor(skip + PAGE_SIZE));
         let what = person.name.parse().ok().map(FollowTarget::Performer);
         PerformerPage {
             frame,
-            backdrop: ImageView::backdrop(events[0]),
+            backdrop: ImageView::backdrop(events.first().copied().unwrap_or(first)),
             follow: what
                 .zip(followed)
                 .map(|(what, followed)| FollowButton::new(&what, &person.name, &followed)),
             cards: events
                 .iter()
-                .take(EVENTS_SHOWN_MAX)
+                .take(PAGE_SIZE)
                 .map(|event| EventCard::from_event(&catalog, texts, event, now_ms))
                 .collect(),
+            next: next.map(|cursor| format!("{}?cursor={cursor}", person.href)),
             person,
         }
     };

@@ -7,13 +7,14 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::extract::{Pagination, encode_cursor};
+use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::PerformanceId;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
+use serde::Deserialize;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::access::OrganizerContext;
@@ -34,6 +35,7 @@ struct DashboardPage {
     sees_all: bool,
     attention: Vec<AttentionItem>,
     today: Vec<TodayRow>,
+    more_today: Option<String>,
     sales: Option<RecentSales>,
     needs_setup: bool,
     cards: Vec<DashboardEventCard>,
@@ -71,8 +73,19 @@ struct EventOverview {
     shows_sales: bool,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct DashboardQuery {
+    /// The number of today's performances on earlier pages.
+    skip_today: usize,
+}
+
 /// Shows the dashboard.
-pub(super) async fn show_dashboard(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+pub(super) async fn show_dashboard(
+    page_context: PageContext,
+    Query(query): Query<DashboardQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let (own, more) = list_own_events(&organizer, skip);
@@ -93,9 +106,10 @@ pub(super) async fn show_dashboard(page_context: PageContext, page: Pagination) 
     let (takings, attention, today, sales) = tokio::join!(
         futures_util::future::join_all(takings),
         Box::pin(attention::list_items(&organizer, &frame)),
-        Box::pin(today::list_performances(&organizer, &performances)),
+        Box::pin(today::list_performances(&organizer, query.skip_today)),
         Box::pin(today::sum_recent_sales(&organizer, &performances)),
     );
+    let (today, has_more_today) = today?;
     let mut cards = Vec::with_capacity(own.len());
     for (own, takings) in own.iter().zip(takings) {
         let currency = own.next.first().map(|next| next.sale.currency);
@@ -116,12 +130,14 @@ pub(super) async fn show_dashboard(page_context: PageContext, page: Pagination) 
             tickets: takings.as_ref().map(|takings| localizer.count("org-tickets", takings.tickets)),
         });
     }
-    let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
+    let next = more.then_some(skip.saturating_add(PAGE_SIZE)).and_then(encode_cursor);
     organizer.page_context.render(&DashboardPage {
         frame,
         sees_all: organizer.is_operator(),
         attention,
-        today: today?,
+        more_today: has_more_today
+            .then(|| format!("/organizer?skip_today={}", query.skip_today + today.len())),
+        today,
         sales,
         needs_setup,
         cards,
@@ -134,28 +150,25 @@ pub(super) async fn show_dashboard(page_context: PageContext, page: Pagination) 
 fn list_own_events(organizer: &OrganizerContext, skip: usize) -> (Vec<EventOverview>, bool) {
     let now_ms = organizer.localizer.now_ms();
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
-    let own = catalog.events_and_drafts().filter(|event| organizer.can_access(event.stamp.owner));
-    let mut own: Vec<_> = own
-        .map(|event| {
-            let next = catalog.next_performance(event.id, now_ms);
-            (next.map_or(u64::MAX, |next| next.schedule.starts_at_ms), std::cmp::Reverse(event.id))
-        })
-        .collect();
-    own.sort_unstable();
-    let more = own.len() > skip + PAGE_SIZE;
-    let shown = own.into_iter().skip(skip).take(PAGE_SIZE).filter_map(|(_, std::cmp::Reverse(id))| {
+    let own = catalog
+        .events_by_next_performance(organizer.grant.event_scope(), now_ms)
+        .filter(|event| organizer.can_access(event.stamp.owner));
+    let own: Vec<_> = own.skip(skip).take(PAGE_SIZE + 1).collect();
+    let more = own.len() > PAGE_SIZE;
+    let shown = own.into_iter().take(PAGE_SIZE).map(|event| {
+        let id = event.id;
         let scheduled = marquee_ledger::terms::PerformanceStatus::Scheduled;
         let next = catalog.upcoming_for_event(id, now_ms).filter(|next| {
             next.status == scheduled
                 && organizer.grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
         });
-        Some(EventOverview {
-            event: Arc::clone(catalog.event_or_draft(id)?),
+        EventOverview {
+            event: Arc::clone(event),
             next: next.take(PERFORMANCES_PER_EVENT).cloned().collect(),
-            count: catalog.upcoming_for_event(id, now_ms).count(),
+            count: catalog.upcoming_count(id, now_ms),
             shows_sales: organizer.grant.has(Permission::ViewSales)
                 && organizer.grant.is_within_venue_limit(&catalog, Resource::Event(id)),
-        })
+        }
     });
     (shown.collect(), more)
 }

@@ -1,6 +1,8 @@
 //! `/organizer/events/{id}`: an event with its performances. The cost of a page depends only on the rows it
 //! shows, and the full list is streamed.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use askama::Template;
@@ -9,7 +11,7 @@ use marquee_http::Problem;
 use marquee_http::catalog::publishing::preview_path;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, PerformanceId};
+use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::Performance;
 use marquee_state::organizations::{Permission, Resource};
@@ -24,9 +26,10 @@ use super::view_models::{Breadcrumb, format_amounts};
 /// Timeout for computing the event's revenue.
 const REVENUE_TIMEOUT: Duration = Duration::from_millis(150);
 
-/// Number of upcoming performances checked for hall conflicts, and number of conflicts listed.
-const CONFLICT_SCAN_LIMIT: usize = 2_000;
+/// Number of hall conflicts listed. The page states their total.
 const CONFLICTS_SHOWN_MAX: usize = 10;
+/// How long before a performance an overlapping one is looked for.
+const CONFLICT_LOOKBACK_MS: u64 = 24 * 3_600_000;
 
 #[derive(Template)]
 #[template(path = "organizer/event.html")]
@@ -88,21 +91,45 @@ pub(super) struct PerformanceListQuery {
 fn find_hall_conflicts(organizer: &OrganizerContext, event: EventId) -> Option<(String, Vec<String>)> {
     let localizer = &organizer.localizer;
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
-    let ahead = catalog.upcoming_for_event(event, localizer.now_ms()).take(CONFLICT_SCAN_LIMIT);
-    let other = |shown: &std::sync::Arc<Performance>| {
-        let (hall, schedule) = (catalog.hall(shown.hall)?, shown.schedule);
-        let is_meant = schedule.shares_hall() || shown.status == PerformanceStatus::Cancelled;
-        let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.occupied_until_ms());
-        let other =
-            catalog.find_hall_conflict(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
-        // An overlap is intended if either performance is marked as sharing the hall.
-        let title =
-            &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
-        Some(format!("{}: {title}", localizer.format_time(from_ms, &catalog.time_zone(shown.venue)).text))
-    };
-    let mut dates: Vec<String> = ahead.filter_map(other).collect();
-    let count = dates.len();
-    dates.truncate(CONFLICTS_SHOWN_MAX);
+    let mut conflicts = BTreeMap::new();
+    for venue in catalog.event_venues(event) {
+        let mut upcoming = catalog.run_schedule(event, venue, localizer.now_ms()..u64::MAX);
+        let Some(first) = upcoming.next() else { continue };
+        let until_ms = upcoming.next_back().unwrap_or(first).schedule.occupied_until_ms();
+        let from_ms = first.schedule.starts_at_ms.saturating_sub(CONFLICT_LOOKBACK_MS);
+        // For each hall, the performance so far that ends last.
+        let mut occupants: BTreeMap<HallId, &Arc<Performance>> = BTreeMap::new();
+        for next in catalog.venue_schedule(venue, from_ms..until_ms) {
+            if next.status == PerformanceStatus::Cancelled || next.schedule.shares_hall() {
+                continue;
+            }
+            let Some(previous) = occupants.insert(next.hall, next) else { continue };
+            let occupied_until_ms = previous.schedule.occupied_until_ms();
+            if occupied_until_ms <= next.schedule.starts_at_ms {
+                continue;
+            }
+            if occupied_until_ms > next.schedule.occupied_until_ms() {
+                occupants.insert(next.hall, previous);
+            }
+            for (own, other) in [(previous, next), (next, previous)] {
+                if own.event == event
+                    && own.schedule.starts_at_ms >= localizer.now_ms()
+                    && let Some(other) = catalog.event_or_draft(other.event)
+                {
+                    conflicts
+                        .insert((own.schedule.starts_at_ms, own.id), (venue, other.facts.title.as_str()));
+                }
+            }
+        }
+    }
+    let count = conflicts.len();
+    let dates: Vec<String> = conflicts
+        .into_iter()
+        .take(CONFLICTS_SHOWN_MAX)
+        .map(|((start_ms, _id), (venue, title))| {
+            format!("{}: {title}", localizer.format_time(start_ms, &catalog.time_zone(venue)).text)
+        })
+        .collect();
     (count > 0).then(|| (localizer.count("org-hall-twice", count as u64), dates))
 }
 
@@ -119,7 +146,7 @@ pub(super) async fn show_event(
     let shown = StatusFilter::from_query_value(&filter.show);
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
     let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
-    let ((mut performances, more), fault, dates_count, has_hall) = {
+    let ((performances, more), fault, dates_count, has_hall) = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
             Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(localizer.now_ms())), None),
@@ -131,17 +158,17 @@ pub(super) async fn show_event(
         (
             performance_table::select_performances(
                 &catalog,
+                &organizer.grant,
                 &PerformanceSelector { event: id, shown, from_ms, after, now_ms: localizer.now_ms() },
                 most,
             ),
             fault,
-            catalog.performances_of(id).count(),
+            catalog.performance_count(id),
             has_hall,
         )
     };
     let last = performances.last().filter(|_last| more);
     let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
-    performances.retain(|shown| organizer.grant.covers(event.stamp.owner, Some(shown.id.partition())));
     let covers_event = organizer.is_allowed(Permission::ViewOrders, Resource::Event(id));
     let shows_sales = covers_event && organizer.grant.has(Permission::ViewSales);
     let rows = if filter.whole {

@@ -135,7 +135,7 @@ pub(super) async fn delete_event(
 fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
-    let dates = organizer.page_context.app.replica.catalog_cache().read().performances_of(event.id).count();
+    let dates = organizer.page_context.app.replica.catalog_cache().read().performance_count(event.id);
     let form = FormView::new(localizer, format!("{here}/edit"), field_groups(localizer, false), filled);
     EventFormPage {
         frame: organizer.page_context.layout(NavItem::Organize),

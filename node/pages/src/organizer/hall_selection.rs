@@ -115,7 +115,7 @@ pub(super) fn copy_rules(
     offer: &mut PerformanceOffer,
 ) {
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
-    let last = catalog.performances_of(event).last().filter(|last| last.hall == hall);
+    let last = catalog.event_schedule(event, 0..u64::MAX).next_back().filter(|last| last.hall == hall);
     let copied = last.map(|last| last.sale.rule_changes_in(offer.currency)).unwrap_or_default();
     offer.rules.extend(copied.into_iter().filter(|rule| !matches!(rule, RuleChange::Visibility { .. })));
 }
@@ -127,7 +127,7 @@ fn initial_hall_and_fields(
 ) -> Option<(SelectedHall, FormValues)> {
     let last = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        catalog.performances_of(event).last().cloned()
+        catalog.event_schedule(event, 0..u64::MAX).next_back().cloned()
     };
     let stage_of =
         |id: HallId| SelectedHall::load(organizer, id, None).filter(|_stage| may_schedule_in(organizer, id));

@@ -1,5 +1,7 @@
 //! `/organizer/import`: imports performances from a file. The page's script calls `POST /v1/imports`.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use axum::response::Response;
 use jiff::tz::TimeZone;
@@ -15,6 +17,8 @@ use super::form::FieldOption;
 use super::hall_selection::SelectedHall;
 
 const DAY_MS: u64 = 86_400_000;
+/// The number of newest events that the form offers even without an upcoming performance.
+const NEWEST_EVENTS: usize = 50;
 
 /// Query parameter that preselects an event.
 #[derive(Debug, Deserialize)]
@@ -44,7 +48,12 @@ pub(super) async fn show_import(
     let organizer = OrganizerContext::authorize(page_context)?;
     let mut events: Vec<FieldOption> = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        let own = catalog.events_and_drafts().filter(|event| organizer.can_access(event.stamp.owner));
+        let (scope, mut seen) = (organizer.grant.event_scope(), BTreeSet::new());
+        let own = catalog
+            .current_events(scope, organizer.localizer.now_ms())
+            .chain(catalog.events_in(scope, None).rev().take(NEWEST_EVENTS))
+            .chain(query.event.parse().ok().and_then(|id| catalog.event_or_draft(id)))
+            .filter(|event| organizer.can_access(event.stamp.owner) && seen.insert(event.id));
         own.map(|event| FieldOption::new(event.id.to_string(), event.facts.title.clone())).collect()
     };
     events.sort_by(|a, b| a.label.cmp(&b.label));

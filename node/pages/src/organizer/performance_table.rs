@@ -14,6 +14,7 @@ use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::{Grant, Resource};
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{PageContext, PageLayout, render_template};
@@ -124,9 +125,10 @@ pub(super) fn parse_day_start(catalog: &CatalogIndex, event: EventId, text: &str
     Ok(Some(u64::try_from(at.as_millisecond()).unwrap_or(0)))
 }
 
-/// Returns up to `most` performances in start order, and whether more follow.
+/// Returns up to `most` performances at the member's venues in start order, and whether more follow.
 pub(super) fn select_performances(
     catalog: &CatalogIndex,
+    grant: &Grant,
     wanted: &PerformanceSelector,
     most: usize,
 ) -> (Vec<Arc<Performance>>, bool) {
@@ -139,6 +141,8 @@ pub(super) fn select_performances(
     let mut found = Vec::new();
     let walked =
         dates.take_while(|performance| shown != StatusFilter::Over || shown.matches(performance, now_ms));
+    let walked = walked
+        .filter(|performance| grant.is_within_venue_limit(catalog, Resource::Performance(performance.id)));
     let walked =
         walked.filter(|performance| shown.matches(performance, now_ms)).try_for_each(|performance| {
             if found.len() == most {

@@ -12,7 +12,7 @@ use marquee_http::{Problem, routes};
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_services::catalog::publishing::change_publication;
 use marquee_state::catalog::Event;
-use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
 use marquee_state::catalog::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
 
@@ -35,9 +35,12 @@ struct PublishingPage {
     problem: Option<ProblemView>,
     done: Option<String>,
     form: FormView,
-    /// The listed drafts: selected ones first, then unscheduled ones. The list is limited to the number that
+    /// The listed drafts: selected ones first, then unscheduled ones. A page is limited to the number that
     /// one command can publish.
     drafts: Vec<DraftRow>,
+    /// The number of drafts on earlier pages.
+    skip: usize,
+    next_skip: Option<usize>,
     has_scheduled: bool,
     promotion_words: String,
     promoted: Vec<(EventId, String)>,
@@ -144,11 +147,12 @@ fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPag
     let mut drafts: Vec<_> =
         catalog.drafts().filter(|draft| organizer.can_access(draft.stamp.owner)).collect();
     drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));
-    let lines = drafts.iter().take(EVENT_BATCH_MAX).map(|draft| DraftRow {
+    let skip =
+        filled.fields.get("skip").parse::<usize>().ok().filter(|skip| *skip < drafts.len()).unwrap_or(0);
+    let lines = drafts.iter().skip(skip).take(EVENT_BATCH_MAX).map(|draft| DraftRow {
         id: draft.id,
         title: draft.facts.title.clone(),
-        dates: localizer
-            .count("org-dates", catalog.upcoming_for_event(draft.id, localizer.now_ms()).count() as u64),
+        dates: localizer.count("org-dates", catalog.upcoming_count(draft.id, localizer.now_ms()) as u64),
         publication: describe_publication(&organizer.page_context, &catalog, draft),
         preview: preview_path(draft).unwrap_or_default(),
         is_chosen: is_all_chosen || chosen.contains(&draft.id),
@@ -160,9 +164,8 @@ fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPag
     ];
     let groups =
         vec![FieldGroup::new(localizer.t("drafts-when"), fields).with_hint(localizer.t("drafts-when-hint"))];
-    let promoted = catalog
-        .events_and_drafts()
-        .filter(|event| event.showcase.is_promoted && organizer.can_access(event.stamp.owner));
+    let promoted =
+        catalog.events_in(EventScope::Promoted, None).filter(|event| organizer.can_access(event.stamp.owner));
     PublishingPage {
         frame,
         trail: vec![Breadcrumb::dashboard(localizer)],
@@ -175,9 +178,11 @@ fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPag
         },
         form: FormView::new(localizer, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
         drafts: lines.collect(),
+        skip,
+        next_skip: Some(skip + EVENT_BATCH_MAX).filter(|next| *next < drafts.len()),
         has_scheduled: drafts.iter().any(|draft| draft.publish_at_ms().is_some()),
         promotion_words: localizer.count("promotion-words", PROMOTED_EVENTS_MAX as u64),
-        promoted: promoted.take(EVENT_BATCH_MAX).map(|event| (event.id, event.facts.title.clone())).collect(),
+        promoted: promoted.map(|event| (event.id, event.facts.title.clone())).collect(),
     }
 }
 

@@ -267,8 +267,9 @@ fn build_page(
 
 fn has_other_upcoming(organizer: &OrganizerContext, details: &PerformanceDetails) -> bool {
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
-    let mut upcoming = catalog.upcoming_for_event(details.event.id, organizer.localizer.now_ms());
-    upcoming.any(|other| other.venue == details.venue.id && other.id != details.performance.id)
+    let mut upcoming =
+        catalog.run_schedule(details.event.id, details.venue.id, organizer.localizer.now_ms()..u64::MAX);
+    upcoming.any(|other| other.id != details.performance.id)
 }
 
 /// Returns the terms that the performance would have with these validated rules.

@@ -21,8 +21,6 @@ use super::organization_forms::OrganizationContext;
 use super::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 
-/// The maximum number of guests' performances on the page.
-const GUEST_PERFORMANCES_MAX: usize = 100;
 const MINUTE_MS: u64 = 60_000;
 
 #[derive(Template)]
@@ -257,17 +255,20 @@ fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
     let (localizer, host) = (&context.organizer.localizer, context.record.id.owner());
     let catalog = context.organizer.page_context.app.replica.catalog_cache().read();
     let mut found = Vec::new();
-    for venue in catalog.venues_all().filter(|venue| venue.stamp.owner == host) {
-        for performance in catalog.upcoming_at_venue(venue.id, localizer.now_ms()) {
-            if let Some(event) = catalog.event(performance.event).filter(|event| event.stamp.owner != host)
+    for venue in catalog.organization_venues(context.record.id) {
+        for event in catalog.current_events_at(venue.id, localizer.now_ms()) {
+            if event.stamp.owner != host
+                && !event.is_draft()
                 && catalog.allows(Capability::BePublic, Resource::Event(event.id))
             {
-                found.push((performance.schedule.starts_at_ms, venue, event));
+                for performance in catalog.run_schedule(event.id, venue.id, localizer.now_ms()..u64::MAX) {
+                    found.push((performance.schedule.starts_at_ms, venue, event));
+                }
             }
         }
     }
     found.sort_by_key(|entry| entry.0);
-    let rows = found.into_iter().take(GUEST_PERFORMANCES_MAX).map(|(at_ms, venue, event)| GuestPerformance {
+    let rows = found.into_iter().map(|(at_ms, venue, event)| GuestPerformance {
         title: event.facts.title.clone(),
         venue: venue.facts.name.clone(),
         guest: organization_name(&catalog, OrganizationId::from_owner(event.stamp.owner)),

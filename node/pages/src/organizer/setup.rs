@@ -146,11 +146,16 @@ impl CatalogProgress {
         let venue =
             catalog.venues_all().find(|venue| organizer.can_access_venue(venue)).map(|venue| venue.id);
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
-        let furthest = catalog
-            .events_and_drafts()
-            .filter(|event| organizer.can_access(event.stamp.owner))
-            .map(|event| (catalog.performances_of(event.id).next().is_some(), !event.is_draft(), event.id))
-            .max();
+        let mut furthest = None;
+        for event in catalog.events_in(organizer.grant.event_scope(), None).rev() {
+            if organizer.can_access(event.stamp.owner) {
+                let has_performance = catalog.performances_of(event.id).next().is_some();
+                furthest = Some((has_performance, !event.is_draft(), event.id)).max(furthest);
+            }
+            if matches!(furthest, Some((true, true, _))) {
+                break;
+            }
+        }
         Self {
             venue,
             has_hall,

@@ -25,7 +25,7 @@ use super::localizer::Localizer;
 
 /// How long the dashboard waits for a query.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(400);
-/// Limits on the venues that are queried, the performances whose sales are summed, and the rows shown.
+/// Limits on the venues that are queried, the performances whose sales are summed, and the rows per page.
 const VENUES_MAX: usize = 50;
 const PERFORMANCES_MAX: usize = 5_000;
 const ROWS_MAX: usize = 50;
@@ -75,27 +75,40 @@ fn local_day(organizer: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
     current_day(at_ms, &organizer.page_context.app.replica.catalog_cache().read().time_zone(venue))
 }
 
+/// Returns a page of the published performances that take place today, and the first one of the next page.
+fn select_performances(organizer: &OrganizerContext, skip: usize) -> Vec<Arc<Performance>> {
+    let (catalog, now_ms) =
+        (organizer.page_context.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let window = now_ms.saturating_sub(LONGEST_DAY_MS)..now_ms + LONGEST_DAY_MS;
+    let candidates: Vec<_> = if organizer.is_operator() {
+        catalog.schedule(window).collect()
+    } else {
+        catalog.organization_schedule(organizer.grant.organization, window).collect()
+    };
+    let today = candidates.into_iter().filter(|performance| {
+        let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
+        let owner = catalog.event(performance.event).map(|event| event.stamp.owner);
+        performance.status == PerformanceStatus::Scheduled
+            && owner.is_some_and(|owner| organizer.grant.covers(owner, Some(venue.partition())))
+            && local_day(organizer, venue, starts_ms) == local_day(organizer, venue, now_ms)
+    });
+    today.skip(skip).take(ROWS_MAX + 1).cloned().collect()
+}
+
+/// Returns a page of today's performances, and whether more follow.
 pub(super) async fn list_performances(
     organizer: &OrganizerContext,
-    own: &[Arc<Performance>],
-) -> Result<Vec<TodayRow>, Problem> {
-    let (app, now_ms) = (&organizer.page_context.app, organizer.localizer.now_ms());
-    let mut shown = Vec::new();
-    for performance in own {
-        let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
-        if shown.len() < ROWS_MAX
-            && performance.status == PerformanceStatus::Scheduled
-            && starts_ms.abs_diff(now_ms) < LONGEST_DAY_MS
-            && local_day(organizer, venue, starts_ms) == local_day(organizer, venue, now_ms)
-        {
-            shown.push(performance);
-        }
-    }
+    skip: usize,
+) -> Result<(Vec<TodayRow>, bool), Problem> {
+    let app = &organizer.page_context.app;
+    let mut shown = select_performances(organizer, skip);
+    let has_more = shown.len() > ROWS_MAX;
+    shown.truncate(ROWS_MAX);
     let ids: Vec<PerformanceId> = shown.iter().map(|performance| performance.id).collect();
     let admitted = join_all(ids.iter().map(|id| count_admitted(organizer, *id))).await;
     let counts = app.selling.fetch_seat_counts(&ids).await?;
     let mut rows = Vec::with_capacity(shown.len());
-    for ((performance, counts), admitted) in shown.into_iter().zip(counts).zip(admitted) {
+    for ((performance, counts), admitted) in shown.iter().zip(counts).zip(admitted) {
         let event = app.replica.catalog_cache().read().event_or_draft(performance.event).cloned();
         rows.push(TodayRow {
             title: event.map(|event| event.facts.title.clone()).unwrap_or_default(),
@@ -103,7 +116,7 @@ pub(super) async fn list_performances(
             admitted: admitted.map(|count| organizer.localizer.count("dashboard-admitted", count.into())),
         });
     }
-    Ok(rows)
+    Ok((rows, has_more))
 }
 
 async fn count_admitted(organizer: &OrganizerContext, id: PerformanceId) -> Option<u32> {

@@ -23,9 +23,6 @@ use crate::selling::waiting_room::STATE_MESSAGES;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
-/// Maximum number of an event's performances that the form offers for sharing the room.
-const CANDIDATES_MAX: usize = 100;
-
 #[derive(Template)]
 #[template(path = "organizer/waiting_room.html")]
 struct RoomPage {
@@ -210,13 +207,10 @@ fn other_performances(
     let mut ids = shared.clone();
     {
         let catalog = app.replica.catalog_cache().read();
-        let candidates =
-            catalog.upcoming_for_event(own.event, organizer.localizer.now_ms()).filter(|other| {
-                other.venue == own.venue
-                    && other.status == PerformanceStatus::Scheduled
-                    && !shared.contains(&other.id)
-            });
-        ids.extend(candidates.take(CANDIDATES_MAX).map(|other| other.id));
+        let candidates = catalog
+            .run_schedule(own.event, own.venue, organizer.localizer.now_ms()..u64::MAX)
+            .filter(|other| other.status == PerformanceStatus::Scheduled && !shared.contains(&other.id));
+        ids.extend(candidates.map(|other| other.id));
     }
     let describe = |id: PerformanceId| {
         let other = app.selling.performance_details_or_draft(id)?;

@@ -254,8 +254,16 @@ impl<'v> ExchangeFlow<'v> {
 
     /// Returns an event's performances that the visitor can exchange for, earliest first.
     fn targets(&self, event: EventId) -> Vec<Arc<Performance>> {
-        let mut targets: Vec<Arc<Performance>> =
-            self.page_context.app.replica.catalog_cache().read().performances_of(event).cloned().collect();
+        let app = &self.page_context.app;
+        let mut targets: Vec<Arc<Performance>> = Vec::new();
+        {
+            let catalog = app.replica.catalog_cache().read();
+            for venue in
+                catalog.event_venues(event).filter(|venue| venue.partition() == self.order.id.partition())
+            {
+                targets.extend(catalog.unfinished_in_run(event, venue, app.now_ms()).cloned());
+            }
+        }
         targets.retain(|other| self.is_target(other));
         targets
     }

@@ -672,13 +672,10 @@ impl<'a> AccountService<'a> {
         if !index.organizations().status(organizations::OrganizationId::from_owner(id)).is_approved() {
             return Ok(());
         }
-        let is_ahead = |shown: &Arc<Performance>| {
-            let schedule = &shown.schedule;
-            shown.status == PerformanceStatus::Scheduled
-                && schedule.starts_at_ms.max(schedule.on_sale_until_ms) > now_ms
-        };
-        let mut own = index.events_and_drafts().filter(|event| event.stamp.owner == id);
-        match own.find(|event| index.performances_of(event.id).any(is_ahead)) {
+        let is_scheduled = |shown: &&Arc<Performance>| shown.status == PerformanceStatus::Scheduled;
+        let mut own =
+            index.unfinished_organization_schedule(organizations::OrganizationId::from_owner(id), now_ms);
+        match own.find(is_scheduled).and_then(|performance| index.event_or_draft(performance.event)) {
             Some(event) => Err(Error::Sells { event: event.id, title: event.facts.title.clone() }),
             None => Ok(()),
         }

@@ -178,7 +178,7 @@ impl CatalogWriter {
         let now_ms = self.replica.now_ms();
         let catalog = self.replica.catalog_cache().read();
         let venue = catalog.hall(*hall)?.venue;
-        let is_new = catalog.upcoming_for_event(*event, now_ms).all(|other| other.venue != venue);
+        let is_new = catalog.run_schedule(*event, venue, now_ms..u64::MAX).next().is_none();
         is_new.then_some((*event, venue))
     }
 

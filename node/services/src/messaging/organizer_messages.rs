@@ -26,9 +26,6 @@ use crate::accounts::use_cases::own_account;
 use crate::messaging::{announcements, scheduled};
 use crate::{NodeServices, Problem, RequestContext, access, datetime, kinds};
 
-/// Maximum number of an event's performances scanned for price categories.
-const SCANNED_PERFORMANCES_MAX: usize = 500;
-
 /// An announcement to send to ticket holders.
 #[derive(Debug, Clone, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -249,11 +246,9 @@ pub fn default_reply_to(context: &RequestContext, event: EventId) -> Result<Emai
 /// Returns the distinct price categories of an event's performances.
 #[must_use]
 pub fn event_price_categories(catalog: &CatalogIndex, event: EventId) -> Vec<PriceCategory> {
-    let (mut maps, mut keys, mut found) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
-    for performance in catalog.performances_of(event).take(SCANNED_PERFORMANCES_MAX) {
-        let (hall, version) = (performance.hall, performance.seat_map_version);
-        let map = catalog.hall(hall).and_then(|hall| hall.map_summary(version));
-        if let Some(map) = map.filter(|_map| maps.insert((hall, version))) {
+    let (mut keys, mut found) = (BTreeSet::new(), Vec::new());
+    for (hall, version, _performances) in catalog.event_seat_maps(event) {
+        if let Some(map) = catalog.hall(hall).and_then(|hall| hall.map_summary(version)) {
             found.extend(map.categories.iter().filter(|category| keys.insert(category.key.clone())).cloned());
         }
     }

@@ -32,12 +32,10 @@ pub fn list(context: &RequestContext, id: OrganizationId) -> Result<Vec<(VenueSh
     for host in catalog.organizations().all() {
         shares.extend(host.shares.iter().copied().filter(|share| host.id == id || share.guest == id));
     }
-    for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == id.owner()) {
-        for performance in catalog.performances_of(event.id) {
-            let share = VenueShare { venue: performance.venue, guest: id };
-            if Resource::Venue(share.venue).organization(&catalog) != Some(id) && !shares.contains(&share) {
-                shares.push(share);
-            }
+    for venue in catalog.venues_played_by(id) {
+        let share = VenueShare { venue, guest: id };
+        if Resource::Venue(share.venue).organization(&catalog) != Some(id) && !shares.contains(&share) {
+            shares.push(share);
         }
     }
     Ok(shares.into_iter().map(|share| (share, share_terms(&catalog, share))).collect())

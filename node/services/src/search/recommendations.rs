@@ -11,7 +11,7 @@ use marquee_search::feed::{Candidate, Interests};
 use marquee_search::fold::fold;
 use marquee_search::places::Point;
 use marquee_state::accounts::FollowTarget;
-use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::entity::{Event, Performance};
 
 /// The number of candidates considered per feed item.
@@ -23,8 +23,6 @@ const SAME_PERFORMER_PENALTY: f32 = 0.5;
 const SAME_VENUE_PENALTY: f32 = 0.75;
 /// The maximum number of events added per followed venue or performer, regardless of distance.
 const MAX_EVENTS_PER_FOLLOW: usize = 3;
-/// The maximum number of performances or events scanned per followed event, venue or performer.
-const MAX_SCANNED_PER_FOLLOW: usize = 50;
 /// The relative change in score per star above or below a rating of 3.
 const SCORE_BOOST_PER_STAR: f32 = 0.15;
 
@@ -143,9 +141,12 @@ impl TasteProfile {
         };
         let km = |shown: &Performance| Some(near?.distance_km(catalog.venue_point(shown.venue)?));
         let nearest = |event: EventId| {
-            let ahead =
-                catalog.upcoming_for_event(event, now_ms).take(MAX_SCANNED_PER_FOLLOW).filter(takes_place);
-            ahead.min_by_key(|shown| km(shown).map_or(u64::MAX, |km| km as u64))
+            let firsts = catalog
+                .event_venues(event)
+                .filter_map(|venue| catalog.run_schedule(event, venue, now_ms..u64::MAX).find(takes_place));
+            firsts.min_by_key(|shown| {
+                (km(shown).map_or(u64::MAX, |km| km as u64), shown.schedule.starts_at_ms, shown.id)
+            })
         };
         let mut known: BTreeSet<_> =
             candidates.iter().map(|candidate| (candidate.key.id, candidate.key.at)).collect();
@@ -153,15 +154,14 @@ impl TasteProfile {
         let mut followed: Vec<_> =
             self.events.iter().copied().filter_map(nearest).filter(&mut is_new).collect();
         for name in self.people.values() {
-            let dates = catalog
-                .events_by_performer(name)
-                .take(MAX_SCANNED_PER_FOLLOW)
-                .filter_map(|event| nearest(event.id));
+            let events: BTreeSet<EventId> =
+                catalog.current_events(EventScope::performer(name), now_ms).map(|event| event.id).collect();
+            let dates =
+                events.into_iter().rev().filter(|id| catalog.listed_event(*id).is_some()).filter_map(nearest);
             followed.extend(dates.filter(&mut is_new).take(MAX_EVENTS_PER_FOLLOW));
         }
         for venue in &self.venues {
-            let dates =
-                catalog.upcoming_at_venue(*venue, now_ms).take(MAX_SCANNED_PER_FOLLOW).filter(takes_place);
+            let dates = catalog.upcoming_at_venue(*venue, now_ms).filter(takes_place);
             followed.extend(dates.filter(&mut is_new).take(MAX_EVENTS_PER_FOLLOW));
         }
         let score = candidates.first().map_or(1.0, |best| best.score);
@@ -221,10 +221,9 @@ impl TasteProfile {
     ) -> Option<(f32, Recommendation)> {
         let event = Arc::clone(catalog.listed_event(EventId(candidate.key.id))?);
         let start_ms = u64::try_from(candidate.next_start?.as_millisecond()).ok()?;
-        let performance = catalog.upcoming_for_event(event.id, start_ms).find(|shown| {
-            let is_there = shown.venue.0 == candidate.key.at && !self.booked.contains(&shown.id);
-            is_there && is_free(shown.id)
-        })?;
+        let performance = catalog
+            .run_schedule(event.id, VenueId(candidate.key.at), start_ms..u64::MAX)
+            .find(|shown| !self.booked.contains(&shown.id) && is_free(shown.id))?;
         let at = catalog.venue_point(performance.venue);
         let distance_km = from.point.zip(at).map(|(from, at)| from.distance_km(at));
         let because = self.reason_for(catalog, &event, performance.venue, distance_km.is_some());

@@ -1,7 +1,7 @@
 //! Themed lists ("shelves") of events near a location: tonight, this weekend, just announced, last seats.
 //!
 //! Apart from one pass over the venues, the work is bounded by [`VENUES_MAX`] × [`MAX_PERFORMANCES_PER_VENUE`],
-//! regardless of the catalog's size.
+//! plus one performance for each event that is still to play at these venues.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use marquee_state::catalog::query::ListedEvent;
 pub const MAX_EVENTS_PER_LIST: usize = 6;
 /// The number of nearest venues considered.
 pub const VENUES_MAX: usize = 100;
-/// The number of upcoming performances considered per venue.
+/// The number of upcoming performances considered per venue, besides each event's next one.
 pub const MAX_PERFORMANCES_PER_VENUE: usize = 500;
 /// Venues beyond this distance are considered only if no nearer venue has upcoming performances.
 const NEARBY_RADIUS_KM: f64 = 100.0;
@@ -68,12 +68,20 @@ impl ThemedLists {
         let mut dates = Vec::new();
         for venue in nearest_venues(catalog, near, now_ms) {
             let zone = catalog.time_zone(venue);
-            let ahead =
-                catalog.upcoming_at_venue(venue, now_ms).take(MAX_PERFORMANCES_PER_VENUE).filter(|shown| {
-                    shown.status == PerformanceStatus::Scheduled
-                        && now_ms < shown.schedule.sold_until_ms()
-                        && free(shown.id).is_none_or(|free| free.free > 0)
-                });
+            let is_available = |shown: &&Arc<Performance>| {
+                shown.status == PerformanceStatus::Scheduled
+                    && now_ms < shown.schedule.sold_until_ms()
+                    && free(shown.id).is_none_or(|free| free.free > 0)
+            };
+            // At a busy venue, a promoted or newly announced event can open after all the performances considered.
+            let firsts = catalog.current_events_at(venue, now_ms).filter_map(|event| {
+                catalog.run_schedule(event.id, venue, now_ms..u64::MAX).find(is_available)
+            });
+            let ahead = catalog
+                .upcoming_at_venue(venue, now_ms)
+                .filter(is_available)
+                .take(MAX_PERFORMANCES_PER_VENUE)
+                .chain(firsts);
             dates.extend(ahead.map(|shown| {
                 let is_on_sale = shown.schedule.on_sale_from_ms <= now_ms;
                 let occasion = TimeBuckets::classify(shown.schedule.starts_at_ms, now_ms, &zone);

@@ -240,10 +240,12 @@ async fn copy_to_venue(replica: &Replica, event: EventId, venue: VenueId, origin
 /// Returns the venues with a performance of the event whose sale ends after `after_ms`.
 pub(super) fn event_venues(replica: &Replica, event: EventId, after_ms: u64) -> BTreeSet<VenueId> {
     let catalog = replica.catalog_cache().read();
-    let selling = catalog
-        .unfinished_event_schedule(event, after_ms)
-        .filter(|shown| shown.schedule.sold_until_ms() > after_ms);
-    selling.map(|shown| shown.venue).collect()
+    let is_selling = |venue: &VenueId| {
+        catalog
+            .unfinished_in_run(event, *venue, after_ms)
+            .any(|shown| shown.schedule.sold_until_ms() > after_ms)
+    };
+    catalog.event_venues(event).filter(is_selling).collect()
 }
 
 pub(super) fn storing_partition(code: &PromoCode) -> u32 {

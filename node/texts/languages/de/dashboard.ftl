@@ -25,6 +25,7 @@ dashboard-drafts = { $count ->
 }
 dashboard-today-performances = Heutige Vorstellungen
 dashboard-nothing-today = Heute gibt es keine Vorstellung.
+dashboard-later-today = Spätere Termine heute
 dashboard-admitted = { $count ->
     [one] { $count } eingelassen
    *[other] { $count } eingelassen

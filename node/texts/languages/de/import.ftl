@@ -10,6 +10,7 @@ import-sample = CSV-Beispieldatei herunterladen
 import-defaults = Falls die Angaben in der Datei fehlen
 import-defaults-hint = Ein Kalender braucht immer Veranstaltung und Saal. Ohne Preise gelten die letzten Preise der Veranstaltung in diesem Saal.
 import-event = Veranstaltung
+import-event-hint = Zeigt laufende und neue Veranstaltungen. Für eine ältere starten Sie den Import auf deren Seite.
 import-from-file = Aus der Datei
 import-prices-hint = Ein Preis je Kategorie, durch Semikolons getrennt: Kategorie=45; Kategorie/child=20
 import-option-update = Vorhandene Veranstaltungen und Vorstellungen an die Datei anpassen

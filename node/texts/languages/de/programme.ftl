@@ -20,6 +20,7 @@ draft-publication = Veröffentlichen oder planen
 draft-fault-none = Wählen Sie mindestens eine Veranstaltung.
 drafts-title = Entwürfe
 drafts-all = Alle auswählen
+drafts-more = Weitere Entwürfe
 drafts-none = Sie haben keine Entwürfe.
 drafts-when = Veröffentlichung
 drafts-when-hint = Die ausgewählten Veranstaltungen erscheinen gemeinsam, mit allen Terminen. Was veröffentlicht ist, wird nicht wieder zum Entwurf.

@@ -25,6 +25,7 @@ dashboard-drafts = { $count ->
 }
 dashboard-today-performances = Today’s performances
 dashboard-nothing-today = No performances today.
+dashboard-later-today = Later performances today
 dashboard-admitted = { $count ->
     [one] { $count } admitted
    *[other] { $count } admitted

@@ -10,6 +10,7 @@ import-sample = Download a sample CSV file
 import-defaults = If the file does not have them
 import-defaults-hint = A calendar always needs an event and a hall. Without prices, the event’s last prices in that hall are used.
 import-event = Event
+import-event-hint = Lists current and new events. For an older event, start the import from its page.
 import-from-file = From the file
 import-prices-hint = One price per category, separated by semicolons: category=45; category/child=20
 import-option-update = Update existing events and performances that differ from the file

@@ -20,6 +20,7 @@ draft-publication = Publish or schedule
 draft-fault-none = Choose at least one event.
 drafts-title = Drafts
 drafts-all = Select all
+drafts-more = More drafts
 drafts-none = You have no drafts.
 drafts-when = Publication
 drafts-when-hint = The selected events go public together, with all their performances. A published event cannot become a draft again.

@@ -25,6 +25,7 @@ dashboard-drafts = { $count ->
 }
 dashboard-today-performances = Funciones de hoy
 dashboard-nothing-today = Hoy no hay funciones.
+dashboard-later-today = Funciones posteriores de hoy
 dashboard-admitted = { $count ->
     [one] { $count } acceso
    *[other] { $count } accesos

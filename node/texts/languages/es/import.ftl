@@ -10,6 +10,7 @@ import-sample = Descargar un archivo CSV de ejemplo
 import-defaults = Si el archivo no los incluye
 import-defaults-hint = Un calendario siempre necesita un evento y una sala. Sin precios, se usan los últimos del evento en esa sala.
 import-event = Evento
+import-event-hint = Muestra los eventos actuales y nuevos. Para uno anterior, inicie la importación desde su página.
 import-from-file = Del archivo
 import-prices-hint = Un precio por categoría, separados por punto y coma: categoría=45; categoría/child=20
 import-option-update = Actualizar los eventos y las funciones que difieran del archivo

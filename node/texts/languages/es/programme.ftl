@@ -20,6 +20,7 @@ draft-publication = Publicar o programar
 draft-fault-none = Hay que elegir al menos un evento.
 drafts-title = Borradores
 drafts-all = Seleccionar todos
+drafts-more = Más borradores
 drafts-none = No hay borradores.
 drafts-when = Publicación
 drafts-when-hint = Los eventos seleccionados se publican a la vez, con todas sus fechas. Un evento publicado no vuelve a ser borrador.

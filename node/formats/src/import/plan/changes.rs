@@ -130,7 +130,7 @@ impl Plan<'_> {
         let mut missing = Vec::new();
         for event in &self.checked.events {
             let Some(id) = event.known else { continue };
-            for stored in catalog.performances_of(id) {
+            for stored in catalog.upcoming_for_event(id, context.now_ms) {
                 if stored.status == PerformanceStatus::Scheduled
                     && stored.schedule.starts_at_ms > context.now_ms
                     && stored.stamp.owner == context.owner

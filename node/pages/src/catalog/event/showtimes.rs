@@ -26,9 +26,6 @@ use crate::catalog::event_card::{format_lowest_price, format_venue_and_city};
 const DAYS_MAX: usize = 14;
 /// Maximum performances per page.
 const PERFORMANCES_MAX: usize = 200;
-/// Limits for the venue filter: upcoming performances scanned, and venues offered.
-const PERFORMANCE_SCAN_LIMIT: usize = 2_000;
-const VENUES_MAX: usize = 200;
 /// With more performances per venue than this, the page shows one tab per day instead of a list.
 const DAY_TABS_THRESHOLD: usize = 4;
 
@@ -102,25 +99,22 @@ impl PerformanceBatch {
         excerpt: ShowtimeFilter,
         now_ms: u64,
     ) -> Self {
-        let plays_at =
-            |venue: &VenueId| catalog.upcoming_at_venue(*venue, now_ms).any(|shown| shown.event == event);
-        let excerpt = ShowtimeFilter { venue: excerpt.venue.filter(plays_at), ..excerpt };
-        let mut seen = BTreeSet::new();
-        let venues =
-            catalog.upcoming_for_event(event, now_ms).take(PERFORMANCE_SCAN_LIMIT).map(|shown| shown.venue);
-        let venues = excerpt
-            .venue
-            .into_iter()
-            .chain(venues)
-            .filter(|venue| seen.insert(*venue))
-            .take(VENUES_MAX)
-            .collect();
+        let mut by_first_start = BTreeMap::new();
+        for venue in catalog.event_venues(event) {
+            if let Some(first) = catalog.run_schedule(event, venue, now_ms..u64::MAX).next() {
+                by_first_start.insert((first.schedule.starts_at_ms, first.id), venue);
+            }
+        }
+        let venues: Vec<_> = by_first_start.into_values().collect();
+        let excerpt =
+            ShowtimeFilter { venue: excerpt.venue.filter(|venue| venues.contains(venue)), ..excerpt };
         let from_ms = excerpt.after.map_or(now_ms, |(start_ms, _id)| start_ms.max(now_ms));
-        let mut ahead = catalog
-            .upcoming_for_event(event, from_ms)
-            .filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after)
-            .filter(|shown| excerpt.venue.is_none_or(|only| shown.venue == only))
-            .peekable();
+        let upcoming: Box<dyn Iterator<Item = &Arc<Performance>> + '_> = match excerpt.venue {
+            Some(venue) => Box::new(catalog.run_schedule(event, venue, from_ms..u64::MAX)),
+            None => Box::new(catalog.upcoming_for_event(event, from_ms)),
+        };
+        let mut ahead =
+            upcoming.filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after).peekable();
         let mut days = BTreeSet::new();
         let mut has_room = |shown: &&Arc<Performance>| {
             days.insert(local_start_date(catalog, shown));

@@ -13,8 +13,7 @@ use super::cacheable_response;
 use crate::catalog::home::EventListQuery;
 use crate::web::formatting::{FormattedTime, title};
 
-/// Number of events scanned, and number of the newest ones included.
-const EVENT_SCAN_LIMIT: usize = 500;
+/// A feed reader polls for new entries, so the feed has only the newest ones.
 const ENTRIES_MAX: usize = 50;
 
 /// Serves the events that match the home page's filters, most recently announced first.
@@ -26,9 +25,7 @@ pub(crate) async fn serve_atom_feed(
     let wanted = filter.to_event_filter(&app, None)?;
     let now_ms = app.now_ms();
     let catalog = app.replica.catalog_cache().read();
-    let mut found = catalog.events(&wanted, None, now_ms, EVENT_SCAN_LIMIT).items;
-    found.sort_by_key(|listed| std::cmp::Reverse((listed.event.announced_ms(), listed.event.id)));
-    found.truncate(ENTRIES_MAX);
+    let found = catalog.newest_events(&wanted, now_ms, ENTRIES_MAX);
     let updated_ms = found.iter().map(|listed| listed.event.stamp.updated_ms).max().unwrap_or(0);
     let address = filter.build_url("/feed.atom", None);
     let feed = Feed {

@@ -62,13 +62,11 @@ pub(crate) async fn serve_site_image(has: IfNoneMatch) -> Result<Response, Probl
 
 /// Builds the text of an event's image: its upcoming date range and venues.
 fn build_event_card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card {
-    let mut ahead = catalog.upcoming_for_event(event.id, now_ms);
+    let mut ahead = catalog.event_schedule(event.id, now_ms..u64::MAX);
     let first = ahead.next();
-    let last = ahead.last().or(first);
-    let mut venues: Vec<_> =
-        catalog.upcoming_for_event(event.id, now_ms).map(|performance| performance.venue).collect();
-    venues.sort_unstable();
-    venues.dedup();
+    let last = ahead.next_back().or(first);
+    let mut venues: Vec<_> = catalog.event_venues(event.id).collect();
+    venues.retain(|venue| catalog.run_schedule(event.id, *venue, now_ms..u64::MAX).next().is_some());
     let place = match venues.as_slice() {
         [] => None,
         [venue] => catalog.venue(*venue).map(|venue| format!("{}, {}", venue.facts.name, venue.facts.city)),

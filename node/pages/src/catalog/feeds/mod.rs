@@ -26,8 +26,10 @@ pub(crate) use calendar::{serve_event_calendar, serve_site_calendar};
 pub(crate) use link_previews::{serve_event_image, serve_site_image};
 pub(crate) use sitemap::{serve_robots_txt, serve_sitemap_index, serve_sitemap_part};
 
+const CACHE_CONTROL: &str = "public, max-age=300";
+
 /// Builds a response that may be cached for five minutes.
 fn cacheable_response(content_type: &'static str, body: impl Into<Body>) -> Response {
-    let headers = [(header::CONTENT_TYPE, content_type), (header::CACHE_CONTROL, "public, max-age=300")];
+    let headers = [(header::CONTENT_TYPE, content_type), (header::CACHE_CONTROL, CACHE_CONTROL)];
     (headers, body.into()).into_response()
 }

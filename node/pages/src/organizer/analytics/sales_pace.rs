@@ -60,12 +60,11 @@ pub(super) async fn build_pace_chart(
     let own = &showing.performance;
     let dates: Vec<Arc<Performance>> = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        let earlier = catalog.performances_of(own.event).filter(|other| {
-            let is_before = other.schedule.starts_at_ms < own.schedule.starts_at_ms;
-            is_before && other.hall == own.hall && other.status == PerformanceStatus::Scheduled
-        });
-        let mut earlier: Vec<_> = earlier.cloned().collect();
-        let earlier = earlier.split_off(earlier.len().saturating_sub(COMPARED_PERFORMANCES_MAX));
+        let earlier = catalog
+            .run_schedule(own.event, own.venue, 0..own.schedule.starts_at_ms)
+            .filter(|other| other.hall == own.hall && other.status == PerformanceStatus::Scheduled);
+        let mut earlier: Vec<_> = earlier.rev().take(COMPARED_PERFORMANCES_MAX).cloned().collect();
+        earlier.reverse();
         std::iter::once(Arc::clone(own)).chain(earlier).collect()
     };
     if dates.len() < 2 {

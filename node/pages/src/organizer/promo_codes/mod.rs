@@ -27,8 +27,6 @@ use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 const CODES_PER_PAGE: usize = 20;
-/// Maximum number of upcoming performances that links can lead to.
-const MAX_LINK_TARGETS: usize = 100;
 
 const EXPORT: Spreadsheet = Spreadsheet {
     name: "promo-codes",
@@ -235,7 +233,12 @@ impl EventChoices {
     fn new(organizer: &OrganizerContext, event: EventId) -> Self {
         let (catalog, mut choices) =
             (organizer.page_context.app.replica.catalog_cache().read(), Self::default());
-        for shown in catalog.performances_of(event) {
+        // The last performance represents a venue that the event has left.
+        let relevant = catalog.event_venues(event).flat_map(|venue| {
+            let last = catalog.run_schedule(event, venue, 0..u64::MAX).next_back();
+            catalog.unfinished_in_run(event, venue, organizer.localizer.now_ms()).chain(last)
+        });
+        for shown in relevant {
             choices.venues.entry(shown.venue).or_insert_with(|| {
                 let name = catalog.venue(shown.venue).map(|venue| venue.facts.name.clone());
                 (name.unwrap_or_default(), catalog.time_zone(shown.venue))
@@ -243,7 +246,7 @@ impl EventChoices {
             choices.currencies.insert(shown.sale.currency);
             choices.concessions.extend(shown.sale.concessions.iter().cloned());
         }
-        let upcoming = catalog.upcoming_for_event(event, organizer.localizer.now_ms()).take(MAX_LINK_TARGETS);
+        let upcoming = catalog.upcoming_for_event(event, organizer.localizer.now_ms());
         choices.upcoming =
             upcoming.map(|shown| (shown.id, shown.schedule.starts_at_ms, shown.venue)).collect();
         choices

@@ -145,14 +145,18 @@ impl PromoCodeForm {
         event: EventId,
         faults: &mut FieldFaults,
     ) -> (Option<VenueId>, Vec<Arc<Performance>>) {
-        let mut performances: Vec<_> =
-            context.replica().catalog_cache().read().performances_of(event).cloned().collect();
-        performances.retain(|shown| self.venue_id.is_none_or(|venue| venue == shown.venue));
-        let now_ms = context.now_ms();
-        let is_selling = |shown: &Arc<Performance>| shown.schedule.sold_until_ms() > now_ms;
-        if performances.iter().any(is_selling) {
-            performances.retain(is_selling);
+        let catalog = context.replica().catalog_cache().read();
+        let selling_after = |at_ms: u64| -> Vec<Arc<Performance>> {
+            let unfinished = catalog
+                .unfinished_event_schedule(event, at_ms)
+                .filter(|performance| self.venue_id.is_none_or(|venue| venue == performance.venue));
+            unfinished.filter(|performance| performance.schedule.sold_until_ms() > at_ms).cloned().collect()
+        };
+        let mut performances = selling_after(context.now_ms());
+        if performances.is_empty() {
+            performances = selling_after(0);
         }
+        performances.sort_unstable_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));
         if self.venue_id.is_none() && self.max_uses.is_none() && self.budget.is_none() {
             return (None, performances);
         }
