@@ -497,7 +497,7 @@ pub enum Command {
         order: OrderId,
         /// The gateway's id for the order's payment.
         intent: String,
-        /// Refunds of that payment.
+        /// Refunds of that payment. From feature level 16 on, a pending refund that is not listed counts as unsent.
         refunds: Vec<GatewayRefund>,
     },
     /// Changes the waiting room of a performance. Requires feature level 10.

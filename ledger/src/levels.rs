@@ -53,5 +53,9 @@ pub const BRANCH_RECOVERY: Level = Level(14);
 /// From this feature level on, money is recorded as [transactions](crate::commerce).
 pub const TRANSACTIONS: Level = Level(15);
 
+/// From this feature level on, a refund that a rollback lost replaces one that repeats it, and the late success of a
+/// dropped refund is booked.
+pub const REFUND_RECOVERY: Level = Level(16);
+
 /// From this feature level on, the work of one log entry is bounded.
 pub const BOUNDED_WORK: Level = Level(16);

@@ -11,6 +11,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::{PricedSeat, Secret};
+use crate::commerce::Item;
 use crate::connected_charge::ConnectedCharge;
 use crate::error::FatalError;
 use crate::exchange::Replacement;
@@ -68,7 +69,7 @@ pub struct GatewayRefund {
     /// Whether the refund failed. A pending refund counts as paid.
     pub has_failed: bool,
     /// Indices of all of the order's tickets that were canceled when the refund was sent; `None` if a group below
-    /// feature level 9 sent it.
+    /// feature level 9 sent it. Values from 253 on stand for canceled order fees, add-ons and donations.
     pub void_tickets: Option<Vec<u8>>,
     /// The cancellation fees that the seller had kept for `void_tickets`, in minor units. The buyer is entitled to
     /// the rest of their price, even if another refund never reached the gateway.
@@ -113,7 +114,8 @@ pub struct OrderHistory {
     pub id: OrderId,
     /// The exchange that created the order; `None` for the first one.
     pub exchange: Option<ExchangeHistory>,
-    /// Indices of the tickets that were canceled, but neither exchanged nor charged back.
+    /// Indices of the tickets that were canceled, but neither exchanged nor charged back. The last order also lists
+    /// the purchase's canceled extras, as in [`GatewayRefund::void_tickets`].
     pub void_tickets: Vec<u8>,
     /// The cancellation fees that the seller kept, in minor units, without those of exchanges.
     pub fees: i64,
@@ -159,6 +161,17 @@ pub enum RecoveryCommand {
 #[derive(Default, Stored, Deserialize)]
 #[stored(since = 15)]
 pub(crate) struct TaskHistories(pub(crate) Vec<(Option<RefundId>, PurchaseHistory)>);
+
+/// Returns the value that stands for all of a purchase's lines of this kind in a list of canceled tickets. No ticket has
+/// such an index, so earlier releases ignore it.
+pub(crate) const fn extra_marker(item: Item) -> Option<u8> {
+    match item {
+        Item::Ticket | Item::TicketFee => None,
+        Item::OrderFee => Some(253),
+        Item::AddOn => Some(254),
+        Item::Donation => Some(255),
+    }
+}
 
 impl PurchaseHistory {
     /// Returns the entry of one order.

@@ -12,7 +12,7 @@ use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::ids::OrderId;
 use crate::order::{Order, OrderStatus, RefundStatus, TicketStatus};
-use crate::tables;
+use crate::{levels, tables};
 
 /// The treatment of the seats of the tickets that a plan cancels or replaces.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +47,15 @@ impl LedgerEntry<'_> {
     pub(super) fn retained_by_chargebacks(&self, order: &Order) -> Result<i64, FatalError> {
         let purchase = commerce::read_purchase(&*self.tables.offices, order)?;
         Ok(purchase.map_or(0, |purchase| purchase.retained_by_chargebacks(order.id)))
+    }
+
+    /// Returns the [markers](crate::lost_payments::extra_marker) that a refund of the order's purchase sends.
+    pub(super) fn ended_extras(&self, order: &Order) -> Result<Vec<u8>, FatalError> {
+        if self.level < levels::REFUND_RECOVERY {
+            return Ok(Vec::new());
+        }
+        let purchase = commerce::read_purchase(&*self.tables.offices, order)?;
+        Ok(purchase.map(|purchase| purchase.ended_extras()).unwrap_or_default())
     }
 
     /// Loads the purchase of an order. The order's tickets and postings must still match each other.
@@ -86,12 +95,10 @@ impl LedgerEntry<'_> {
             false => self.load_purchase(order)?,
         };
         let (now_ms, epoch) = (self.at.now_ms, self.rollback_epoch(order.id.partition()));
-        Ok(plan(
-            state,
-            order.id,
-            change,
-            ChangeContext { actor: &cause.actor, now_ms, reason: cause.reason, epoch },
-        )?)
+        let has_refund_recovery = self.level >= levels::REFUND_RECOVERY;
+        let context =
+            ChangeContext { actor: &cause.actor, now_ms, reason: cause.reason, epoch, has_refund_recovery };
+        Ok(plan(state, order.id, change, context)?)
     }
 
     /// Plans a change that the caller has already checked.

@@ -65,6 +65,9 @@ impl LedgerEntry<'_> {
                 fees: order.cancellation_fees(orders) - self.retained_by_chargebacks(order)?,
             });
         }
+        if let Some(last) = history.orders.last_mut().filter(|_last| refund.is_some()) {
+            last.void_tickets.extend(self.ended_extras(payer)?);
+        }
         let scope = payer.performance.office().0;
         let mut row: TaskHistories = self.tables.offices.one(scope, payer.id.0)?.unwrap_or_default();
         let is_pending =

@@ -348,12 +348,13 @@ impl LedgerEntry<'_> {
 
     /// Enqueues the task that sends a refund to the gateway.
     pub(super) fn send_refund(&mut self, order: &mut Order, id: RefundId) -> Result<(), FatalError> {
+        let extras = self.ended_extras(order)?;
         // A ticket that a chargeback canceled may be reissued, so it does not count.
         let void_tickets: Option<Vec<u8>> = (self.level >= levels::ROLLBACK_EPOCHS).then(|| {
             let void = (0..=u8::MAX).zip(&order.tickets).filter(|(_index, ticket)| {
                 ticket.status == TicketStatus::Cancelled && !ticket.is_charged_back
             });
-            void.map(|(index, _ticket)| index).collect()
+            void.map(|(index, _ticket)| index).chain(extras).collect()
         });
         let fees = if void_tickets.is_some() {
             -order.balance(PostingAccount::Fees) - self.retained_by_chargebacks(order)?

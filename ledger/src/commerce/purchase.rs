@@ -6,6 +6,7 @@ use serde::Deserialize;
 use super::{Amount, Item, Seller, Tender};
 use crate::accounting::TaxClass;
 use crate::ids::OrderId;
+use crate::lost_payments::extra_marker;
 
 /// The lines and payments of one buyer's orders, within one venue, seller and currency. Any payment can pay for any
 /// line.
@@ -112,6 +113,26 @@ impl Purchase {
     pub(crate) fn retained_by_chargebacks(&self, order: OrderId) -> i64 {
         let lines = self.account(order).into_iter().flat_map(|account| &account.lines);
         lines.filter(|line| line.charged_back.is_some()).map(|line| line.retained.gross()).sum()
+    }
+
+    /// Returns the markers of the extras that were canceled, unless all tickets were too. Extras end with the last ticket
+    /// that a chargeback leaves, but a recovery books their refund while the charged-back tickets are still valid.
+    pub(crate) fn ended_extras(&self) -> Vec<u8> {
+        let lines = |item: Item| {
+            self.accounts.iter().flat_map(|account| &account.lines).filter(move |line| line.item == item)
+        };
+        let has_ended = |item: &Item| {
+            lines(*item).next().is_some()
+                && lines(*item).all(|line| !line.is_sold && line.charged_back.is_none())
+        };
+        if has_ended(&Item::Ticket) {
+            return Vec::new();
+        }
+        [Item::OrderFee, Item::AddOn, Item::Donation]
+            .into_iter()
+            .filter(has_ended)
+            .filter_map(extra_marker)
+            .collect()
     }
 
     /// Returns the charges minus the movements. The buyer owes a positive balance, and is owed a negative one.

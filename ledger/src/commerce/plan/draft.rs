@@ -23,6 +23,7 @@ pub(super) struct Draft<'c> {
     pub(super) quote: RefundQuote,
     pub(super) refunds: Vec<PlannedRefund>,
     pub(super) changes: Vec<OrderChange>,
+    pub(super) requeues_refund: bool,
     effects: Vec<(usize, Effect)>,
 }
 
@@ -64,7 +65,15 @@ impl<'c> Draft<'c> {
         }
         let payout = state.orders[subject].payout();
         let quote = RefundQuote { price: 0, fee: 0, credited: 0, already_returned: 0, amount: 0, payout };
-        Self { state, context, quote, refunds: Vec::new(), changes, effects: Vec::new() }
+        Self {
+            state,
+            context,
+            quote,
+            refunds: Vec::new(),
+            changes,
+            requeues_refund: false,
+            effects: Vec::new(),
+        }
     }
 
     pub(super) fn order(&self, order: usize) -> &Order {
@@ -157,7 +166,7 @@ impl<'c> Draft<'c> {
     }
 
     pub(super) fn finish(self, cause: TransactionCause) -> Plan {
-        let Self { mut state, context, quote, refunds, changes, effects } = self;
+        let Self { mut state, context, quote, refunds, changes, requeues_refund, effects } = self;
         let (at_ms, purchase) = (context.now_ms, &state.purchase);
         let (mut transactions, mut changed) = (Vec::new(), Vec::new());
         for (index, (order, change)) in state.orders.iter_mut().zip(changes).enumerate() {
@@ -197,7 +206,7 @@ impl<'c> Draft<'c> {
         debug_assert_eq!(transactions.iter().map(|transaction| transaction.balances.shared).sum::<i64>(), 0);
         // After a sale alone, the purchase can be derived from its order, unless the tickets are still pending.
         state.is_stored |= cause != TransactionCause::Sale || state.orders[0].is_paid_by_transfer();
-        Plan { state, transactions, refunds, quote, changed, effects }
+        Plan { state, transactions, refunds, quote, changed, effects, requeues_refund }
     }
 
     fn charge_line(&mut self, id: LineId, kind: ChargeKind, amount: Amount) {

@@ -77,7 +77,8 @@ pub enum PurchaseChange<'c> {
         cash_increment: i64,
     },
     /// Records the refunds of the order's payment that a rollback lost, and cancels the tickets that they or the history
-    /// name. If that is unclear, tickets are canceled only if the buyer has all money back.
+    /// name. If that is unclear, tickets are canceled only if the buyer has all money back. The list must also have
+    /// the order's pending refunds that reached the gateway, because lost refunds can replace the others.
     LostRefunds(&'c [GatewayRefund], Option<&'c PurchaseHistory>),
     /// Records that a branch refunded the order's whole payment, after the payout of what the venue still owed. The
     /// rest is a bad debt. Repeating it changes nothing.
@@ -107,6 +108,8 @@ pub struct ChangeContext<'c> {
     pub reason: &'c str,
     /// The epoch of the venue's latest [rollback](crate::rollback), or 0.
     pub epoch: u64,
+    /// Whether the rules of [`REFUND_RECOVERY`](crate::levels::REFUND_RECOVERY) apply.
+    pub(crate) has_refund_recovery: bool,
 }
 
 /// The result of a change.
@@ -125,6 +128,8 @@ pub struct Plan {
     pub(crate) changed: Vec<(usize, bool)>,
     /// The steps that remain, each with the index of its order.
     pub(crate) effects: Vec<(usize, Effect)>,
+    /// Whether `refunds` are the rest of a refund that was already queued for the gateway.
+    requeues_refund: bool,
 }
 
 /// A refund from one order's payment.
@@ -198,7 +203,7 @@ impl<'c> ChangeContext<'c> {
     /// Creates a context without a reason, as for a quote.
     #[must_use]
     pub const fn new(actor: &'c Actor, now_ms: u64) -> Self {
-        Self { actor, now_ms, reason: "", epoch: 0 }
+        Self { actor, now_ms, reason: "", epoch: 0, has_refund_recovery: true }
     }
 }
 

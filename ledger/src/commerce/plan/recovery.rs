@@ -1,13 +1,14 @@
 //! Refunds that a [rollback](crate::lost_payments) lost, and the cancellations that they were for.
 
-use super::draft::Draft;
+use super::draft::{Draft, LineId};
 use super::lines::TicketIndex;
+use super::refunds::take;
 use super::{Effect, Plan};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::commerce::{Movement, Tender, TransactionCause};
 use crate::history::OrderAction;
-use crate::lost_payments::{GatewayRefund, PurchaseHistory, UNSENT_REFUND_MESSAGE};
+use crate::lost_payments::{GatewayRefund, PurchaseHistory, UNSENT_REFUND_MESSAGE, extra_marker};
 use crate::money::PostingAccount;
 use crate::order::{GatewayRefundState, Order, REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::quote::Payout;
@@ -38,7 +39,7 @@ impl Draft<'_> {
             not_exchanged.into_iter().for_each(|order| self.notify(order, OrderNotice::Reissued));
         }
 
-        let lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(&tickets) };
+        let lines = self.lost_lines(&tickets, &paid, history);
         self.assign_gateway_refunds(&lines, amount.min(self.open_total(&lines)));
         let released = self.reverse(&lines, &self.spread_retained(&lines, fee.max(0)));
         for order in 0..self.changes.len() {
@@ -57,7 +58,8 @@ impl Draft<'_> {
         }
         if history.is_none() && tickets.is_empty() && self.returns_difference(payer, &paid) {
             // The new tickets are valid and their difference is unpaid, which staff collect or write off.
-            self.account(payer).charged_back += amount;
+            let unpaid = self.drop_queued_refunds(payer, refunds, &paid, amount);
+            self.account(payer).charged_back += unpaid;
             self.offset_refunds(payer);
         } else if released > amount {
             self.credit(payer, released - amount, self.context.reason);
@@ -72,13 +74,89 @@ impl Draft<'_> {
                 }
             };
             let expected = self.refund_after_late_win(is_void);
-            // The report of the win follows, and settles this balance instead of refunding the amount again.
-            let rest =
+            // The refund of a ticket that stays valid has not been requested again.
+            let may_be_repeated =
+                self.valid_tickets_where(is_void).iter().all(|ticket| tickets.contains(ticket));
+            let mut rest =
                 self.orders_from(payer).fold(amount - released, |rest, other| self.drop_refunds(other, rest));
+            if may_be_repeated {
+                rest = self.drop_queued_refunds(payer, refunds, &paid, rest);
+            }
+            // The report of the win follows, and settles this balance instead of refunding the amount again.
             self.account(payer).charged_back += rest.min(expected);
             self.apply_gateway_refund(payer, rest - rest.min(expected));
         }
         Ok(if tickets.is_empty() { TransactionCause::Refund } else { TransactionCause::Cancellation })
+    }
+
+    /// Returns the sold lines that end with `tickets` or that the lost refunds mark as canceled, in ascending order.
+    fn lost_lines(
+        &self,
+        tickets: &[TicketIndex],
+        paid: &[&GatewayRefund],
+        history: Option<&PurchaseHistory>,
+    ) -> Vec<LineId> {
+        let mut lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(tickets) };
+        if self.context.has_refund_recovery {
+            let is_listed = |marker: u8| match history {
+                Some(history) => history.orders.iter().any(|lost| lost.void_tickets.contains(&marker)),
+                None => {
+                    paid.iter().flat_map(|refund| &refund.void_tickets).any(|void| void.contains(&marker))
+                }
+            };
+            lines.extend(
+                self.lines_where(|_order, line| {
+                    line.is_sold && extra_marker(line.item).is_some_and(is_listed)
+                }),
+            );
+            lines.sort_unstable();
+            lines.dedup();
+        }
+        lines
+    }
+
+    /// Drops up to `amount` of the refunds that wait in the outbox, because the lost refunds `paid` have returned that
+    /// money. `listed` are the gateway's refunds for `payer`. Returns the rest of `amount`.
+    ///
+    /// The outbox sends no refund while its purchase lacks one that the lost history sent. In that case, no other payment's
+    /// refund since the rollback has reached the gateway either.
+    fn drop_queued_refunds(
+        &mut self,
+        payer: usize,
+        listed: &[GatewayRefund],
+        paid: &[&GatewayRefund],
+        mut amount: i64,
+    ) -> i64 {
+        if !self.context.has_refund_recovery || self.context.epoch == 0 {
+            return amount;
+        }
+        let was_blocked = paid.iter().any(|refund| refund.key.is_some());
+        for order in self.orders_from(payer) {
+            for index in 0..self.order(order).refunds.len() {
+                // The cast is safe: every entry got a `RefundId` when it was added.
+                let (id, refund) = (RefundId(index as u16), &self.order(order).refunds[index]);
+                let is_unsent = match order == payer {
+                    true => listed.iter().all(|sent| sent.key != Some((id, refund.epoch))),
+                    false => was_blocked && refund.epoch == self.context.epoch,
+                };
+                if amount <= 0
+                    || refund.status != RefundStatus::Requested
+                    || refund.task.is_none()
+                    || !is_unsent
+                {
+                    continue;
+                }
+                let (mut rest, reason) = (refund.amount, refund.reason.clone());
+                self.order_mut(order).refunds[index].status = RefundStatus::Dropped;
+                take(&mut amount, &mut rest);
+                if rest > 0 {
+                    self.credit(order, rest, &reason);
+                    self.announce_sent_refunds();
+                    self.requeues_refund = true;
+                }
+            }
+        }
+        amount
     }
 
     /// Stores the refunds that the order lacks. Returns those that were paid, and the id of the last of them.
@@ -102,6 +180,14 @@ impl Draft<'_> {
                     )?;
                 } else if let Some((id, _epoch)) = refund.key.filter(|_key| refund.has_failed) {
                     self.finish_refund(payer, id, &Err(FAILURE_MESSAGE.to_owned()))?;
+                } else if let Some((id, epoch)) = refund.key
+                    && order
+                        .requested_refund(id, epoch)
+                        .is_some_and(|known| known.status == RefundStatus::Held)
+                    && self.context.has_refund_recovery
+                {
+                    // The dispute ended in the lost history, so other lost refunds must not offset this one.
+                    self.finish_refund(payer, id, &Ok(()))?;
                 }
                 continue;
             }
@@ -164,7 +250,12 @@ impl Draft<'_> {
         // Without a history, the refund of an exchange names the replaced tickets as if they were canceled. It returns
         // only a part of their price, and no other entry of the purchase can explain the rest.
         let amount: i64 = paid.iter().map(|refund| refund.amount).sum();
-        let entries = order.refunds.len();
+        let follows_rollback = |entry: &Refund| {
+            self.context.has_refund_recovery
+                && entry.status.gateway_state().is_none()
+                && (1..=entry.epoch).contains(&self.context.epoch)
+        };
+        let entries = order.refunds.iter().filter(|entry| !follows_rollback(entry)).count();
         let reported = order.refunds.iter().filter_map(|entry| entry.status.gateway_state()).count();
         let has_other_entry = reported > paid.len()
             || paid
@@ -252,6 +343,9 @@ impl Plan {
     /// Turns the plan's gateway refunds into debts, because the lost history may have sent them, or an offline box
     /// office may still do so.
     pub(crate) fn without_sending_refunds(mut self) -> Self {
+        if self.requeues_refund {
+            return self;
+        }
         self.effects.retain(|(order, effect)| {
             let Effect::SendRefund(id) = effect else { return true };
             self.state.orders[*order].refunds[usize::from(id.0)].status =

@@ -211,6 +211,8 @@ impl Draft<'_> {
             _ if self.order(payer).is_paid_without_gateway() => return Err(Refusal::UnknownRefund),
             (RefundStatus::Requested, true) => -refund.amount,
             (RefundStatus::Unpaid { .. }, true) if refund.is_unconfirmed() => -refund.amount,
+            // A history that a rollback lost has sent it.
+            (RefundStatus::Held, true) if self.context.has_refund_recovery => -refund.amount,
             (RefundStatus::Requested, false) => 0,
             (RefundStatus::Settled, false) => refund.amount,
             _stale => return Ok(()),

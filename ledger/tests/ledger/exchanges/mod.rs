@@ -10,6 +10,7 @@ mod purchases;
 mod races;
 mod recovery;
 mod refunds;
+mod repeated_refunds;
 mod rights;
 mod sales_totals;
 mod sellers;

@@ -22,7 +22,7 @@ fn goodwill(order: OrderId, amount: i64) -> Command {
     Command::RefundOrder { order, amount: Some(amount), reason: String::new(), by: SUPPORT }
 }
 
-fn open_amounts(theater: &Theater, order: OrderId) -> Vec<i64> {
+pub(super) fn open_amounts(theater: &Theater, order: OrderId) -> Vec<i64> {
     let account = theater.0.read(|reader| reader.order_account(&theater.order(order))).unwrap();
     account.lines.iter().map(|line| line.open().gross()).collect()
 }

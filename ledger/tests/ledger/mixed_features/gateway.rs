@@ -174,6 +174,9 @@ impl World {
     /// Like some real gateways, this one pays refunds of a disputed payment as long as the money is there.
     fn advance_item(&mut self, index: usize) {
         let GatewayItem { purchase, kind, amount, stage, .. } = self.gateway[index];
+        if matches!(kind, ItemKind::Refund(_)) && stage == Stage::Open && !self.clear_refund(index) {
+            return;
+        }
         let is_possible = kind == ItemKind::Dispute || amount <= self.purchases[purchase].collected;
         let is_paid = stage == Stage::Open && is_possible && self.chance(65);
         self.set_stage(index, if is_paid { Stage::Paid } else { Stage::Reversed });

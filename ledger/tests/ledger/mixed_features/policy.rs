@@ -13,7 +13,6 @@ use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
 
 use super::books::{LineBooks, OpenBalances, OrderBooks};
 use super::checkout::{CODE_DISCOUNT, TIER_DISCOUNT};
-use super::gateway::{ItemKind, Stage};
 use super::oracle::Invariant;
 use super::world::World;
 
@@ -64,6 +63,7 @@ struct Shortfall {
 pub(super) struct Agreed {
     pub(super) reductions: i64,
     pub(super) fees: i64,
+    has_ended_extras: bool,
 }
 
 /// One command's changes to a chain.
@@ -181,15 +181,6 @@ impl Step {
             - self.balances.forfeited.min(0)
     }
 
-    /// Returns the refunded extras that a charged-back ticket would have kept sold. A recovery books their refund while
-    /// that ticket is still valid, so it is a reduction.
-    fn extras_returned_after_chargeback(&self, before: &[&OrderBooks]) -> i64 {
-        let mut tickets = before.iter().flat_map(|books| &books.order.tickets);
-        let applies =
-            self.sold == 0 && self.balances.owed > 0 && tickets.any(|ticket| ticket.is_charged_back);
-        self.ended.iter().filter(|line| applies && line.ticket.is_none()).map(|line| line.open.gross()).sum()
-    }
-
     const fn lowers_only(&self) -> bool {
         self.ended.is_empty() && self.sold == 0 && self.on_sold <= 0 && self.on_reversed <= 0
     }
@@ -223,11 +214,10 @@ impl World {
             (Intent::Adopts, _) => return,
             (Intent::Recovers, _) => {
                 let agreed = self.recovery_limits(first);
-                let repeated = step.balances.bad_debt.min(self.repeated_refund(&after[0])).max(0);
-                history.recovered.reductions += lowered + step.balances.bad_debt - repeated;
+                history.recovered.reductions += lowered + step.balances.bad_debt;
                 history.recovered.fees += fees;
                 history.unassigned += lowered.max(0);
-                let Agreed { reductions, fees } = history.recovered;
+                let Agreed { reductions, fees, .. } = history.recovered;
                 (reductions <= agreed.reductions && fees <= agreed.fees, Invariant::RecoveryInventsNothing)
             }
             (_, Some(new)) => (self.is_fair_exchange(new, &step), Invariant::ExchangeIsFair),
@@ -266,8 +256,9 @@ impl World {
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
         let has_ticket = after.iter().any(|books| books.order.valid_tickets().next().is_some());
-        let keeps_extras =
-            !has_ticket || exchange.is_some() || step.ended.iter().all(|line| line.ticket.is_some());
+        let ends_extras = exchange.is_none() && step.ended.iter().any(|line| line.ticket.is_none());
+        let repeats_history = intent == Intent::Recovers && self.recovery_limits(first).has_ended_extras;
+        let keeps_extras = !has_ticket || !ends_extras || repeats_history;
         self.require(keeps_extras, Invariant::RefundFollowsPolicy, &(first, &step));
 
         self.check_bad_debt(&before, &after, &step, intent);
@@ -275,9 +266,9 @@ impl World {
         self.require(may_keep, Invariant::BuyerLosesNothing, &(first, &step));
 
         if intent != Intent::Recovers {
-            let repeated = self.refunded_before_reconciliation(first, &step);
             let agreed = self.agreed.entry(first).or_default();
-            agreed.reductions += lowered.max(0) + repeated + step.extras_returned_after_chargeback(&before);
+            agreed.reductions += lowered.max(0);
+            agreed.has_ended_extras |= ends_extras && intent != Intent::Gateway(DisputeLost);
             agreed.fees += fees;
         }
         let is_released = history.releases_discount(&after, &step, intent);
@@ -328,26 +319,6 @@ impl World {
 
     fn has_older_prices(&self, order: &Order) -> bool {
         order.pricing.as_ref().is_none_or(|pricing| pricing.priced_at_ms < self.upgraded_at_ms)
-    }
-
-    /// Returns the lost refunds that a replayed capture without seats has requested again. The gateway will reject that.
-    fn repeated_refund(&self, books: &OrderBooks) -> i64 {
-        if books.order.status != OrderStatus::Unfulfilled {
-            return 0;
-        }
-        let paid = self.sum_items(self.index_of(books.order.id), |item| {
-            item.kind == ItemKind::LostRefund && item.delivered == Some(Stage::Paid)
-        });
-        paid.min(books.balances.owed)
-    }
-
-    /// Returns how much of a step's refund for tickets repeats lost refunds that are not booked yet.
-    fn refunded_before_reconciliation(&self, first: OrderId, step: &Step) -> i64 {
-        let unbooked = self.gateway.iter().filter(|item| {
-            (item.kind, item.stage, item.delivered) == (ItemKind::LostRefund, Stage::Paid, None)
-                && self.purchases[item.purchase].first_order == first
-        });
-        step.balances.owed.min(step.reversed()).clamp(0, unbooked.map(|item| item.amount).sum())
     }
 
     fn check_bad_debt(&mut self, before: &[&OrderBooks], after: &[OrderBooks], step: &Step, intent: Intent) {

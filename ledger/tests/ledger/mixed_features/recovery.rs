@@ -220,6 +220,38 @@ impl World {
             .extend((self.purchases[index].valid_value() < value).then_some("LostRefundVoidedTicket"));
     }
 
+    /// Like the outbox, books a purchase's lost refunds before it sends another. Returns whether it sends the item now.
+    pub(super) fn clear_refund(&mut self, item: usize) -> bool {
+        if self.ledger.level < marquee_ledger::levels::REFUND_RECOVERY {
+            return true;
+        }
+        let payer = self.gateway[item].purchase;
+        for index in std::iter::once(payer).chain(self.linked(payer)) {
+            if self.has_unbooked_refund(index) {
+                self.recover_refunds(index);
+            }
+        }
+        let latest = self.ledger.read(|reader| reader.rollbacks(PERFORMANCE.partition())).unwrap().pop();
+        let epoch = self.gateway[item].metadata.key.unwrap().1;
+        let waits = latest.is_some_and(|rollback| rollback.are_sales_paused && rollback.epoch == epoch)
+            && self.linked(payer).into_iter().any(|index| self.purchases[index].has_valid_ticket());
+        !waits && self.gateway[item].stage == Stage::Open
+    }
+
+    /// Closes the unsent refund requests that a recovery has dropped. They move no money.
+    pub(super) fn withdraw_dropped_requests(&mut self) {
+        for index in 0..self.gateway.len() {
+            let GatewayItem { purchase, kind, stage, .. } = self.gateway[index];
+            let (ItemKind::Refund(refund), Stage::Open) = (kind, stage) else { continue };
+            let order =
+                self.ledger.read(|reader| reader.order(self.purchases[purchase].id)).unwrap().unwrap();
+            if order.refunds[usize::from(refund.0)].status == RefundStatus::Dropped {
+                let item = &mut self.gateway[index];
+                (item.stage, item.delivered) = (Stage::Reversed, Some(Stage::Reversed));
+            }
+        }
+    }
+
     /// Returns whether the ledger has the payment and lacks one of its lost refunds.
     fn has_unbooked_refund(&self, index: usize) -> bool {
         self.purchases[index].is_captured()
@@ -337,7 +369,11 @@ impl World {
         for item in self.gateway.iter_mut().filter(|item| item.purchase == index && has_failed(item)) {
             item.delivered = Some(Stage::Reversed);
         }
-        self.submit_refunds(index, |item| item.kind == ItemKind::LostRefund || has_failed(item))
+        let is_sent =
+            |item: &GatewayItem| matches!(item.kind, ItemKind::Refund(_)) && item.stage == Stage::Paid;
+        self.submit_refunds(index, |item| {
+            item.kind == ItemKind::LostRefund || has_failed(item) || is_sent(item)
+        })
     }
 
     /// Returns the gateway's records of a payment's refunds, and marks those that the ledger lacks as delivered.
@@ -349,7 +385,9 @@ impl World {
         let items = self.gateway.iter_mut().enumerate();
         let items = items.filter(|(_name, item)| item.purchase == index && includes(item));
         let to_record = |(name, item): (usize, &mut GatewayItem)| {
-            item.delivered.get_or_insert(item.stage);
+            if !matches!(item.kind, ItemKind::Refund(_)) {
+                item.delivered.get_or_insert(item.stage);
+            }
             let metadata = item.metadata.clone();
             GatewayRefund {
                 name: name.to_string(),

@@ -1,4 +1,4 @@
-//! The sequences at feature level 15. Some start at a lower level, and in some only buyers act.
+//! The sequences at feature level 16. Some start at a lower level, and in some only buyers act.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,7 @@ const GATEWAY_ACTIONS: &[(u32, Action)] = &[
     (1, World::convert_purchase),
 ];
 
-/// The states that the sequences must reach at feature level 15.
+/// The states that the sequences must reach at feature level 16.
 const STATES: &str = "
     USD JPY KWD TaxIncluded TaxExcluded TaxRoundedPerLine TaxRoundedPerOrder SoldOnTwoDays ImpossibleAmount
     UpgradedWithHold UpgradedWithRefundTask UpgradedWithDispute UpgradedWithExchange UpgradedWithTransfer
@@ -99,7 +99,7 @@ fn run_sequence(seed: u64) -> World {
     let level = match seed % 7 {
         0 => [levels::WAITING_ROOMS, levels::ORGANIZATIONS, levels::ROLLBACK_PAUSES][(seed % 3) as usize],
         1 | 2 => levels::ORDER_LINES,
-        _ => levels::TRANSACTIONS,
+        _ => levels::BOUNDED_WORK,
     };
     let (mut world, mut first_step) = (World::new(seed, level, true), 0);
     let is_online = seed % 5 < 2;

@@ -1,4 +1,4 @@
-//! Raising the feature level to 15 in the middle of a sequence.
+//! Raising the feature level to 16 in the middle of a sequence.
 
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::order::GatewayRefundState;
@@ -16,7 +16,7 @@ impl World {
     /// Opens the books with the converted amounts. The final comparison with the money covers these too.
     pub(super) fn upgrade(&mut self) {
         let (orders, tasks) = (self.all_orders(), self.all_tasks());
-        let earlier = std::mem::replace(&mut self.ledger.level, levels::TRANSACTIONS);
+        let earlier = std::mem::replace(&mut self.ledger.level, levels::BOUNDED_WORK);
         self.upgraded_at_ms = self.ledger.now_ms;
         for till in &mut self.counters.tills {
             till.before_upgrade = [till.drawer - OPENING_FLOAT, till.terminal];

@@ -402,6 +402,9 @@ impl World {
         if intent == Intent::Adopts {
             return;
         }
+        if intent == Intent::Recovers {
+            self.withdraw_dropped_requests();
+        }
         for change in std::mem::take(&mut self.ledger.changes) {
             if let Change::Order { order, .. } = change {
                 self.reload(order);

@@ -306,16 +306,16 @@ impl Outbox {
         // A refund is committed before it is sent. Reading the order second ensures that it has every refund in flight.
         let mut lost = self.decode_refunds(&client.payment_record(intent.clone()).await?);
         let Some(order) = self.fetch_order(id).await? else { return Ok(RefundRecovery::Failed) };
-        // A refund from the dashboard has its own event. A known refund that failed explains its lost retry.
-        lost.retain(|(refund, _history)| match order.lacks_refund(refund) {
-            true => refund.key.is_some(),
-            false => refund.has_failed,
+        // A refund from the dashboard has its own event. A known refund that failed explains its lost retry, and the
+        // ledger must not drop a pending one.
+        lost.retain(|(refund, _history)| {
+            refund.key.is_some() || (refund.has_failed && !order.lacks_refund(refund))
         });
         if !lost.iter().any(|(refund, _history)| order.lacks_refund(refund)) {
             return Ok(RefundRecovery::Complete);
         }
         let refunds: Vec<GatewayRefund> = lost.iter().map(|(refund, _history)| refund.clone()).collect();
-        lost.retain(|(refund, _history)| !refund.has_failed);
+        lost.retain(|(refund, _history)| !refund.has_failed && order.lacks_refund(refund));
         lost.sort_by_key(|(refund, _history)| refund.key.map(|(number, epoch)| (epoch, number.0)));
         let latest = lost.iter().rev().find_map(|(_refund, history)| history.clone());
         let intent = intent.to_string();
@@ -462,7 +462,10 @@ impl Outbox {
         })
     }
 
-    fn decode_refunds(&self, record: &PaymentRecord) -> Vec<(GatewayRefund, Option<PurchaseHistory>)> {
+    pub(super) fn decode_refunds(
+        &self,
+        record: &PaymentRecord,
+    ) -> Vec<(GatewayRefund, Option<PurchaseHistory>)> {
         let convert = |(refund, metadata): &(payments::Refund, String)| {
             let key = refund.key.as_deref().and_then(refunds::parse_number_and_epoch);
             let history =

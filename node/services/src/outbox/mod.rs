@@ -17,6 +17,7 @@
 //! | `charges` | charges an order, polls the payment, and cancels it when the hold expires |
 //! | `hold_extension` | extends holds while the gateway is rate limiting |
 //! | `refunds`, `refund_slots` | pay refunds, and limit how many are in progress |
+//! | `refund_clearance` | delays a refund that may repeat one that a rollback lost |
 //! | `polling` | waits between polls of a payment or refund |
 //! | `gateway_webhooks` | handles the gateway's webhooks |
 //! | `external_reversals` | records the refunds and disputes that the gateway reports |
@@ -61,6 +62,7 @@ mod payout_import;
 mod polling;
 mod reconciliation;
 mod refund_alerts;
+mod refund_clearance;
 mod refund_matching;
 mod refund_rejections;
 mod refund_slots;

@@ -41,6 +41,8 @@ const IDEMPOTENCY_KEY_INFIX: &str = "-refund-";
 const IN_FLIGHT_MAX: Duration = Duration::from_secs(5 * 60);
 /// The failure message of a refund that was not sent because of a dispute.
 const DISPUTED_MESSAGE: &str = "Not sent, because the payment is disputed.";
+/// The gateway history's entry for a refund that may repeat a lost one.
+const UNCLEARED_MESSAGE: &str = "Not sent yet: after a data loss, the payment must be reconciled first.";
 
 /// The parameters of a refund task.
 pub(super) struct RefundTask {
@@ -70,8 +72,29 @@ impl Outbox {
     pub(super) async fn refund(&self, task: RefundTask, asked: PriorAttempt) {
         let (order, refund) = (task.order, task.refund);
         let (mut calls, mut busy) = (self.start_call_log(Some(refund)), None);
+        if !self.await_clearance(&task, &mut calls).await {
+            return;
+        }
         if let Some(result) = self.refund_until_final(task, asked, &mut calls, &mut busy).await {
             tokio::join!(self.settle_refund(order, refund, result), self.finish_call_log(order, &calls));
+        }
+    }
+
+    /// Waits until the refund cannot [repeat a lost one](super::refund_clearance). Returns `false` if the ledger has settled
+    /// or dropped it meanwhile.
+    async fn await_clearance(&self, task: &RefundTask, calls: &mut CallAttempts) -> bool {
+        let mut pause = RetryBackoff::new();
+        loop {
+            match Box::pin(self.clear_refund(task)).await {
+                Ok(true) => return true,
+                Ok(false) => calls.add(UNCLEARED_MESSAGE.to_owned()),
+                Err(error) => calls.add(error.to_string()),
+            }
+            if self.is_refunded(task.order, task.refund) {
+                return false;
+            }
+            self.log_interim_calls(task.order, calls, &pause).await;
+            self.back_off_in_task(&mut pause).await;
         }
     }
 

@@ -5,9 +5,6 @@
 //! * At the end: each buyer has paid exactly for the valid tickets, no ticket was voided in place of a returned
 //!   one, no seat has two tickets, and no refund key was used for two refunds. The journal has the same money as the
 //!   gateway and the till.
-//!
-//! A rollback also loses the idempotency key of a return that is still waiting for its response. The buyer's retry
-//! can then be refunded a second time, which the audit accepts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,19 +28,11 @@ pub(super) struct CustomerRecords {
     bookings: BTreeMap<OrderId, u64>,
     /// The tickets that buyers asked to return, by order and index, each with the time of its confirmation.
     returns: BTreeMap<(OrderId, usize), Option<u64>>,
-    /// For each order, the number of returns that were unconfirmed at a rollback.
-    interrupted_returns: BTreeMap<OrderId, i64>,
 }
 
 impl CustomerRecords {
     pub(super) const fn new(auditor: Auditor) -> Self {
-        Self {
-            auditor,
-            identifiers: BTreeSet::new(),
-            bookings: BTreeMap::new(),
-            returns: BTreeMap::new(),
-            interrupted_returns: BTreeMap::new(),
-        }
+        Self { auditor, identifiers: BTreeSet::new(), bookings: BTreeMap::new(), returns: BTreeMap::new() }
     }
 
     pub(super) fn record_identifier(&mut self, identifier: String) {
@@ -62,12 +51,6 @@ impl CustomerRecords {
 
     pub(super) fn record_return(&mut self, order: OrderId, indexes: &[u8]) {
         self.returns.extend(indexes.iter().map(|index| ((order, usize::from(*index)), Some(now_ms()))));
-    }
-
-    pub(super) fn record_rollback(&mut self) {
-        for ((order, _index), _at_ms) in self.returns.iter().filter(|(_ticket, at_ms)| at_ms.is_none()) {
-            *self.interrupted_returns.entry(*order).or_default() += 1;
-        }
     }
 
     /// Checks that a rollback has lost nothing that was acknowledged before `cutoff_ms`. Returns the number of
@@ -126,8 +109,7 @@ impl CustomerRecords {
             }
         }
         for (id, (value, kept)) in purchases {
-            let least = value - PRICE * self.interrupted_returns.get(&id).copied().unwrap_or(0);
-            if !(least..=value).contains(&kept) {
+            if kept != value {
                 wrong.push(format!("{id} has valid tickets worth {value}, but the gateway has {kept}"));
             }
         }

@@ -342,7 +342,6 @@ impl RecoveryRun<'_> {
         self.shop_for_a_while();
         self.world.crash(BOX_OFFICE, "destroyed");
         self.world.sites.remove(&BOX_OFFICE);
-        self.records.lock().record_rollback();
         let venue = self.shows[0].performance.partition();
         self.world.auditor.record_takeover(venue, BOX_OFFICE_GROUP);
         self.world.spawn_operator_action(OperatorAction::Promote { venue, by: heir });
@@ -423,7 +422,6 @@ impl RecoveryRun<'_> {
         }
         self.world.sites.retain(|id, _site| *id == node);
         self.world.auditor.record_rollback();
-        self.records.lock().record_rollback();
     }
 
     /// Starts the only remaining node, which removes the others from the directory.

@@ -111,6 +111,30 @@ async fn lost_refund_cancels_its_ticket_and_is_owed_if_it_fails_later() {
 }
 
 #[tokio::test]
+async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_once() {
+    for (returned, refunds, kept) in [(&[0_u8][..], 1, PRICE), (&[1][..], 2, 0), (&[0, 1][..], 2, 0)] {
+        let (stage, order) = restore_after(true, &[0]).await;
+        stage.submit(Command::ReopenSales).await;
+        let tickets = returned.iter().map(|index| order.ticket(*index)).collect();
+        let (reason, ground) = (String::new(), CancellingParty::Seller);
+        stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
+        // The task queries the leader, which needs real time.
+        stage.outbox.launch();
+        let begun = std::time::Instant::now();
+        while stage.order(order).has_pending_gateway_work() {
+            assert!(begun.elapsed() < Duration::from_secs(60), "{:?}", stage.order(order));
+            tokio::time::sleep(Duration::from_millis(20)).await;
+            stage.publish_stored_tasks();
+        }
+        let paid: Vec<i64> =
+            stage.gateway.0.lock().refunds.iter().map(|refund| refund.amount.minor).collect();
+        assert_eq!((paid, tickets_and_balance(&stage, order).1), (vec![PRICE; refunds], kept));
+        assert!(reconcile(&stage).await.differences.is_empty());
+        stage.close().await;
+    }
+}
+
+#[tokio::test]
 async fn lost_refund_that_never_reached_the_gateway_is_owed() {
     let (stage, order) = restore_after(true, &[0, 1]).await;
     stage.gateway.0.lock().refunds.remove(0);

@@ -1,0 +1,102 @@
+//! Refunds that the gateway has paid without the ledger's knowledge.
+
+use marquee_ledger::command::CancellingParty::Seller;
+use marquee_ledger::lost_payments::GatewayRefund;
+use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::order::RefundId;
+use marquee_ledger::pricing::FeeScope;
+use marquee_ledger::rollback::RollbackCause;
+
+use super::prices::fee;
+use super::refunds::open_amounts;
+use super::*;
+
+/// Returns a ledger with an order for tickets of 10.00 and 20.00.
+fn with_order(rules: SalesRules) -> (Theater, OrderId) {
+    let mut theater = Theater::with_terms(terms_with(rules));
+    theater.0.level = levels::REFUND_RECOVERY;
+    let order = theater.buy(&[0, 10]);
+    (theater, order)
+}
+
+/// Returns two ledgers with the same order.
+fn two_histories(rules: SalesRules) -> (Theater, Theater, OrderId) {
+    let (lost, order) = with_order(rules.clone());
+    (lost, with_order(rules).0, order)
+}
+
+fn roll_back_and_reopen(theater: &mut Theater) {
+    let clock_ms = theater.0.now_ms;
+    theater.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms }).unwrap();
+    theater.apply(Command::ReopenSales).unwrap();
+}
+
+/// Returns the queued refunds as the gateway would list them.
+fn queued(theater: &Theater) -> Vec<GatewayRefund> {
+    let refunds = theater.tasks().into_iter().filter_map(|task| {
+        let OutboxTask::Refund { refund, amount, epoch, void_tickets, fees, .. } = task else { return None };
+        let (name, key, amount) = (format!("re_{}_{epoch}", refund.0), Some((refund, epoch)), amount.amount);
+        Some(GatewayRefund { name, key, amount, has_failed: false, void_tickets, fees })
+    });
+    refunds.collect()
+}
+
+/// Books `refunds`, and returns the sum that is still queued.
+fn recover(theater: &mut Theater, order: OrderId, refunds: Vec<GatewayRefund>) -> i64 {
+    theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
+    queued(theater).iter().map(|refund| refund.amount).sum()
+}
+
+#[test]
+fn a_lost_refund_replaces_only_the_part_that_repeats_it() {
+    for (returned, rest) in [(&[0_u8][..], 0), (&[1][..], 2_000), (&[0, 1][..], 2_000)] {
+        let (mut lost, mut restored, order) = two_histories(exchange_rules());
+        lost.cancel(order, &[0], Seller);
+        roll_back_and_reopen(&mut restored);
+        restored.cancel(order, returned, Seller);
+        for _attempt in 0..2 {
+            assert_eq!(recover(&mut restored, order, queued(&lost)), rest);
+            assert_eq!(open_amounts(&restored, order), [0, 2_000 - rest]);
+        }
+    }
+}
+
+#[test]
+fn a_refund_that_reached_the_gateway_is_not_dropped() {
+    let (mut lost, mut restored, order) = two_histories(exchange_rules());
+    lost.cancel(order, &[0], Seller);
+    roll_back_and_reopen(&mut restored);
+    restored.cancel(order, &[0], Seller);
+    let listed = [queued(&lost), queued(&restored)].concat();
+    assert_eq!(recover(&mut restored, order, listed), 1_000);
+}
+
+#[test]
+fn the_decision_on_a_dispute_does_not_repeat_a_lost_refund() {
+    let (mut lost, mut restored, order) = two_histories(exchange_rules());
+    for theater in [&mut lost, &mut restored] {
+        theater.cancel(order, &[0], Seller);
+        theater.report(order, 300, Disputed);
+        let result = Err("disputed".to_owned());
+        theater.apply(Command::SettleRefund { order, refund: RefundId(0), result }).unwrap();
+    }
+    lost.report(order, 300, DisputeLost);
+    roll_back_and_reopen(&mut restored);
+    restored.report(order, 300, DisputeLost);
+    assert_eq!(restored.sent([order]), [700]);
+    assert_eq!(recover(&mut restored, order, queued(&lost)), 0);
+    assert_eq!(open_amounts(&restored, order), [0, 2_000]);
+}
+
+#[test]
+fn a_fee_that_was_refunded_after_a_chargeback_does_not_lower_the_reissued_ticket() {
+    let rules = SalesRules { fees: vec![fee(FeeScope::Order, 150, "0")], ..exchange_rules() };
+    let (mut lost, mut restored, order) = two_histories(rules);
+    lost.report(order, 2_000, DisputeLost);
+    lost.cancel(order, &[0], Seller);
+    roll_back_and_reopen(&mut restored);
+    assert_eq!(recover(&mut restored, order, queued(&lost)), 0);
+    restored.report(order, 2_000, DisputeLost);
+    restored.report(order, 2_000, DisputeWon);
+    assert_eq!(open_amounts(&restored, order), [0, 2_000, 0]);
+}
