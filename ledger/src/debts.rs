@@ -138,6 +138,18 @@ impl Order {
         debts.collect()
     }
 
+    /// Returns whether the gateway may have paid a refund that is no longer pending: it is
+    /// [unconfirmed](Refund::is_unconfirmed), or was dropped although the gateway never confirmed a failure.
+    #[must_use]
+    pub fn may_have_paid(&self, id: RefundId) -> bool {
+        let has_failed = self.remarks().any(|(_at_ms, remark)| {
+            remark.deed == OrderAction::RefundFailed(id) && !remark.reason.starts_with(UNCONFIRMED_REFUND)
+        });
+        self.refunds.get(usize::from(id.0)).is_some_and(|refund| {
+            refund.is_unconfirmed() || (refund.status == RefundStatus::Dropped && !has_failed)
+        })
+    }
+
     /// Returns whether the order was sold on invoice at feature level 9 or later. Earlier invoices count as paid. An
     /// order by bank transfer is one even before it is paid, unless it was placed below feature level 15.
     #[must_use]

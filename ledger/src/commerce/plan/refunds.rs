@@ -6,7 +6,7 @@ use crate::change::OrderNotice;
 use crate::commerce::{Initiator, Movement, Tender};
 use crate::debts::{DebtKind, OVERPAID_REASON};
 use crate::history::{Actor, OrderAction};
-use crate::order::{REFUNDS_MAX, Refund, RefundId, RefundStatus};
+use crate::order::{GatewayRefundState, REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::purchase::TillMethod;
 use crate::quote::Payout;
 use crate::refusal::Refusal;
@@ -207,12 +207,18 @@ impl Draft<'_> {
     ) -> Result<(), Refusal> {
         let index = usize::from(id.0);
         let refund = self.order(payer).refunds.get(index).ok_or(Refusal::UnknownRefund)?;
+        let was_dropped = refund.status == RefundStatus::Dropped;
         let moved = match (&refund.status, result.is_ok()) {
             _ if self.order(payer).is_paid_without_gateway() => return Err(Refusal::UnknownRefund),
             (RefundStatus::Requested, true) => -refund.amount,
             (RefundStatus::Unpaid { .. }, true) if refund.is_unconfirmed() => -refund.amount,
             // A history that a rollback lost has sent it.
             (RefundStatus::Held, true) if self.context.has_refund_recovery => -refund.amount,
+            (RefundStatus::Dropped, true)
+                if self.context.has_refund_recovery && self.order(payer).may_have_paid(id) =>
+            {
+                -refund.amount
+            }
             (RefundStatus::Requested, false) => 0,
             (RefundStatus::Settled, false) => refund.amount,
             _stale => return Ok(()),
@@ -222,7 +228,27 @@ impl Draft<'_> {
             Ok(()) => self.order_mut(payer).refunds[index].status = RefundStatus::Settled,
             Err(message) => self.fail_refund(payer, id, message),
         }
+        if was_dropped {
+            self.offset_late_refund(payer, -moved);
+        }
         Ok(())
+    }
+
+    /// Books the payment of a refund that was dropped. It pays the part that stayed owed. The buyer has received the other
+    /// part twice: after a chargeback that is a balance for staff, and otherwise a refund at the gateway.
+    fn offset_late_refund(&mut self, payer: usize, amount: i64) {
+        let mut rest = self.orders_from(payer).fold(amount, |rest, other| self.drop_refunds(other, rest));
+        let forfeited = rest.min(self.account(payer).forfeited);
+        self.add_forfeited(payer, -forfeited);
+        rest -= forfeited;
+        let entries = self.state.orders.iter().flat_map(|order| &order.refunds);
+        let chargebacks =
+            entries.filter(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeLost));
+        let charged_back: i64 = chargebacks.map(|entry| entry.amount).sum();
+        let listed: i64 = self.state.purchase.accounts.iter().map(|account| account.charged_back).sum();
+        let unpaid = rest.min((charged_back - listed).max(0));
+        self.account(payer).charged_back += unpaid;
+        self.apply_gateway_refund(payer, rest - unpaid);
     }
 
     /// Keeps a failed refund as owed, as far as the buyer does not have the money already.

@@ -1,8 +1,9 @@
 //! Refunds that the gateway has paid without the ledger's knowledge.
 
 use marquee_ledger::command::CancellingParty::Seller;
+use marquee_ledger::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::lost_payments::GatewayRefund;
-use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::FeeScope;
 use marquee_ledger::rollback::RollbackCause;
@@ -99,4 +100,30 @@ fn a_fee_that_was_refunded_after_a_chargeback_does_not_lower_the_reissued_ticket
     restored.report(order, 2_000, DisputeLost);
     restored.report(order, 2_000, DisputeWon);
     assert_eq!(open_amounts(&restored, order), [0, 2_000, 0]);
+}
+
+#[test]
+fn the_late_success_of_a_split_refund_is_booked_unless_it_had_failed() {
+    // The amounts are the payment's rest, the debts, the chargeback's balance, and the price of the other ticket.
+    for (failure, act, expected) in [
+        (UNCONFIRMED_REFUND, DisputeLost, [1_700, 0, 300, 2_000]),
+        (UNCONFIRMED_REFUND, Refunded, [1_700, 0, 0, 1_700]),
+        ("declined", DisputeLost, [2_700, 700, 0, 2_000]),
+    ] {
+        let (mut theater, order) = with_order(exchange_rules());
+        let settle = |result| Command::SettleRefund { order, refund: RefundId(0), result };
+        theater.cancel(order, &[0], Seller);
+        theater.apply(settle(Err(failure.to_owned()))).unwrap();
+        theater.report(order, 300, act);
+        for _attempt in 0..2 {
+            theater.apply(settle(Ok(()))).unwrap();
+            let purchase = theater.0.read(|reader| reader.purchase_state(order)).unwrap().unwrap().purchase;
+            let debts: i64 = theater.order(order).debts().iter().map(|debt| debt.amount).sum();
+            let account = &purchase.accounts[0];
+            assert_eq!(
+                [purchase.payments[0].held, debts, account.charged_back, account.open().gross()],
+                expected
+            );
+        }
+    }
 }

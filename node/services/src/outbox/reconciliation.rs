@@ -422,12 +422,14 @@ fn is_event_recorded(order: &Order, event: &GatewayEvent) -> bool {
                 && order.intent.as_deref() == Some(event.intent.as_str())
         }
         EventKind::Refund(refund) => {
+            let key = refund.key.as_deref().and_then(refunds::parse_number_and_epoch);
+            let is_in_doubt = key.is_some_and(|(number, _epoch)| order.may_have_paid(number));
             match refund.key.as_deref().and_then(|key| refund_matching::find_by_key(order, key)) {
                 Some(known) => match refund.status {
                     Standing::Failed { .. } => {
                         !matches!(known.status, RefundStatus::Requested | RefundStatus::Settled)
                     }
-                    Standing::Succeeded if known.is_unconfirmed() => false,
+                    Standing::Succeeded if is_in_doubt => false,
                     Standing::Pending | Standing::Succeeded => known.status != RefundStatus::Requested,
                 },
                 None => match refund.status {
