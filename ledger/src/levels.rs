@@ -57,5 +57,9 @@ pub const TRANSACTIONS: Level = Level(15);
 /// dropped refund is booked.
 pub const REFUND_RECOVERY: Level = Level(16);
 
+/// From this feature level on, a till's return waits for the card payment of the sale on the same receipt, and a card
+/// sale's tickets admit only once it is confirmed.
+pub const CARD_CONFIRMATION: Level = Level(16);
+
 /// From this feature level on, the work of one log entry is bounded.
 pub const BOUNDED_WORK: Level = Level(16);

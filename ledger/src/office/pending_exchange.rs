@@ -20,7 +20,7 @@ use crate::read::Reader;
 #[derive(Stored, Deserialize)]
 #[stored(since = 15, fields = 7)]
 pub(crate) struct PendingExchange {
-    /// The new tickets. The buyer is empty, because the order gets that of the old tickets.
+    /// The new tickets. In an exchange, the buyer is empty, because the order gets that of the old tickets.
     pub(crate) sale: CounterSale,
     pub(crate) performance: PerformanceId,
     pub(crate) hold: HoldId,
@@ -30,6 +30,11 @@ pub(crate) struct PendingExchange {
     pub(crate) tax: TaxShares,
     /// Whether the card was charged when the exchange was no longer possible. The void then refunds the card.
     pub(crate) is_paid: bool,
+    /// Whether this is a sale and a return that only share a receipt. The sale then has its own buyer and purchase, and
+    /// the credit is the till's refund for the old tickets.
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub(crate) is_independent: bool,
 }
 
 impl PendingExchange {
@@ -63,10 +68,13 @@ impl Reader<'_> {
             return Ok(None);
         };
         let found = self.order(pending.replacement.order)?.zip(self.performance(pending.performance)?);
-        Ok(found.map(|(old, new)| Order {
-            buyer: old.buyer,
-            details: old.details,
-            ..pending.sale.to_order(pending.performance, &new.terms)
+        Ok(found.map(|(old, new)| {
+            let order = pending.sale.to_order(pending.performance, &new.terms);
+            if pending.is_independent {
+                order
+            } else {
+                Order { buyer: old.buyer, details: old.details, ..order }
+            }
         }))
     }
 

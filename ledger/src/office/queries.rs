@@ -5,7 +5,7 @@ use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::rows::{
     AllottedSeatList, BranchOrder, HostedBranch, MemberCreator, OfficeRecord, OfficeRows, OpenAllotment,
-    ReportedOrder, SalesLogRecord, group_scope, sales_log_key,
+    ReportedOrder, SalesLogRecord, UnconfirmedSale, group_scope, sales_log_key,
 };
 use super::till::{DeviceJob, DoorNote, Receipt, ReceiptAnnotations, Reservation, Till};
 use crate::commerce::Transaction;
@@ -93,6 +93,14 @@ impl Reader<'_> {
             open.extend(self.hold(id)?.map(|hold| (id, reservation, hold)));
         }
         Ok(open)
+    }
+
+    /// Returns whether one of the venue's own tills sold the order, and still waits for the card.
+    pub fn is_unconfirmed_sale(&self, order: &Order) -> Result<bool, FatalError> {
+        Ok(order.is_paid_at_counter()
+            && self
+                .read_office_record::<UnconfirmedSale>(order.performance.office().0, order.id.0)?
+                .is_some())
     }
 
     /// Returns an order's note for door staff.

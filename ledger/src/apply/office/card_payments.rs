@@ -1,4 +1,4 @@
-//! Confirming card payments. Until then, a sale gets no notification and no document, and an exchange does not happen.
+//! Confirming card payments. Until then, a sale gets no notification, document or entry, and an exchange does not happen.
 
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OrderNotice;
@@ -24,7 +24,7 @@ impl LedgerEntry<'_> {
         let confirmed =
             till.unpaid.iter().find(|unpaid| (unpaid.receipt, unpaid.amount) == (receipt, amount));
         if let Some(order) = confirmed.map(|unpaid| unpaid.order)
-            && self.complete_pending_exchange(id.office(), order)?
+            && self.complete_pending_exchange(id, receipt, order)?
         {
             till.unpaid.retain(|unpaid| (unpaid.receipt, unpaid.amount) != (receipt, amount));
             self.announce_confirmed_sale(id, &till, order)?;

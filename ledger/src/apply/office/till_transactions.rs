@@ -1,5 +1,6 @@
 //! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
+mod deferred_trades;
 mod exchanges;
 
 use marquee_schema::Level;
@@ -96,6 +97,14 @@ impl LedgerEntry<'_> {
         let (due, card_due) = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
         // All checks passed; no rejection past this point.
         let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
+        let (sale, back) = match (sale, back) {
+            (Some(sale), Some(back)) if card_due > 0 && self.waits_for_card(till, &back) => {
+                let sold = Some(self.defer_trade(id, till, sale, &back, &clerk.actor)?);
+                let returned = Some(back.priced.lines);
+                return Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }));
+            }
+            immediate => immediate,
+        };
         let cause = Cause { reason: &reason, actor: clerk.actor.clone() };
         let returned = back.map(|back| self.apply_return(id, till, back, increment, &cause)).transpose()?;
         let sold = sale.map(|sale| self.apply_sale(id, till, sale, tender, &clerk.actor)).transpose()?;

@@ -1,11 +1,12 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
 use marquee_ledger::accounting::JournalAccount;
+use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
     DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, Till, TillCommand, TillTransaction,
 };
-use marquee_ledger::office::{OfficeCommand, OfficeRefusal};
+use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 
 use super::*;
 
@@ -244,5 +245,70 @@ fn reseating_at_a_till_keeps_the_online_rights() {
         let old = theater.sell(&[5], CASH);
         let (_amount, new) = theater.swap(old, sale(PERFORMANCE, &[6]), CASH).unwrap();
         assert!(!theater.order(new).has_online_terms());
+    }
+}
+
+/// Rings up a card sale of 30.00 with the return of a ticket of 10.00. Returns the old and the new order.
+fn sell_and_return(is_online: bool) -> (Theater, OrderId, OrderId) {
+    let mut theater = Theater::with_till(0);
+    theater.0.level = levels::CARD_CONFIRMATION;
+    let old = if is_online { theater.buy(&[0]) } else { theater.sell(&[0], Tender::Card) };
+    theater.confirm_cards();
+    let before = (theater.order(old), theater.tasks().len());
+    let both = trade(Some(sale(LATER, &[0])), Some(old), Tender::Card);
+    let new = theater.ring(Operation::Trade(both)).unwrap().1.unwrap();
+    assert_eq!((theater.order(old), theater.tasks().len()), before);
+    (theater, old, new)
+}
+
+#[test]
+fn return_waits_for_the_card_of_an_independent_sale() {
+    for (is_online, due) in [(true, 3_000), (false, 2_000)] {
+        let (mut theater, old, new) = sell_and_return(is_online);
+        assert_eq!(theater.confirm_cards(), [due]);
+        assert_eq!((theater.valid([old, new]), theater.sent([old])), ([0, 1], [due - 2_000]));
+        assert_eq!((theater.takings(&[old, new]), theater.order(new).has_exchanges()), ([0, 3_000], false));
+
+        let (mut theater, old, new) = sell_and_return(is_online);
+        assert_eq!(theater.take_back(new, Tender::Card), Ok(-due));
+        assert_eq!((theater.valid([old]), theater.takings(&[old])), ([1], [0, 3_000 - due]));
+        assert!(theater.till().unpaid.is_empty());
+    }
+}
+
+#[test]
+fn independent_sale_is_voided_if_its_return_is_no_longer_possible() {
+    let (mut theater, old, new) = sell_and_return(true);
+    theater.cancel(old, &[], CancellingParty::Seller);
+    theater.confirm_cards();
+    assert_eq!(theater.take_back(new, Tender::Card), Ok(-3_000));
+    assert_eq!((theater.confirm_cards(), theater.sent([old])), (vec![-3_000], [1_000]));
+}
+
+#[test]
+fn card_sale_admits_only_on_confirmation() {
+    let mut theater = Theater::with_till(0);
+    theater.0.level = levels::CARD_CONFIRMATION;
+    let order = theater.sell(&[0], Tender::Card);
+    theater.0.now_ms = fixture::default_terms().starts_at_ms;
+    for expected in [Some(Denial::Blocked), None] {
+        let scan = OfficeCommand::Door(DoorCommand::Scan(Scan {
+            key: 1,
+            ticket: order.ticket(0),
+            performance: PERFORMANCE,
+            serial: 0,
+            gate: String::new(),
+            is_exit: false,
+            passed_at_ms: None,
+            by: String::new(),
+            day: None,
+        }));
+        let result = theater.apply(Command::Office(PERFORMANCE.office(), Box::new(scan)));
+        let Ok(Outcome::Office(outcome)) = result else { panic!("{result:?}") };
+        assert!(
+            matches!(&*outcome, OfficeOutcome::Scanned(scanned) if scanned.denial == expected),
+            "{outcome:?}"
+        );
+        theater.confirm_cards();
     }
 }

@@ -389,6 +389,8 @@ impl World {
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
         let trade = TillTransaction { sale, back, tender, expected: None };
         let quoted = self.quote_return(till, &trade);
+        let defers_return = self.ledger.level >= levels::CARD_CONFIRMATION
+            && trade.back.iter().flat_map(|back| &back.tickets).any(|tickets| !tickets.is_empty());
         let operation = operation(Box::new(trade));
         let waits_for_card = self.has_transactions() && matches!(operation, Operation::Exchange(_));
         let outcome = self.apply_at(id.office(), ring(id, operation, permissions))?;
@@ -419,7 +421,7 @@ impl World {
             &quoted,
         );
         self.counters.tills[till].drawer += cash;
-        if waits_for_card && paid.card > 0 {
+        if (waits_for_card || defers_return) && paid.card > 0 {
             self.counters.card_exchanges.push(CardExchange { till, method, seats: seats?, receipt });
             return self.chance(50).then(|| self.finish_card_exchange())?;
         }
@@ -434,16 +436,7 @@ impl World {
             .map(|(order, seats)| self.add_purchase(order, method, seats));
         if let Some(returned) = returned {
             let paid_out = bought.map_or(0, |index| self.purchases[index].due()) - receipt.amount;
-            let payers = if till == BRANCH_TILL && self.reaches_transactions {
-                Vec::new()
-            } else {
-                self.till_payers(returned)
-            };
-            let payer = payers.first().copied().unwrap_or(returned);
-            // A credit note for an invoice moves no money.
-            if self.purchases[payer].method != Method::Invoice {
-                self.purchases[payer].collected -= paid_out;
-            }
+            self.record_till_refund(till, returned, paid_out);
             self.reached.extend(bought.map(|_index| "Exchange"));
         } else if let Some(index) = bought {
             self.check(receipt.amount == self.purchases[index].total(), Invariant::BooksMatchMoney, index);
@@ -452,6 +445,19 @@ impl World {
             self.charge_card(till, &receipt);
         }
         Some(())
+    }
+
+    pub(super) fn record_till_refund(&mut self, till: usize, returned: usize, paid_out: i64) {
+        let payers = if till == BRANCH_TILL && self.reaches_transactions {
+            Vec::new()
+        } else {
+            self.till_payers(returned)
+        };
+        let payer = payers.first().copied().unwrap_or(returned);
+        // A credit note for an invoice moves no money.
+        if self.purchases[payer].method != Method::Invoice {
+            self.purchases[payer].collected -= paid_out;
+        }
     }
 
     /// Returns the payout that a venue's till shows before a return without a sale.

@@ -37,7 +37,14 @@ impl World {
         }
         if self.books.orders.contains_key(&order) {
             let index = self.add_purchase(order, method, seats);
-            self.check(self.purchases[index].due() == receipt.amount, Invariant::QuoteIsBooked, index);
+            let mut due = self.purchases[index].due();
+            if let ReceiptEvent::Traded { returned: Some(old), .. } = &receipt.event
+                && self.purchases[index].replaces.is_none()
+            {
+                self.record_till_refund(till, self.index_of(old.order), old.amount);
+                due -= old.amount;
+            }
+            self.check(due == receipt.amount, Invariant::QuoteIsBooked, index);
             self.check_receipt(self.counters.tills[till].id, &receipt);
             self.reached.insert("CardExchangeConfirmed");
             return Some(());

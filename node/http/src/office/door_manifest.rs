@@ -218,7 +218,7 @@ fn build_manifest(app: &App, id: PerformanceId, gate: &str, since_ms: u64) -> Re
     let (rules, revoked, lost, mut scanned) = read_ledger(&app.replica, |ledger| {
         Ok((
             ledger.door_rules(id.office(), Some(id))?,
-            revoked_tickets(ledger, id)?,
+            revoked_tickets(ledger, id, office_level(&app.replica, id.office()))?,
             ledger.lost_counters(id)?,
             ledger.scanned_tickets(id)?,
         ))
@@ -286,6 +286,7 @@ fn build_manifest(app: &App, id: PerformanceId, gate: &str, since_ms: u64) -> Re
 fn revoked_tickets(
     ledger: &marquee_ledger::read::Reader<'_>,
     id: PerformanceId,
+    level: marquee_ledger::Level,
 ) -> Result<Vec<RevokedTicket>, marquee_ledger::FatalError> {
     let (mut revoked, mut after) = (Vec::new(), None);
     loop {
@@ -293,7 +294,9 @@ fn revoked_tickets(
         let Some(last) = orders.last() else { return Ok(revoked) };
         after = Some(last.id);
         for order in &orders {
-            let blocked = ledger.door_note(order)?.is_blocked.then_some(Denial::Blocked);
+            let is_unpaid =
+                level >= marquee_ledger::levels::CARD_CONFIRMATION && ledger.is_unconfirmed_sale(order)?;
+            let blocked = (is_unpaid || ledger.door_note(order)?.is_blocked).then_some(Denial::Blocked);
             // Unpaid tickets never had a code.
             for (index, ticket) in
                 (0..).zip(&order.tickets).filter(|(_index, ticket)| ticket.status != TicketStatus::Pending)

@@ -379,7 +379,8 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 ///
 /// The tender `split` pays for a sale by card and in cash, or refunds such a sale.
 ///
-/// Without `is_exchange`, a sale and a return are independent, and the till nets only its own money.
+/// Without `is_exchange`, a sale and a return are independent, and the till nets only its own money. At the venue, they
+/// wait for a card payment like an exchange. A card sale's tickets admit only once the payment is confirmed.
 ///
 /// Returning a sale of the till's current session needs the permission `void`, and any other return needs `refund`, as
 /// does `is_exchange`.

@@ -109,7 +109,7 @@ export function pay(counter, tender) {
   const asking = dialog(texts.word("till-tender", basket.sells ? tender : basket.refundTender), [
     due.element,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
-    basket.back && basket.sells && tender === "card" && due.amount > 0 && !basket.isExchange(tender) ? notice("warn", t("till-return-before-card")) : null,
+    basket.back && basket.sells && tender === "card" && due.amount > 0 && counter.till.office.branch !== null ? notice("warn", t("till-return-before-card")) : null,
     ...(basket.back ? returnWarnings(counter.till, basket.back.booking, basket.back.tickets) : []),
     cardPart,
     ...((tender === "cash" && due.amount > 0) || cardPart ? cashGiven(due) : []),

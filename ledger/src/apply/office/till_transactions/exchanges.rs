@@ -94,7 +94,7 @@ impl LedgerEntry<'_> {
         self.store_returned_tax(id, receipt, &returned)?;
         if card_due > 0 && self.has_current_office_rules() {
             let (hold, mut tax) =
-                (self.hold_until_confirmed(&made, performance, selection)?, TaxShares::of_lines(&sold.lines));
+                (self.hold_until_confirmed(&made, performance)?, TaxShares::of_lines(&sold.lines));
             tax.subtract(&returned.tax.unwrap_or_default());
             let pending = PendingExchange {
                 sale: made,
@@ -104,6 +104,7 @@ impl LedgerEntry<'_> {
                 frees_used_seats,
                 tax,
                 is_paid: false,
+                is_independent: false,
             };
             self.tables.offices.put_record(id.office().0, order.0, &pending)?;
         } else {
@@ -121,9 +122,11 @@ impl LedgerEntry<'_> {
     /// if that is no longer possible, so that the clerk must void the exchange.
     pub(in crate::apply::office) fn complete_pending_exchange(
         &mut self,
-        office: OfficeId,
+        till: TillId,
+        receipt: u64,
         order: OrderId,
     ) -> Result<bool, FatalError> {
+        let office = till.office();
         let Some(pending) = self.tables.offices.one::<PendingExchange>(office.0, order.0)? else {
             return Ok(true);
         };
@@ -137,6 +140,9 @@ impl LedgerEntry<'_> {
         };
         self.tables.offices.delete_record::<PendingExchange>(office.0, order.0)?;
         self.remove_hold(pending.hold, &hold)?;
+        if pending.is_independent {
+            return self.book_deferred_trade(till, receipt, pending).and(Ok(true));
+        }
         let PendingExchange { sale, performance, hold, replacement, frees_used_seats, .. } = pending;
         let sale = CounterSale { at_ms: self.at.now_ms, ..sale };
         self.book_till_exchange(&sale, performance, held_by(hold), replacement, frees_used_seats)?;
@@ -160,11 +166,10 @@ impl LedgerEntry<'_> {
     }
 
     /// Holds the seats of `sale` for as long as a till can sell them.
-    fn hold_until_confirmed(
+    pub(super) fn hold_until_confirmed(
         &mut self,
         sale: &CounterSale,
         performance: PerformanceId,
-        selection: &Selection,
     ) -> Result<HoldId, FatalError> {
         let level = self.level();
         let terms = &self.inventory_mut(performance)?.offer.terms;
@@ -177,7 +182,8 @@ impl LedgerEntry<'_> {
             // Reserves the budget of a code that carries over.
             pricing: sale.pricing.clone(),
         };
-        let (selection, secret) = (selection.clone(), sale.secret);
+        // The seats are already selected.
+        let (selection, secret) = (Selection::Seats(Vec::new()), sale.secret);
         let request =
             HoldRequest { performance, holder: RESERVATION_HOLDER, selection, secret, options: None };
         let (id, hold) = self.make_hold(&request, granted)?;
@@ -198,7 +204,10 @@ impl LedgerEntry<'_> {
         let is_possible = offer.status == PerformanceStatus::Scheduled
             // A takeover's conflict list can adopt the order from the node that completed the exchange.
             && tables::read_order(&*self.tables.orders, order.id)?.is_none()
-            && self.exchange_obstacle(&order, false)?.is_none();
+            && match pending.is_independent {
+                true => self.reprice_deferred_return(pending)?.is_some(),
+                false => self.exchange_obstacle(&order, false)?.is_none(),
+            };
         Ok(is_possible.then_some(hold))
     }
 
