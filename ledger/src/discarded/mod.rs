@@ -125,7 +125,7 @@ pub enum Difference {
     /// The performance was canceled.
     #[stored(since = 15)]
     CanceledPerformance,
-    /// The restore could not read the archive's later log, so the venue's changes are unknown.
+    /// The archive's later log is unreadable or ends early, so the venue's changes are unknown.
     #[stored(since = 15)]
     UnreadableLog,
 }

@@ -96,7 +96,7 @@ pub async fn resolve_change(
         }
         ("dismissed", close)
     } else if change.differences.contains(&Difference::UnreadableLog) {
-        let reason = "the archive was unreadable; restore again, or dismiss this entry to accept the loss";
+        let reason = "the archive was unreadable or ended early; restore again, or dismiss this entry to accept the loss";
         return Ok(Resolution { outcome: "not_adopted", reason: Some(reason.to_owned()) });
     } else if change.cancellation.is_some() {
         if let Some(reason) = cancel_performance(replica, operator, change).await? {

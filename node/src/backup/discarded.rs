@@ -19,12 +19,15 @@ use redb::ReadTransaction;
 use super::BackupPreamble;
 use super::decisions::{DecisionList, RestoredPositions};
 use super::erasures::apply_erasures;
-use super::restore::{RestoreBackupError, RestoreSource, RestoreTarget, resolve_restored_moves};
+use super::restore::{FinalGroups, RestoreBackupError, RestoreSource, RestoreTarget, resolve_restored_moves};
 
 /// The subdirectory of the staging directory that holds the final state, and is deleted with it.
 const FINAL_STATE_DIR: &str = "final";
 /// Maximum number of changes in one log entry, which must fit in a replication message.
 const ENTRY_CHANGES_MAX: usize = 64;
+
+/// Venue numbers, each with its restored group.
+type GroupVenues = BTreeSet<(GroupId, u32)>;
 
 /// The groups that a restore has loaded.
 pub(super) struct RestoredState<'r> {
@@ -48,14 +51,14 @@ impl DiscardedChanges {
         staging_dir: &Path,
         report: fn(&str),
     ) -> Result<Self, RestoreBackupError> {
-        let changes = match Self::compare(source, restored, staging_dir) {
-            Ok(changes) => changes,
+        let (mut changes, unknown) = match Self::compare(source, restored, staging_dir) {
+            Ok(compared) => compared,
             Err(error) => {
                 report(&format!(
                     "Failed to read the archive after the restore point: {error}\nRepair the archive and restore \
                      again, or accept the loss with `marquee payments reconcile --dismiss`."
                 ));
-                return Self::unreadable(restored);
+                (Self::default(), restored_venues(restored)?)
             }
         };
         let count: usize = changes.0.values().map(Vec::len).sum();
@@ -65,17 +68,15 @@ impl DiscardedChanges {
                  `marquee payments reconcile` lists them; resolve them with --adopt or --dismiss."
             ));
         }
-        Ok(changes)
-    }
-
-    /// Marks the changes of every venue as unknown, so that no reconciliation reports a match.
-    fn unreadable(restored: &RestoredState<'_>) -> Result<Self, RestoreBackupError> {
-        let (state, mut changes) = (restored.restoration.snapshot()?, Self::default());
-        for group in restored.groups {
-            let performances = Reader::open(&state, &group.table_prefix())?.performances(None, usize::MAX)?;
-            for venue in performances.iter().map(|id| id.partition()).collect::<BTreeSet<u32>>() {
-                changes.push(*group, DiscardedChange::unreadable_log(venue));
-            }
+        if !unknown.is_empty() {
+            report(&format!(
+                "Venues whose archive is unreadable or ends early, so that their last changes are unknown: {}. \
+                 `marquee payments reconcile` lists them until you accept the loss with --dismiss.",
+                unknown.len()
+            ));
+        }
+        for (group, venue) in unknown {
+            changes.push(group, DiscardedChange::unreadable_log(venue));
         }
         Ok(changes)
     }
@@ -101,21 +102,27 @@ impl DiscardedChanges {
         Ok(())
     }
 
+    /// Returns the changes, and the venues that may have more because their archive ends early.
     fn compare(
         source: &dyn RestoreSource,
         restored: &RestoredState<'_>,
         staging_dir: &Path,
-    ) -> Result<Self, RestoreBackupError> {
+    ) -> Result<(Self, GroupVenues), RestoreBackupError> {
         let path = staging_dir.join(FINAL_STATE_DIR);
         std::fs::create_dir(&path).map_err(|source| RestoreBackupError::Io { path: path.clone(), source })?;
         // Encrypt the personal data with a key that is never stored.
         let options = StoreOptions { key: StorageKey::new(random_bytes()).ok(), ..StoreOptions::new(&path) };
         let copy = Restoration::begin(&options)?;
-        let groups =
+        let archived =
             source.load_final(restored.preamble, &RestoreTarget { restoration: &copy, options: &options })?;
         let mut changes = Self::default();
+        let Some(FinalGroups { loaded: groups, complete }) = archived else {
+            return Ok((changes, GroupVenues::new()));
+        };
+        let mut unknown = restored_venues(restored)?;
         if groups.is_empty() {
-            return Ok(changes);
+            unknown.retain(|(group, _venue)| !complete.contains(group));
+            return Ok((changes, unknown));
         }
         let positions = RestoredPositions::read(&copy, &groups)?;
         resolve_restored_moves(&copy, &groups.iter().map(|group| (*group, ())).collect::<BTreeMap<_, _>>())?;
@@ -123,6 +130,7 @@ impl DiscardedChanges {
         apply_erasures(&copy, &groups, restored.decisions)?;
         let (final_state, state) = (copy.snapshot()?, restored.restoration.snapshot()?);
         let (final_owners, owners) = (venue_owners(&final_state)?, venue_owners(&state)?);
+        unknown.retain(|(group, venue)| !complete.contains(final_owners.get(venue).unwrap_or(group)));
         for group in groups {
             let final_ledger = Reader::open(&final_state, &group.table_prefix())?;
             for performance in final_ledger.performances(None, usize::MAX)? {
@@ -141,8 +149,18 @@ impl DiscardedChanges {
                 }
             }
         }
-        Ok(changes)
+        Ok((changes, unknown))
     }
+}
+
+/// Returns the restored venues that have performances.
+fn restored_venues(restored: &RestoredState<'_>) -> Result<GroupVenues, RestoreBackupError> {
+    let (state, mut venues) = (restored.restoration.snapshot()?, GroupVenues::new());
+    for group in restored.groups {
+        let performances = Reader::open(&state, &group.table_prefix())?.performances(None, usize::MAX)?;
+        venues.extend(performances.iter().map(|id| (*group, id.partition())));
+    }
+    Ok(venues)
 }
 
 fn venue_owners(state: &ReadTransaction) -> Result<BTreeMap<u32, GroupId>, RestoreBackupError> {

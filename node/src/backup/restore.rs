@@ -148,15 +148,22 @@ pub(crate) trait RestoreSource {
         Ok(DecisionList::default())
     }
 
-    /// Loads the last state of the history that continues after the restored one, and returns its groups. Returns none
-    /// if the source has no later state.
+    /// Loads the last state of the history that continues after the restored one. Returns `None` without an archive.
     fn load_final(
         &self,
         _restored: &BackupPreamble,
         _target: &RestoreTarget<'_>,
-    ) -> Result<Vec<GroupId>, RestoreBackupError> {
-        Ok(Vec::new())
+    ) -> Result<Option<FinalGroups>, RestoreBackupError> {
+        Ok(None)
     }
+}
+
+/// The result of [`RestoreSource::load_final`].
+pub(crate) struct FinalGroups {
+    /// The groups that were loaded. Empty if the restored state is the archive's last one.
+    pub(crate) loaded: Vec<GroupId>,
+    /// The groups whose archive reaches the last time at which the cluster is known to have run.
+    pub(crate) complete: Vec<GroupId>,
 }
 
 /// The staging directory that a [`RestoreSource`] fills.

@@ -76,6 +76,13 @@ impl Coverage {
         self.groups.keys().copied()
     }
 
+    /// Returns the groups that were archived until the history ended, and at least until `restored_ms`.
+    pub(super) fn complete_groups(&self, restored_ms: Option<u64>) -> Vec<GroupId> {
+        let end_ms = self.until_ms.max(restored_ms.unwrap_or(0));
+        let reaches_end = |span: &Span| end_ms <= span.until_ms() + MARK_TOLERANCE_MS;
+        self.group_ids().filter(|group| self.spans(*group).last().is_some_and(reaches_end)).collect()
+    }
+
     pub(super) fn describe_gaps(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for (group, spans) in &self.groups {
@@ -257,6 +264,19 @@ mod tests {
         }
         let accepted = RestorePoint { accept_loss: true, ..until(25_000) };
         assert_eq!(restore(&coverage, 1, &accepted), Ok((10_000, true)));
+    }
+
+    #[tokio::test]
+    async fn archive_that_ends_before_the_others_or_before_the_backup_is_incomplete() {
+        let archive = TestArchive::new();
+        for (chain, until_ms) in [("h/g1/1", 59_000), ("h/g2/1", 55_000), ("h/g3/1", 30_000)] {
+            archive.add_chain(chain, until_ms, &[(10_000, 5_000)]).await;
+        }
+        let coverage = read(&archive).await;
+        for restored_ms in [None, Some(20_000), Some(60_000)] {
+            assert_eq!(coverage.complete_groups(restored_ms), [GroupId(1), GroupId(2)]);
+        }
+        assert!(coverage.complete_groups(Some(90_000)).is_empty());
     }
 
     #[tokio::test]

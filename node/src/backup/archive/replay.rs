@@ -19,7 +19,7 @@ use super::coverage::{Coverage, MARK_TOLERANCE_MS, NearestTimes, Span, format_st
 use super::layout::{Chain, History, SnapshotId, decode_part_record};
 use super::{ArchiveError, ArchiveStore};
 use crate::backup::decisions::{DecisionList, RestoredPositions};
-use crate::backup::restore::{LoadedGroups, RestoreSource, RestoreTarget, new_machine};
+use crate::backup::restore::{FinalGroups, LoadedGroups, RestoreSource, RestoreTarget, new_machine};
 use crate::backup::{BackupPreamble, BackupRecord, GroupAudit, GroupAudits, RestoreBackupError, StaleCopy};
 
 /// Number of objects that are downloaded at once.
@@ -213,10 +213,10 @@ impl RestoreSource for ArchiveSource {
         &self,
         restored: &BackupPreamble,
         target: &RestoreTarget<'_>,
-    ) -> Result<Vec<GroupId>, RestoreBackupError> {
-        let mut loaded = Vec::new();
+    ) -> Result<Option<FinalGroups>, RestoreBackupError> {
+        let (mut loaded, complete) = (Vec::new(), self.chosen.coverage.complete_groups(self.point.until_ms));
         if self.point.until_ms.is_none() {
-            return Ok(loaded);
+            return Ok(Some(FinalGroups { loaded, complete }));
         }
         let end = RestorePoint { until_ms: None, history: None, accept_loss: true };
         for group in self.chosen.coverage.group_ids() {
@@ -225,7 +225,7 @@ impl RestoreSource for ArchiveSource {
                 loaded.push(group);
             }
         }
-        Ok(loaded)
+        Ok(Some(FinalGroups { loaded, complete }))
     }
 }
 

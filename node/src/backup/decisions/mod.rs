@@ -31,7 +31,9 @@ use self::report::{Status, check_exclusions};
 use self::revocation::Revocation;
 pub(super) use self::revocation::Revocations;
 use super::erasures::{Erasure, apply_erasures, apply_everywhere, reconciliation_records};
-use super::restore::{LoadedGroups, RestoreBackupError, RestoreSource, RestoreTarget, new_machine};
+use super::restore::{
+    FinalGroups, LoadedGroups, RestoreBackupError, RestoreSource, RestoreTarget, new_machine,
+};
 use super::{ArchiveError, ArchiveSource, ArchiveStore, BackupPreamble};
 
 /// The decisions that an archive lists.
@@ -65,7 +67,7 @@ impl RestoreSource for WithDecisions<'_> {
         &self,
         restored: &BackupPreamble,
         target: &RestoreTarget<'_>,
-    ) -> Result<Vec<GroupId>, RestoreBackupError> {
+    ) -> Result<Option<FinalGroups>, RestoreBackupError> {
         ArchiveSource::after_backup(Arc::clone(self.runtime), (self.open_archive)()?, restored)?
             .load_final(restored, target)
     }
