@@ -61,5 +61,8 @@ pub const REFUND_RECOVERY: Level = Level(16);
 /// sale's tickets admit only once it is confirmed.
 pub const CARD_CONFIRMATION: Level = Level(16);
 
+/// From this feature level on, the references of a host's payments are separate from the guest's own.
+pub const HOST_REFERENCES: Level = Level(16);
+
 /// From this feature level on, the work of one log entry is bounded.
 pub const BOUNDED_WORK: Level = Level(16);

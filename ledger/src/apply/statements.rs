@@ -3,20 +3,23 @@
 use super::{ExtendedCommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::commerce::{StatementCommand, StatementEntry, StatementRefusal};
+use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
-use crate::ids::OfficeId;
+use crate::ids::{OfficeId, OrganizationId};
+use crate::levels;
 use crate::office::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(super) fn apply_statement(&mut self, command: &StatementCommand) -> ExtendedCommandResult {
         let scope = OfficeId::for_venue(command.venue).0;
-        let key = StatementEntry::key(command.seller, &command.reference);
+        let host = self.statement_host(command)?;
+        let key = StatementEntry::key(command.seller, host, &command.reference);
         let stored: Option<StatementEntry> = self.tables.offices.one(scope, key)?;
-        let entry = match command.check(self.at.now_ms).and_then(|()| next_version(command, stored.as_ref()))
-        {
-            Ok(entry) => entry,
-            Err(refusal) => return Ok(Err(ExtendedRefusal::Statement(refusal))),
-        };
+        let entry =
+            match command.check(self.at.now_ms).and_then(|()| next_version(command, host, stored.as_ref())) {
+                Ok(entry) => entry,
+                Err(refusal) => return Ok(Err(ExtendedRefusal::Statement(refusal))),
+            };
         // All checks passed; no rejection past this point.
         if stored.as_ref() != Some(&entry) {
             for item in &entry.items {
@@ -27,11 +30,27 @@ impl LedgerEntry<'_> {
         }
         Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
     }
+
+    /// Returns the [`StatementEntry::host`] of the command's entry.
+    fn statement_host(&self, command: &StatementCommand) -> Result<Option<OrganizationId>, FatalError> {
+        let Some(items) = &command.items else { return Ok(command.host) };
+        let host = items.iter().find_map(|item| item.kind.host());
+        if host.is_none() || self.level < levels::HOST_REFERENCES {
+            return Ok(None);
+        }
+        // A payment from below that level stays among the guest's references, so repeating it changes nothing.
+        let key = StatementEntry::key(command.seller, None, &command.reference);
+        let older: Option<StatementEntry> =
+            self.tables.offices.one(OfficeId::for_venue(command.venue).0, key)?;
+        let is_older = older.is_some_and(|entry| entry.items.iter().any(|item| item.kind.host() == host));
+        Ok(host.filter(|_host| !is_older))
+    }
 }
 
 /// Returns the entry as the command leaves it.
 fn next_version(
     command: &StatementCommand,
+    host: Option<OrganizationId>,
     stored: Option<&StatementEntry>,
 ) -> Result<StatementEntry, StatementRefusal> {
     let Some(items) = &command.items else {
@@ -44,6 +63,7 @@ fn next_version(
         value_at_ms: command.value_at_ms,
         items: items.clone(),
         is_reversed: false,
+        host,
     };
     if stored.is_none_or(|stored| *stored == entry) {
         Ok(entry)

@@ -40,6 +40,10 @@ pub struct StatementCommand {
     pub value_at_ms: u64,
     /// The items to record, or `None` to reverse the recorded ones.
     pub items: Option<Vec<StatementItem>>,
+    /// The [`StatementEntry::host`] of the entry to reverse.
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub host: Option<OrganizationId>,
 }
 
 /// The amounts that were recorded together under one reference.
@@ -57,6 +61,10 @@ pub struct StatementEntry {
     pub items: Vec<StatementItem>,
     /// Whether the journal also has the opposite transactions.
     pub is_reversed: bool,
+    /// The host that chose the reference, which the seller can therefore use too. `None` below feature level 16.
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub host: Option<OrganizationId>,
 }
 
 /// One amount of a [`StatementEntry`].
@@ -169,7 +177,7 @@ impl StatementCommand {
         value_at_ms: u64,
         items: Vec<StatementItem>,
     ) -> Self {
-        Self { venue, seller, by, reference, value_at_ms, items: Some(items) }
+        Self { venue, seller, by, reference, value_at_ms, items: Some(items), host: None }
     }
 
     /// Creates a command that writes the opposite of an entry's transactions.
@@ -181,7 +189,7 @@ impl StatementCommand {
         reference: String,
         value_at_ms: u64,
     ) -> Self {
-        Self { venue, seller, by, reference, value_at_ms, items: None }
+        Self { venue, seller, by, reference, value_at_ms, items: None, host: None }
     }
 
     pub(crate) fn check(&self, now_ms: u64) -> Result<(), StatementRefusal> {
@@ -228,9 +236,13 @@ impl StatementCommand {
 
 impl StatementEntry {
     /// Returns the item key of a seller's entry.
-    pub(crate) fn key(seller: OrganizationId, reference: &str) -> u128 {
+    pub(crate) fn key(seller: OrganizationId, host: Option<OrganizationId>, reference: &str) -> u128 {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&seller.0.to_be_bytes()).update(reference.trim().as_bytes());
+        if let Some(host) = host {
+            // No text contains this byte.
+            hasher.update(&[0xff]).update(&host.0.to_be_bytes());
+        }
         let mut key = [0; 16];
         hasher.finalize_xof().fill(&mut key);
         u128::from_be_bytes(key)
@@ -238,7 +250,7 @@ impl StatementEntry {
 }
 
 impl Reader<'_> {
-    /// Returns a seller's entry at the venue with this number.
+    /// Returns a seller's entry with this [host](StatementEntry::host) at the venue with this number.
     ///
     /// # Errors
     /// On a storage error or a corrupt record.
@@ -246,9 +258,10 @@ impl Reader<'_> {
         &self,
         venue: u32,
         seller: OrganizationId,
+        host: Option<OrganizationId>,
         reference: &str,
     ) -> Result<Option<StatementEntry>, FatalError> {
-        self.read_office_record(OfficeId::for_venue(venue).0, StatementEntry::key(seller, reference))
+        self.read_office_record(OfficeId::for_venue(venue).0, StatementEntry::key(seller, host, reference))
     }
 
     /// Returns up to `limit` entries of all sellers with their keys, starting at the key `first`. Keys are hashes.

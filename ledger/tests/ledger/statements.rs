@@ -29,7 +29,7 @@ fn reversal() -> StatementCommand {
 
 /// Applies the command, and returns its refusal.
 fn apply(ledger: &mut TestLedger, command: StatementCommand) -> Option<StatementRefusal> {
-    ledger.level = levels::TRANSACTIONS;
+    ledger.level = ledger.level.max(levels::TRANSACTIONS);
     let refusal = ledger.apply_extended(None, &ExtendedCommand::Statement(Box::new(command))).err()?;
     let ExtendedRefusal::Statement(reason) = refusal else { panic!("{refusal:?}") };
     Some(reason)
@@ -89,4 +89,23 @@ fn an_impossible_entry_changes_nothing() {
     }
     assert_eq!(apply(&mut ledger, reversal()), Some(StatementRefusal::UnknownReference));
     assert!(journal_lines(&ledger).is_empty());
+}
+
+#[test]
+fn a_host_does_not_occupy_its_guests_reference() {
+    let mut ledger = TestLedger::new();
+    let payment =
+        |reference: &str| with_fee(reference, StatementItemKind::HostPayment(OrganizationId(2)), 500);
+    assert_eq!(apply(&mut ledger, payment("older")), None);
+    ledger.level = levels::HOST_REFERENCES;
+    for command in [payment("older"), payment("po_1"), payout("po_1", 970), payment("po_1"), reversal()] {
+        assert_eq!(apply(&mut ledger, command), None);
+    }
+    let entries = ledger.read(|reader| reader.statement_entries(VENUE, 0, 9)).unwrap();
+    let mut found: Vec<_> = entries
+        .iter()
+        .map(|(_key, entry)| (entry.reference.as_str(), entry.host.is_some(), entry.is_reversed))
+        .collect();
+    found.sort_unstable();
+    assert_eq!(found, [("older", false, false), ("po_1", false, true), ("po_1", true, false)]);
 }

@@ -95,8 +95,8 @@ pub struct StatementList {
 impl ListedStatement {
     /// Returns a unique sort key that starts with the value date.
     #[must_use]
-    pub fn position(&self) -> (u64, VenueId, OrganizationId, String) {
-        (self.entry.value_at_ms, self.venue, self.entry.seller, self.entry.reference.clone())
+    pub fn position(&self) -> (u64, VenueId, OrganizationId, String, Option<OrganizationId>) {
+        (self.entry.value_at_ms, self.venue, self.entry.seller, self.entry.reference.clone(), self.entry.host)
     }
 }
 
@@ -261,8 +261,9 @@ pub async fn reverse_entry(
     let (detail, day) =
         (describe("reversed", &venue, &entry.items), local_date(entry.value_at_ms, &venue.zone));
     let by = Initiator::Account(grant.account);
-    let command =
+    let mut command =
         StatementCommand::reverse(venue.id.partition(), seller, by, entry.reference, entry.value_at_ms);
+    command.host = entry.host;
     submit(context, key, command).await?;
     note_change(Some(organization), format!("{detail} seller={seller} value_date={day}"));
     Ok(day)

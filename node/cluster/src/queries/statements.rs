@@ -36,7 +36,7 @@ impl ReadQuery for HasStatementQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<bool, Failure> {
-        Ok(state.ledger()?.statement_entry(self.venue, self.seller, &self.reference)?.is_some())
+        Ok(state.ledger()?.statement_entry(self.venue, self.seller, None, &self.reference)?.is_some())
     }
 }
 
@@ -90,7 +90,9 @@ impl ReadQuery for StatementsQuery {
         let (ledger, mut page) = (state.ledger()?, StatementsPage::default());
         match selection {
             StatementSelection::Reference(seller, reference) => {
-                page.entries.extend(ledger.statement_entry(venue, seller, &reference)?);
+                for host in [None, Some(organization)] {
+                    page.entries.extend(ledger.statement_entry(venue, seller, host, &reference)?);
+                }
             }
             StatementSelection::ValueTime(time, first) => {
                 let rows = ledger.statement_entries(venue, u128::from_be_bytes(first), SCAN_MAX + 1)?;

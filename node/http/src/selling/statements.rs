@@ -70,7 +70,8 @@ async fn list_statement_entries(
     Query(days): Query<ReportPeriod>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<StatementEntryBody>>, Problem> {
-    let cursor: Option<(u64, VenueId, OrganizationId, String)> = page.decode_cursor()?;
+    let cursor: Option<(u64, VenueId, OrganizationId, String, Option<OrganizationId>)> =
+        page.decode_cursor()?;
     let mut list = statements::list_entries(&context, grant.organization, &venue.venue_id, &days).await?;
     if let Some((_venue, failure)) = list.unreachable.pop() {
         return Err(failure.into());

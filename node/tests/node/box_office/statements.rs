@@ -157,7 +157,9 @@ async fn only_the_host_records_and_reverses_its_payment_to_a_guest() {
     }
     let reversal = |reference: &str| json!({"venue_id": venue, "guest_id": guest_id, "reference": reference});
     host.send("POST", REVERSALS, reversal("gateway_fee")).await.assert_problem(404, "not-found");
-    guest.send("POST", REVERSALS, reversal("host_payment")).await.assert_problem(403, "forbidden");
+    guest.send("POST", REVERSALS, reversal("host_payment")).await.assert_problem(404, "not-found");
+    // The guest can use the same reference, and the host still reverses only its own entry.
+    guest.post(ENTRIES, with(entry(&venue, "gateway_fee", 30), "reference", "host_payment")).await;
     host.post(REVERSALS, reversal("host_payment")).await;
     host.send("POST", ENTRIES, payment).await.assert_problem(409, "reference-in-use");
     assert_eq!(guest.get("accounting/balances").await["owed"][0]["owed"], 4_500);
