@@ -92,6 +92,7 @@ pub mod lost_payments;
 pub mod marketing;
 pub mod migration;
 pub mod money;
+mod named_enum;
 pub mod office;
 pub mod on_sales;
 pub mod order;

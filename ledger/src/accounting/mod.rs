@@ -24,6 +24,7 @@ pub(crate) use self::queries::{read_head, read_row, read_rows};
 pub use self::row::JournalRow;
 use crate::ids::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use crate::money::Currency;
+use crate::named_enum::named;
 use crate::pricing::Percent;
 
 /// One balanced change to an order's position.
@@ -80,30 +81,9 @@ pub enum TaxClass {
     NotRecorded,
 }
 
-/// Defines an enum whose variants have a stable name for exports and the API.
-macro_rules! named {
-    ($(#[$about:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $word:literal,)* }) => {
-        $(#[$about])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-        pub enum $name {
-            $($(#[$doc])* #[stored(since = 12)] $variant,)*
-        }
-
-        impl $name {
-            /// Returns the name that exports and the API use.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $word,)*
-                }
-            }
-        }
-    };
-}
-
 named! {
     /// The journal's chart of accounts.
-    JournalAccount {
+    JournalAccount since 12 {
         /// Payments minus refunds and chargebacks at the payment gateway, before any fees.
         Gateway = "gateway",
         /// Cash at tills.
@@ -147,7 +127,7 @@ named! {
 
 named! {
     /// The sales channel of an order.
-    Channel {
+    Channel since 12 {
         /// The website or the API.
         Online = "online",
         /// A till of the venue's own box office.
@@ -161,7 +141,7 @@ named! {
 
 named! {
     /// How an order was paid.
-    PaymentMethod {
+    PaymentMethod since 12 {
         /// Through the payment gateway.
         Gateway = "gateway",
         /// Cash at a till.

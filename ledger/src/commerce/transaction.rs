@@ -8,6 +8,7 @@ use crate::accounting::{Channel, Method, TaxClass};
 use crate::history::Actor;
 use crate::ids::{AccountId, EventId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::money::Currency;
+use crate::named_enum::named;
 use crate::order::Order;
 
 /// One change to a seller's books. It never changes, and holds no names or free text of a buyer.
@@ -157,31 +158,10 @@ pub enum Initiator {
     System,
 }
 
-/// Defines an enum whose variants have a stable name for exports and the API.
-macro_rules! named {
-    ($(#[$about:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $word:literal,)* }) => {
-        $(#[$about])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-        #[non_exhaustive]
-        pub enum $name {
-            $($(#[$doc])* #[stored(since = 15)] $variant,)*
-        }
-
-        impl $name {
-            /// Returns the name that exports and the API use.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $word,)*
-                }
-            }
-        }
-    };
-}
-
 named! {
     /// The kind of change that a transaction records.
-    TransactionCause {
+    #[non_exhaustive]
+    TransactionCause since 15 {
         /// An order was booked or invoiced.
         Sale = "sale",
         /// Tickets were replaced by those of a new order.
@@ -219,7 +199,8 @@ named! {
 
 named! {
     /// The reason for a charge. A charge with the opposite sign undoes an earlier one.
-    ChargeKind {
+    #[non_exhaustive]
+    ChargeKind since 15 {
         /// A line's price. Every sold ticket has one, even if it is free.
         Sale = "sale",
         /// A line's whole price, negated. Every canceled or replaced ticket has one.
@@ -245,7 +226,8 @@ named! {
 
 named! {
     /// The item that a line charges.
-    Item {
+    #[non_exhaustive]
+    Item since 15 {
         /// One admission.
         Ticket = "ticket",
         /// A fee on one ticket.
@@ -261,7 +243,8 @@ named! {
 
 named! {
     /// A means of payment.
-    Tender {
+    #[non_exhaustive]
+    Tender since 15 {
         /// The payment gateway.
         Gateway = "gateway",
         /// Cash at a till.
