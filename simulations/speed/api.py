@@ -3,12 +3,14 @@
 import gzip
 import http.client
 import json
+import ssl
 import time
 from collections import Counter
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+import zstd
 from figures import BenchmarkError, require
 
 SEATS_PER_ROW = 50
@@ -32,7 +34,13 @@ class Response:
     milliseconds: float
 
     def text(self) -> str:
-        return (gzip.decompress(self.raw) if self.headers["content-encoding"] == "gzip" else self.raw).decode()
+        match self.headers["content-encoding"]:
+            case "gzip":
+                return gzip.decompress(self.raw).decode()
+            case "zstd":
+                return zstd.decompress(self.raw).decode()
+            case _:
+                return self.raw.decode()
 
     def json(self) -> Any:
         require(self.status < 300, f"unexpected status {self.status}: {self.text()[:500]}")
@@ -40,8 +48,12 @@ class Response:
 
 
 class Client:
-    def __init__(self, port: int, token: str | None = None) -> None:
-        self._connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    def __init__(self, port: int, token: str | None = None, tls: ssl.SSLContext | None = None) -> None:
+        self._connection = (
+            http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=tls)
+            if tls
+            else http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+        )
         self._headers = {"accept-encoding": "gzip"} | ({"authorization": f"Bearer {token}"} if token else {})
         self._last_used = 0.0
 
@@ -86,9 +98,10 @@ class Performance:
             raise BenchmarkError(f"expected {held} held and {booked} booked seats, but found {dict(found)}")
 
 
-def sign_in(port: int, email: str) -> str:
+def sign_in(port: int, email: str, tls: ssl.SSLContext | None = None) -> str:
     """Returns an access token."""
-    return str(Client(port).post("/v1/sessions", {"email": email, "password": DEMO_PASSWORD}).json()["access_token"])
+    session = Client(port, tls=tls).post("/v1/sessions", {"email": email, "password": DEMO_PASSWORD})
+    return str(session.json()["access_token"])
 
 
 def create_performance(

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import ssl
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -19,6 +20,17 @@ def catalog_flags(marquee: Path) -> list[str]:
     """Returns the demo's flags for its catalog without sales. An older baseline has no history and no such flag."""
     usage = subprocess.run([marquee, "demo", "--help"], capture_output=True, check=True, text=True).stdout
     return ["--no-history"] if "--no-history" in usage else []
+
+
+def create_certificate(space: Workspace) -> ssl.SSLContext:
+    """Writes `cert.pem` and `key.pem`, and returns a context that trusts the certificate."""
+    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "key.pem"]
+    extensions = ["-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:FALSE"]
+    space.run("openssl", "req", "-x509", *key, "-subj", "/CN=benchmark", *extensions, "-out", "cert.pem")
+    context = ssl.create_default_context(cafile=space.directory / "cert.pem")
+    # Browsers agree on this key exchange with the node. The default of OpenSSL varies between systems.
+    context.set_ecdh_curve("X25519")
+    return context
 
 
 class CountingServer:
@@ -64,12 +76,14 @@ class Node:
         has_catalog: bool = False,
         smtp_port: int | None = None,
         counts_gateway_calls: bool = False,
+        is_secure: bool = False,
         cores: tuple[int, int] | None = None,
         launcher: Sequence[str] = (),
     ) -> None:
         """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second.
 
-        `launcher` is a command that runs the node in its own process, such as valgrind.
+        `launcher` is a command that runs the node in its own process, such as valgrind. `is_secure` turns on TLS,
+        encryption at rest and, with `smtp_port`, DKIM signatures.
         """
         data = space.directory / "data"
         # The demo creates the organizer's account, but runs the gateway inside the node's process.
@@ -82,9 +96,11 @@ class Node:
         node_core = cores[0] if cores else None
         self.other_core = cores[1] if cores else None
         self.port, monitor_port, gateway_port = free_ports(3)
-        self.url = f"http://127.0.0.1:{self.port}"
+        self.url = f"{'https' if is_secure else 'http'}://127.0.0.1:{self.port}"
+        self.tls = create_certificate(space) if is_secure else None
         self._gateway = Client(gateway_port, SANDBOX_API_KEY)
         gateway = [run.marquee, "gateway", "--listen", f"127.0.0.1:{gateway_port}", "--node", self.url]
+        gateway += ["--ca-file", "cert.pem"] if is_secure else []
         read_line(space.start(*gateway, core=self.other_core))
         self._relay = CountingServer(space, "relay", gateway_port) if counts_gateway_calls else None
         settings: dict[str, object] = {
@@ -98,11 +114,19 @@ class Node:
             "cluster.payments.gateway": "sandbox",
             "cluster.payments.url": f"http://127.0.0.1:{self._relay.port if self._relay else gateway_port}",
         }
+        if is_secure:
+            settings |= {"http.tls.cert": "cert.pem", "http.tls.key": "key.pem"}
+            settings["storage.encryption.key_file"] = "storage.key"
+        if is_secure and smtp_port:
+            space.run("openssl", "genpkey", "-quiet", "-algorithm", "RSA", "-out", "dkim.pem")
+            settings |= {"cluster.mail.dkim.selector": "marquee", "cluster.mail.dkim.key.file": "dkim.pem"}
         config = space.write_config("node", settings)
         if smtp_port:
             with config.open("a") as file:
                 print('cluster.mail.from = "benchmark@marquee.example"', file=file)
                 print(f'cluster.mail.servers = [{{ url = "smtp://127.0.0.1:{smtp_port}" }}]', file=file)
+        if is_secure:
+            space.run(run.marquee, "storage", "encrypt", "--config", config)
         self.process = space.start(*launcher, run.marquee, "serve", "--config", config, core=node_core)
         self._monitor = Monitor(monitor_port, self.process)
         wait_for("the node to start", self._monitor.is_ready)

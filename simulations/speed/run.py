@@ -15,6 +15,7 @@ from pathlib import Path
 import instructions
 import pages
 import purchases
+import real_purchase
 import references
 import regions
 import rush
@@ -26,6 +27,7 @@ from figures import BenchmarkError, Figures, Run, Table, Unavailable
 
 BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "purchase": purchases.measure_cpu,
+    "real": real_purchase.measure_real_purchase,
     "instructions": instructions.count_instructions,
     "batched": instructions.count_batched_instructions,
     "disk": purchases.measure_disk,
