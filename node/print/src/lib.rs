@@ -8,7 +8,7 @@
 //! and numbers are always legible.
 //!
 //! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `text_run`
-//! splits a line by font and direction; `qr_code` encodes QR codes; `painter` draws on a page and tags the
+//! splits a line by font and direction; [`qr_code`] encodes QR codes; `painter` draws on a page and tags the
 //! content for screen readers; `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and
 //! [`receipt`] till receipts, which [`invoice`] puts on A4 pages;
 //! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link
@@ -22,7 +22,7 @@ mod fonts;
 pub mod invoice;
 pub mod link_preview;
 mod painter;
-mod qr_code;
+pub mod qr_code;
 pub mod receipt;
 mod text_run;
 pub mod ticket;

@@ -3,9 +3,12 @@
 //! The `qrcode` crate scores the eight masks module by module, which takes longer than any other step of
 //! printing a ticket. This module applies the same penalty rules (ISO/IEC 18004) to a whole row at a time.
 
+use std::sync::OnceLock;
+
 use qrcode::canvas::{Canvas, MaskPattern};
-use qrcode::types::QrError;
 use qrcode::{Color, EcLevel, bits, ec};
+
+use super::PrintError;
 
 const MASKS: [MaskPattern; 8] = [
     MaskPattern::Checkerboard,
@@ -21,32 +24,109 @@ const MASKS: [MaskPattern; 8] = [
 /// A row or column of modules, one bit each. A set bit is a dark module.
 type Line = u128;
 
-/// A QR code with error correction level M, without its quiet zone.
-pub(super) struct QrMatrix {
+/// The mask of a wider code is chosen by its top left corner.
+const SCORED_WIDTH_MAX: usize = Line::BITS as usize - 1;
+/// The light margin that the standard requires, in modules.
+const QUIET_ZONE: usize = 4;
+
+/// For each of the 40 sizes of a code, the modules that each mask inverts, in the layout of [`pack_lines`].
+type MaskTable = [OnceLock<[Vec<Line>; 8]>; 40];
+
+/// A QR code without its quiet zone.
+#[derive(Debug)]
+pub struct QrMatrix {
     /// The number of modules per side.
     pub(super) width: usize,
     /// The modules, row by row.
-    pub(super) modules: Vec<Color>,
+    modules: Vec<Color>,
 }
 
 impl QrMatrix {
-    /// Encodes a text with the mask that is easiest to scan. Fails if the text is too long.
-    pub(super) fn encode(text: &str) -> Result<Self, QrError> {
-        let bits = bits::encode_auto(text.as_bytes(), EcLevel::M)?;
+    /// Encodes a text with error correction level M, at which 15 % of the code may be damaged.
+    ///
+    /// # Errors
+    /// Fails if the text is too long.
+    pub fn encode(text: &str) -> Result<Self, PrintError> {
+        static TABLE: MaskTable = [const { OnceLock::new() }; 40];
+        Self::encode_at(text, EcLevel::M, &TABLE)
+    }
+
+    /// Encodes a text with error correction level Q, at which 25 % of the code may be damaged.
+    ///
+    /// # Errors
+    /// Fails if the text is too long.
+    pub fn encode_robust(text: &str) -> Result<Self, PrintError> {
+        static TABLE: MaskTable = [const { OnceLock::new() }; 40];
+        Self::encode_at(text, EcLevel::Q, &TABLE)
+    }
+
+    /// Returns an `svg` element for a page: dark on light regardless of the theme, and with the quiet zone.
+    #[must_use]
+    pub fn to_svg_element(&self, pixels_min: usize) -> String {
+        self.to_svg("", pixels_min)
+    }
+
+    /// Like [`to_svg_element`](Self::to_svg_element), but returns an image file.
+    #[must_use]
+    pub fn to_svg_file(&self, pixels_min: usize) -> String {
+        self.to_svg(" xmlns=\"http://www.w3.org/2000/svg\"", pixels_min)
+    }
+
+    /// Returns the rows, with `#` for a dark module and `.` for a light one.
+    #[must_use]
+    pub fn to_text_rows(&self) -> Vec<String> {
+        let rows = self.modules.chunks(self.width);
+        rows.map(|row| row.iter().map(|color| color.select('#', '.')).collect()).collect()
+    }
+
+    /// Uses the mask that is easiest to scan. Each level needs its own `table`, because masking also writes the level.
+    fn encode_at(text: &str, level: EcLevel, table: &MaskTable) -> Result<Self, PrintError> {
+        let bits = bits::encode_auto(text.as_bytes(), level)?;
         let version = bits.version();
-        let (data, correction) = ec::construct_codewords(&bits.into_bytes(), version, EcLevel::M)?;
-        let mut canvas = Canvas::new(version, EcLevel::M);
-        canvas.draw_all_functional_patterns();
-        canvas.draw_data(&data, &correction);
+        let (data, correction) = ec::construct_codewords(&bits.into_bytes(), version, level)?;
         let width = usize::from(version.width().unsigned_abs());
-        let masked = MASKS.into_iter().filter(|_mask| width < Line::BITS as usize).map(|mask| {
-            let mut masked = canvas.clone();
-            masked.apply_mask(mask);
-            masked.into_colors()
+        let mut canvas = Canvas::new(version, level);
+        canvas.draw_all_functional_patterns();
+        // The widths are 21, 25 and so on.
+        let inversions = table[(width - 21) / 4].get_or_init(|| {
+            let blank = pack_lines(canvas.clone(), width);
+            MASKS.map(|mask| {
+                let mut masked = canvas.clone();
+                masked.apply_mask(mask);
+                xor_lines(&blank, &pack_lines(masked, width))
+            })
         });
-        let best = masked.min_by_key(|modules| mask_penalty(modules, width));
-        // A code that is too wide for a `Line` takes the slow path.
-        Ok(Self { width, modules: best.unwrap_or_else(|| canvas.apply_best_mask().into_colors()) })
+        canvas.draw_data(&data, &correction);
+        let unmasked = pack_lines(canvas.clone(), width);
+        let best =
+            (0..MASKS.len()).min_by_key(|mask| mask_penalty(&xor_lines(&unmasked, &inversions[*mask])));
+        canvas.apply_mask(MASKS[best.unwrap_or_default()]);
+        Ok(Self { width, modules: canvas.into_colors() })
+    }
+
+    fn to_svg(&self, attributes: &str, pixels_min: usize) -> String {
+        // One stroke per run of dark modules, with relative moves, compresses far better than a square per module.
+        let mut path = String::with_capacity(2 * self.modules.len());
+        for (y, row) in self.modules.chunks(self.width).enumerate() {
+            path.push_str("M0 ");
+            push_number(&mut path, y);
+            path.push_str(".5");
+            for run in row.chunk_by(|left, right| left == right) {
+                path.push(run[0].select('h', 'm'));
+                push_number(&mut path, run.len());
+                if run[0] == Color::Light {
+                    path.push_str(" 0");
+                }
+            }
+        }
+        let side = self.width + 2 * QUIET_ZONE;
+        let pixels = pixels_min.next_multiple_of(side);
+        format!(
+            "<svg{attributes} width=\"{pixels}\" height=\"{pixels}\" \
+             viewBox=\"-{QUIET_ZONE} -{QUIET_ZONE} {side} {side}\" shape-rendering=\"crispEdges\">\
+             <path fill=\"#fff\" d=\"M-{QUIET_ZONE}-{QUIET_ZONE}h{side}v{side}H-{QUIET_ZONE}z\"/>\
+             <path stroke=\"#000\" d=\"{path}\"/></svg>"
+        )
     }
 
     /// Returns closed polygons that cover exactly the dark modules when filled with the even-odd rule. A vertex is
@@ -97,18 +177,38 @@ fn pair_vertex(point: usize, open: &mut Option<usize>, partners: &mut [usize]) {
     }
 }
 
-/// Scores the features that make a code hard to scan. Lower is better.
-fn mask_penalty(modules: &[Color], width: usize) -> u32 {
-    let (mut rows, mut columns): (Vec<Line>, Vec<Line>) = (vec![0; width], vec![0; width]);
-    for (row, colors) in rows.iter_mut().zip(modules.chunks(width)) {
+/// A ticket's path has about 1,500 numbers, for which `write!` would take longer than the encoding.
+fn push_number(text: &mut String, number: usize) {
+    if number >= 10 {
+        push_number(text, number / 10);
+    }
+    text.push(char::from(b'0' + (number % 10) as u8));
+}
+
+/// Returns the rows, followed by the columns.
+fn pack_lines(canvas: Canvas, width: usize) -> Vec<Line> {
+    let side = width.min(SCORED_WIDTH_MAX);
+    let mut lines: Vec<Line> = vec![0; 2 * side];
+    let (rows, columns) = lines.split_at_mut(side);
+    for (row, colors) in rows.iter_mut().zip(canvas.into_colors().chunks(width)) {
         for (column, color) in columns.iter_mut().zip(colors) {
             let bit = Line::from(*color == Color::Dark);
             *row = (*row << 1) | bit;
             *column = (*column << 1) | bit;
         }
     }
-    let all: Line = (1 << width) - 1;
-    let lines: u32 = rows.iter().chain(&columns).map(|line| line_penalty(*line, all)).sum();
+    lines
+}
+
+fn xor_lines(left: &[Line], right: &[Line]) -> Vec<Line> {
+    left.iter().zip(right).map(|(left, right)| left ^ right).collect()
+}
+
+/// Scores the features that make a code hard to scan. Lower is better.
+fn mask_penalty(packed: &[Line]) -> u32 {
+    let rows = &packed[..packed.len() / 2];
+    let all: Line = (1 << rows.len()) - 1;
+    let lines: u32 = packed.iter().map(|line| line_penalty(*line, all)).sum();
     // Blocks of two by two modules in one color.
     let blocks = rows.windows(2).map(|pair| {
         let vertical = !(pair[0] ^ pair[1]);
@@ -149,6 +249,30 @@ mod tests {
             let code = QrMatrix::encode(&text).unwrap();
             assert_eq!(code.width, expected.width());
             assert!(code.modules == expected.into_colors(), "{text}");
+        }
+    }
+
+    #[test]
+    fn robust_code_has_the_rows_of_the_qrcode_crate() {
+        let text = "MQ1.a7Zk_09x".repeat(12);
+        let expected = qrcode::QrCode::with_error_correction_level(&text, EcLevel::Q).unwrap();
+        let rows = expected.render().quiet_zone(false).dark_color('#').light_color('.').build();
+        assert_eq!(QrMatrix::encode_robust(&text).unwrap().to_text_rows().join("\n"), rows);
+    }
+
+    #[test]
+    fn svg_file_shows_the_modules_within_the_quiet_zone() {
+        use resvg::{tiny_skia, usvg};
+        let code = QrMatrix::encode(&"MQ1.a7Zk_09x".repeat(12)).unwrap();
+        // Each module is four pixels wide.
+        let pixels = 4 * (code.width + 2 * QUIET_ZONE);
+        let tree = usvg::Tree::from_str(&code.to_svg_file(pixels), &usvg::Options::default()).unwrap();
+        let mut image = tiny_skia::Pixmap::new(pixels as u32, pixels as u32).unwrap();
+        resvg::render(&tree, tiny_skia::Transform::identity(), &mut image.as_mut());
+        assert_eq!(image.pixel(1, 1).unwrap().red(), 255);
+        for (index, color) in code.modules.iter().enumerate() {
+            let [x, y] = [index % code.width, index / code.width].map(|at| 4 * (at + QUIET_ZONE) as u32 + 2);
+            assert_eq!(image.pixel(x, y).unwrap().red(), color.select(0_u8, 255), "module {index}");
         }
     }
 

@@ -7,6 +7,7 @@ use marquee_ledger::OfficeId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
+use marquee_print::qr_code::QrMatrix;
 use marquee_services::office::staff::MemberKey;
 use marquee_services::office::{members, staff};
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
@@ -287,9 +288,8 @@ fn build_setup_code(app: &App, invitation: MemberKey) -> Result<DeviceSetupCode,
     let base_url = if app.is_box_office() { app.public_url.clone() } else { app.shop_url() };
     // The code goes in the URL fragment, which never appears in server logs.
     let url = format!("{base_url}/door#{invitation}");
-    let code = qrcode::QrCode::new(&url).map_err(|error| Problem::internal(&error))?;
-    let rows = code.render().quiet_zone(false).dark_color('#').light_color('.').build();
-    Ok(DeviceSetupCode { code: invitation.to_string(), url, qr: rows.lines().map(str::to_owned).collect() })
+    let code = QrMatrix::encode(&url).map_err(|error| Problem::internal(&error))?;
+    Ok(DeviceSetupCode { code: invitation.to_string(), url, qr: code.to_text_rows() })
 }
 
 /// Set a clerk's permissions

@@ -6,6 +6,7 @@ use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::order::Order;
 use marquee_ledger::{EventId, OrderId, PerformanceId, TicketId};
+use marquee_print::qr_code::QrMatrix;
 use marquee_services::RequestContext;
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::order_view::OrderView;
@@ -15,8 +16,6 @@ use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_services::selling::use_cases::{self, Contact};
 use marquee_state::directory::ConfinedOffice;
 use marquee_texts::Texts;
-use qrcode::render::svg;
-use qrcode::{EcLevel, QrCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -35,9 +34,7 @@ use crate::selling::bookings::{OrderRenderer, TicketBody};
 use crate::selling::ticket_pdf::{self, PaperSizeQuery};
 use crate::{App, routes, selling::guest_tokens};
 
-/// QR error correction level; a quarter of the code may be damaged.
-const QR_ERROR_CORRECTION: EcLevel = EcLevel::Q;
-const QR_PIXELS_MIN: u32 = 256;
+const QR_PIXELS_MIN: usize = 256;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -361,9 +358,8 @@ pub(crate) fn render_received_tickets(
 /// Renders a ticket code as an SVG QR code.
 pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
     // Ticket codes are far below the capacity of a QR code.
-    let code = QrCode::with_error_correction_level(code, QR_ERROR_CORRECTION)
-        .map_err(|error| Problem::internal(&error))?;
-    Ok(code.render::<svg::Color<'_>>().min_dimensions(QR_PIXELS_MIN, QR_PIXELS_MIN).build())
+    let code = QrMatrix::encode_robust(code).map_err(|error| Problem::internal(&error))?;
+    Ok(code.to_svg_file(QR_PIXELS_MIN))
 }
 
 fn ticket_response(

@@ -22,6 +22,7 @@ use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStat
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
+use marquee_print::qr_code::QrMatrix;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::door_status::DoorStatus;
@@ -563,25 +564,7 @@ pub(crate) fn seat_details(texts: Texts, hall: &HallMap, place: SeatOrArea) -> V
 
 /// Renders a ticket code as an SVG QR code, dark on light regardless of the page theme.
 pub(crate) fn render_qr_svg(code: &str) -> String {
-    let Ok(made) = qrcode::QrCode::with_error_correction_level(code, qrcode::EcLevel::M) else {
-        return String::new();
-    };
-    // One stroke per run of dark modules, with relative moves, compresses far better than a square per module.
-    let mut path = String::new();
-    for (y, row) in made.to_colors().chunks(made.width()).enumerate() {
-        path.push_str(&format!("M0 {y}.5"));
-        for run in row.chunk_by(|left, right| left == right) {
-            let length = run.len();
-            path.push_str(&run[0].select(format!("h{length}"), format!("m{length} 0")));
-        }
-    }
-    // The standard requires a light margin of four modules.
-    let side = made.width() + 8;
-    let pixels = 208_usize.next_multiple_of(side);
-    format!(
-        "<svg width=\"{pixels}\" height=\"{pixels}\" viewBox=\"-4 -4 {side} {side}\" shape-rendering=\"crispEdges\">\
-         <path fill=\"#fff\" d=\"M-4-4h{side}v{side}H-4z\"/><path stroke=\"#000\" d=\"{path}\"/></svg>"
-    )
+    QrMatrix::encode(code).map(|code| code.to_svg_element(208)).unwrap_or_default()
 }
 
 /// Starts the transfer of one of the booking's tickets.

@@ -19,6 +19,7 @@ pub use status::{
 
 use super::PrintError;
 use super::column::LINES_MAX;
+use super::qr_code::QrMatrix;
 use super::receipt::{PrintoutLine, ReceiptPrintout};
 use super::ticket::{PrintableBooking, PrintableTicket};
 use super::typeface::{FontWeight, sanitize_text};
@@ -156,8 +157,7 @@ impl PrintJob {
             )));
         }
         // Size for the worst case: a printer that encodes everything in byte mode.
-        let modules =
-            qrcode::QrCode::with_error_correction_level("a".repeat(text.len()), qrcode::EcLevel::M)?.width();
+        let modules = QrMatrix::encode(&"a".repeat(text.len()))?.width;
         let dots = (LINE_WIDTH_DOTS / (modules + 8)).min(QR_MODULE_DOTS_MAX) as u8;
         let option = QRCodeOption::new(QRCodeModel::Model2, dots, QRCodeCorrectionLevel::M);
         self.0.feed()?.justify(JustifyMode::CENTER)?.qrcode_option(text, option)?;
