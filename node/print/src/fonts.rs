@@ -1,8 +1,10 @@
 //! The embedded fonts: Inter in two weights, and a fallback for each writing system it lacks.
 
-use std::sync::{LazyLock, OnceLock};
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use krilla::text::{Font, GlyphId, KrillaGlyph};
+use parking_lot::Mutex;
 use rustybuzz::{Direction, GlyphBuffer, UnicodeBuffer};
 use ttf_parser::Face;
 
@@ -44,6 +46,10 @@ pub(super) static FONTS: &[&[u8]] = &[
 ];
 /// Number of entries at the start of `FONTS` that are weights of the primary font.
 const PRIMARY_WEIGHT_COUNT: usize = 2;
+/// A font forgets all of its shaped lines when it has this many.
+const SHAPED_LINES_MAX: usize = 256;
+/// Longer lines are shaped each time.
+const SHAPED_LINE_BYTES_MAX: usize = 128;
 
 /// A parsed font.
 pub(super) struct Typeface {
@@ -55,6 +61,8 @@ pub(super) struct Typeface {
     /// The advance width of each ASCII character that the font has, in font units. Line breaking measures every
     /// character many times, and a lookup in the font's tables is slow.
     ascii_advances: [Option<u16>; 128],
+    /// Recent left-to-right lines. Most lines of a ticket are the same for the whole performance.
+    shaped_lines: Mutex<BTreeMap<String, Arc<[KrillaGlyph]>>>,
 }
 
 static TYPEFACES: LazyLock<Vec<Typeface>> =
@@ -66,7 +74,14 @@ impl Typeface {
     fn load(bytes: &'static [u8]) -> Self {
         let face = Face::parse(bytes, 0).expect("embedded fonts are valid");
         let ascii_advances = std::array::from_fn(|code| look_up_advance(&face, char::from(code as u8)));
-        Self { bytes, face, font: OnceLock::new(), shaper: OnceLock::new(), ascii_advances }
+        Self {
+            bytes,
+            face,
+            font: OnceLock::new(),
+            shaper: OnceLock::new(),
+            ascii_advances,
+            shaped_lines: Mutex::default(),
+        }
     }
 
     /// Returns the primary font in a weight.
@@ -116,7 +131,23 @@ impl Typeface {
     }
 
     /// Shapes a text for a PDF. Each glyph has the byte range of its cluster, so that the text can be copied.
-    pub(super) fn pdf_glyphs(&self, text: &str, is_rtl: bool) -> Vec<KrillaGlyph> {
+    pub(super) fn pdf_glyphs(&self, text: &str, is_rtl: bool) -> Arc<[KrillaGlyph]> {
+        if is_rtl || text.len() > SHAPED_LINE_BYTES_MAX {
+            return self.shape_for_pdf(text, is_rtl);
+        }
+        if let Some(glyphs) = self.shaped_lines.lock().get(text) {
+            return Arc::clone(glyphs);
+        }
+        let glyphs = self.shape_for_pdf(text, is_rtl);
+        let mut lines = self.shaped_lines.lock();
+        if lines.len() >= SHAPED_LINES_MAX {
+            lines.clear();
+        }
+        lines.insert(text.to_owned(), Arc::clone(&glyphs));
+        glyphs
+    }
+
+    fn shape_for_pdf(&self, text: &str, is_rtl: bool) -> Arc<[KrillaGlyph]> {
         let shaped = self.shape_text(text, is_rtl);
         let mut starts: Vec<usize> = shaped.glyph_infos().iter().map(|info| info.cluster as usize).collect();
         starts.sort_unstable();
@@ -162,6 +193,18 @@ mod tests {
             _ = typeface.pdf_font();
             assert!(typeface.shaped_width(" ", false) > 0.0);
         }
+    }
+
+    #[test]
+    fn shaped_lines_are_reused_and_bounded() {
+        let typeface = Typeface::load(FONTS[0]);
+        let first = typeface.pdf_glyphs("Row", false);
+        assert!(Arc::ptr_eq(&first, &typeface.pdf_glyphs("Row", false)));
+        assert!(!Arc::ptr_eq(&first, &typeface.pdf_glyphs("Row", true)));
+        for seat in 0..SHAPED_LINES_MAX {
+            typeface.pdf_glyphs(&seat.to_string(), false);
+        }
+        assert!(typeface.shaped_lines.lock().len() <= SHAPED_LINES_MAX);
     }
 
     #[test]

@@ -10,7 +10,7 @@
 //! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `text_run`
 //! splits a line by font and direction; [`qr_code`] encodes QR codes; `painter` draws on a page and tags the
 //! content for screen readers; `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and
-//! [`receipt`] till receipts, which [`invoice`] puts on A4 pages;
+//! [`receipt`] till receipts, which [`invoice`] puts on A4 pages; `pdf_compression` shrinks the finished file;
 //! [`escpos`] encodes both for receipt printers; [`link_preview`] renders link
 //! previews, and [`art`] generates posters.
 
@@ -22,6 +22,7 @@ mod fonts;
 pub mod invoice;
 pub mod link_preview;
 mod painter;
+mod pdf_compression;
 pub mod qr_code;
 pub mod receipt;
 mod text_run;

@@ -100,7 +100,14 @@ impl PagePainter<'_, '_> {
         let count = runs.len();
         for (nth, run) in runs.into_iter().enumerate() {
             let (start, glyphs) = (Point::from_xy(x, y), run.typeface.pdf_glyphs(run.text, run.is_rtl));
-            self.surface.draw_glyphs(start, &glyphs, run.typeface.pdf_font(), run.text, style.size, false);
+            self.surface.draw_glyphs(
+                start,
+                &glyphs[..],
+                run.typeface.pdf_font(),
+                run.text,
+                style.size,
+                false,
+            );
             if nth + 1 < count {
                 x += run.width(style.size);
             }

@@ -23,6 +23,10 @@ impl TextRun<'_> {
 
 /// Returns the runs of a line in visual order, left to right.
 pub(super) fn split_into_runs(weight: FontWeight, line: &str) -> Vec<TextRun<'_>> {
+    if line.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        let parts = split_by_font(weight, line, 0..line.len());
+        return parts.map(|(typeface, text)| TextRun { typeface, text, is_rtl: false }).collect();
+    }
     let order = BidiInfo::new(line, None);
     let mut runs = Vec::new();
     // A line is a single bidi paragraph.

@@ -2,15 +2,16 @@
 
 use std::str::FromStr;
 
-use krilla::Document;
 use krilla::geom::Size;
 use krilla::metadata::Metadata;
 use krilla::page::PageSettings;
 use krilla::tagging::{Tag, TagGroup, TagTree};
+use krilla::{Document, SerializeSettings};
 
 use super::PrintError;
 use super::column::{Column, LayoutBlock};
 use super::painter::{ACCENT_COLOR, MUTED_TEXT_COLOR, PagePainter, TEXT_COLOR, TextRole, TextStyle};
+use super::pdf_compression::compress_streams;
 use super::typeface::FontWeight;
 #[doc(hidden)]
 pub use crate::compat::ticket::*;
@@ -146,7 +147,8 @@ pub(super) fn build_document(
     language: &str,
     fill: impl FnOnce(&mut Document, &mut TagTree) -> Result<(), PrintError>,
 ) -> Result<Vec<u8>, PrintError> {
-    let mut document = Document::new();
+    let settings = SerializeSettings { compress_content_streams: false, ..SerializeSettings::default() };
+    let mut document = Document::new_with(settings);
     document.set_metadata(
         Metadata::new()
             .title(title.to_owned())
@@ -157,7 +159,8 @@ pub(super) fn build_document(
     let mut tags = TagTree::new().with_lang(Some(language.to_owned()));
     fill(&mut document, &mut tags)?;
     document.set_tag_tree(tags);
-    document.finish().map_err(|error| PrintError::Pdf(format!("{error:?}")))
+    let pdf = document.finish().map_err(|error| PrintError::Pdf(format!("{error:?}")))?;
+    Ok(compress_streams(&pdf).unwrap_or(pdf))
 }
 
 /// Adds a roll-width page that is as long as its column.

@@ -35,6 +35,9 @@ impl FontWeight {
     #[must_use]
     pub fn wrap_text(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
         let text = sanitize_text(text);
+        if !text.is_empty() && text.is_ascii() && self.text_width(size, &text) <= width {
+            return vec![text];
+        }
         let mut lines: Vec<String> = Vec::new();
         let mut line = String::new();
         let mut words = text.split_whitespace().map(str::to_owned).collect::<Vec<_>>().into_iter();
@@ -97,6 +100,9 @@ fn first_char_len(word: &str) -> usize {
 /// Normalizes a text to characters that the fonts can render.
 #[must_use]
 pub fn sanitize_text(text: &str) -> String {
+    if text.split(' ').all(|word| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic())) {
+        return text.to_owned();
+    }
     let has = |letter: char| Typeface::find_for_char(FontWeight::Regular, letter).is_some();
     let mut legible = String::with_capacity(text.len());
     for letter in text.nfc() {
@@ -191,6 +197,8 @@ mod tests {
         {
             assert_eq!(sanitize_text(name), name);
         }
+        assert!((' '..='~').all(|letter| Typeface::primary(FontWeight::Regular).has_glyph(letter)));
+        assert_eq!(sanitize_text(" Row  12 "), "Row 12");
         assert_eq!(sanitize_text("ᠮᠣᠩ 2"), "□□□ 2");
         assert_eq!(sanitize_text("a\u{202e}b\u{0}c"), "abc");
     }
