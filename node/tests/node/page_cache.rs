@@ -31,6 +31,9 @@ async fn guests_share_a_page_until_the_catalog_changes() {
     let returning = [("cookie", "marquee_guest=x; marquee_lang=en"), ("sec-fetch-site", "none")];
     let returning = show.get(&path, &returning).await;
     assert_eq!((&returning.body, returning.header("cache-control")), (&first.body, "private, no-cache"));
+    let in_browser = show.get(&path, &[("accept-encoding", "gzip, deflate, br, zstd")]).await;
+    assert_eq!(in_browser.header("content-encoding"), "zstd");
+    assert_eq!(zstd::decode_all(&in_browser.body[..]).unwrap(), first.body.to_vec());
     let compressed = show.get(&path, &[("accept-encoding", "gzip")]).await;
     assert_eq!(
         [compressed.header("content-encoding"), compressed.header("etag")],

@@ -2,6 +2,7 @@
 
 pub mod api_keys;
 pub mod bookings_cookie;
+mod compression;
 pub(crate) mod concurrency_limits;
 mod confined_relay;
 pub(crate) mod connection_admission;
@@ -14,7 +15,6 @@ pub mod group_servers;
 mod header_timeout;
 pub mod host_names;
 mod idle_connections;
-mod json_compression;
 pub(crate) mod large_bodies;
 pub mod page_cache;
 pub mod page_session;

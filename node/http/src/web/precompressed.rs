@@ -1,6 +1,7 @@
 //! Large responses that are serialized once and compressed once for all clients.
 
 use std::io::Write;
+use std::sync::OnceLock;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
@@ -11,15 +12,18 @@ use tokio::sync::OnceCell;
 
 use crate::extract::{ETag, IfNoneMatch};
 use crate::problem::Problem;
+use crate::web::compression::{Encoder, PAGE_BYTES_MAX};
 use crate::web::content_encoding::accepts_encoding;
 
-/// A response body with its `ETag` and a lazily compressed copy.
+/// A response body with its `ETag` and lazily compressed copies.
 pub(crate) struct CachedBody {
     tag: ETag,
     content_type: &'static str,
     plain: Bytes,
     level: Compression,
     gzip: OnceCell<Bytes>,
+    /// Set only for pages. They expire within a second, so that most of them are compressed for few clients.
+    zstd: Option<OnceLock<Option<Bytes>>>,
     said: Option<(HeaderName, HeaderValue)>,
 }
 
@@ -27,12 +31,13 @@ impl CachedBody {
     /// Wraps a JSON document that may have megabytes, and so is compressed at the fastest level.
     pub(crate) const fn new(tag: ETag, json: Bytes) -> Self {
         let (content_type, level) = ("application/json", Compression::fast());
-        Self { tag, content_type, plain: json, level, gzip: OnceCell::const_new(), said: None }
+        Self { tag, content_type, plain: json, level, gzip: OnceCell::const_new(), zstd: None, said: None }
     }
 
     /// Wraps a web page.
     pub(crate) fn html(tag: ETag, html: Bytes) -> Self {
-        Self { content_type: "text/html; charset=utf-8", ..Self::new(tag, html).with_default_level() }
+        let zstd = (html.len() as u64 <= PAGE_BYTES_MAX).then(OnceLock::new);
+        Self { content_type: "text/html; charset=utf-8", zstd, ..Self::new(tag, html).with_default_level() }
     }
 
     /// Compresses as well as the request pipeline does.
@@ -49,10 +54,9 @@ impl CachedBody {
         Self { said, ..self }
     }
 
-    /// Returns the cache weight in bytes, with an allowance for the compressed copy (about a tenth of the
-    /// size).
+    /// Returns the cache weight in bytes, with an allowance of a quarter for each compressed copy.
     pub(crate) fn cache_weight(&self) -> u32 {
-        u32::try_from(self.plain.len() * 5 / 4).unwrap_or(u32::MAX)
+        u32::try_from(self.plain.len() * (5 + usize::from(self.zstd.is_some())) / 4).unwrap_or(u32::MAX)
     }
 
     /// Returns the document, or 304 if the client already has it.
@@ -62,8 +66,15 @@ impl CachedBody {
         client: &HeaderMap,
         kept: HeaderValue,
     ) -> Result<Response, Problem> {
-        let is_gzip = accepts_encoding(client, "gzip") && !has.matches(&self.tag);
-        let body = if is_gzip { self.gzipped().await? } else { self.plain.clone() };
+        let (body, encoding) = if has.matches(&self.tag) {
+            (Bytes::new(), None)
+        } else if let Some(compressed) = self.zstd_for(client) {
+            (compressed, Some("zstd"))
+        } else if accepts_encoding(client, "gzip") {
+            (self.gzipped().await?, Some("gzip"))
+        } else {
+            (self.plain.clone(), None)
+        };
         let mut response =
             has.respond(&self.tag, || ([(header::CONTENT_TYPE, self.content_type)], body).into_response());
         let headers = response.headers_mut();
@@ -72,10 +83,17 @@ impl CachedBody {
         if let Some((name, value)) = &self.said {
             headers.insert(name.clone(), value.clone());
         }
-        if is_gzip {
-            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        if let Some(encoding) = encoding {
+            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static(encoding));
         }
         Ok(response)
+    }
+
+    fn zstd_for(&self, client: &HeaderMap) -> Option<Bytes> {
+        let copy = self.zstd.as_ref().filter(|_copy| accepts_encoding(client, "zstd"))?;
+        // The compressor's buffer is as large as the page, so the cache keeps only its content.
+        copy.get_or_init(|| Encoder::PageZstd.compress(&self.plain).as_deref().map(Bytes::copy_from_slice))
+            .clone()
     }
 
     /// Returns the gzipped document, compressing it on first use.

@@ -29,18 +29,16 @@ use crate::office::staff::parse_member_key;
 use crate::problem::Problem;
 use crate::routing::{self, AccessRule, Caching, Route, RouteKind};
 use crate::web::api_keys;
-use crate::web::content_encoding::accepts_encoding;
+use crate::web::compression::{AcceptedEncodings, compress_response};
 use crate::web::dispatch::dispatch;
 use crate::web::group_servers::{GroupServer, GroupServers};
-use crate::web::json_compression::compress_small_json;
 use crate::web::page_cache::{self, PublicPage};
 use crate::web::trace_headers::{self, X_REQUEST_ID};
 use crate::{App, kinds, web::siblings};
 
 /// Smaller bodies are not compressed, because they fit in one packet anyway.
 pub(super) const COMPRESS_BYTES_MIN: u64 = 1_024;
-/// Compression level. Pages inline their CSS; at this level most of them still fit in the initial TCP
-/// congestion window, and compression takes a few tenths of a millisecond.
+/// The gzip level of large and streamed responses.
 const COMPRESSION_LEVEL: CompressionLevel = CompressionLevel::Precise(6);
 
 const OPENER_POLICY_HEADER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
@@ -102,7 +100,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
     let is_picture = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
     let origin = app.siblings.allowed_origin(app, request.headers()).filter(|_origin| !is_picture);
-    let accepts_gzip = accepts_encoding(request.headers(), "gzip");
+    let encodings = AcceptedEncodings::from_headers(request.headers());
     let started = Instant::now();
     let span = tracing::debug_span!(
         "request",
@@ -143,8 +141,8 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
         response
     };
     let mut response = trace::scope(Some(trace), answered.instrument(span)).await;
-    if accepts_gzip {
-        response = compress_small_json(response).await;
+    if let Some(encoder) = encodings.encoder_for(&response) {
+        response = compress_response(response, encoder).await;
     }
     app.answered.record(&response);
     app.metrics.record_request(route, started.elapsed());
