@@ -212,6 +212,10 @@ fn canonicalize_body(body: &[u8]) -> Vec<u8> {
             relaxed.push(b' ');
         }
         relaxed.push(*byte);
+        // Copy the rest of the word at once. In an attachment, that is the whole line.
+        let word_end = rest.iter().position(|byte| *byte <= b' ').unwrap_or(rest.len());
+        relaxed.extend_from_slice(&rest[..word_end]);
+        rest = &rest[word_end..];
     }
     if !relaxed.is_empty() {
         relaxed.extend_from_slice(b"\r\n");
@@ -306,6 +310,7 @@ pub(super) mod tests {
             ("", ""),
             ("\r\n\r\n", ""),
             ("a", "a\r\n"),
+            ("one\t two\rthree\r\nfour ", "one two\rthree\r\nfour\r\n"),
             ("\r\n\r\na \r\n \r\nb", "\r\n\r\na\r\n\r\nb\r\n"),
         ] {
             assert_eq!(String::from_utf8(canonicalize_body(body.as_bytes())).unwrap(), relaxed, "{body:?}");

@@ -70,7 +70,8 @@ impl TraceContext {
             HEXLOWER.encode_mut(&next_ids()[0], &mut id[..16]);
             16
         };
-        Self(String::from_utf8_lossy(&text[..TRACEPARENT_BYTES + id_bytes]).into())
+        // Both values are validated or generated as ASCII.
+        Self(std::str::from_utf8(&text[..TRACEPARENT_BYTES + id_bytes]).unwrap_or_default().into())
     }
 
     /// Returns the value of the `traceparent` header, in version 00.

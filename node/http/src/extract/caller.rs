@@ -39,10 +39,12 @@ impl Caller {
     /// # Errors
     /// `unauthenticated` for guests.
     pub fn account(&self) -> Result<&VerifiedClaims, Problem> {
-        match self {
-            Self::Account(signed) => Ok(signed),
-            Self::Guest(_) => Err(Problem::new(kinds::UNAUTHENTICATED)),
-        }
+        self.optional_account().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))
+    }
+
+    /// Unlike [`account`](Self::account), allocates no error for a guest.
+    pub(crate) const fn optional_account(&self) -> Option<&VerifiedClaims> {
+        if let Self::Account(claims) = self { Some(claims) } else { None }
     }
 
     /// Returns the account id, or `None` for guests.

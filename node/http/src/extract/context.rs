@@ -48,7 +48,7 @@ impl App {
     /// Returns a context that has only the caller's identity. Handlers extract a complete one instead.
     #[must_use]
     pub fn context(&self, caller: &Caller) -> RequestContext {
-        let mut context = RequestContext::new(self.clone(), caller.account().ok().copied());
+        let mut context = RequestContext::new(self.clone(), caller.optional_account().copied());
         context.guest = caller.guest_id();
         context
     }

@@ -31,7 +31,7 @@ impl PageCaller {
 
     /// Returns the account, or `None` for guests.
     pub fn claims(&self) -> Option<&VerifiedClaims> {
-        self.0.account().ok()
+        self.0.optional_account()
     }
 }
 

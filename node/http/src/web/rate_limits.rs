@@ -200,7 +200,7 @@ impl RateLimiter {
     /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
     /// center.
     pub fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
-        marquee_services::access::buyer_network(caller.account().ok(), self.limited_network(address))
+        marquee_services::access::buyer_network(caller.optional_account(), self.limited_network(address))
     }
 
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.

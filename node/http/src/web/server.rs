@@ -112,7 +112,8 @@ pub(crate) async fn serve_service(
             Either::Right(std::future::ready(Some(admitted)))
         };
         let (service, acceptor) = (service.clone(), acceptor.clone());
-        let (head_timeout, stopping) = (limits.header_timeout, stopping.clone());
+        // Each poll of a connection locks its token, so a shared one would be contended by all threads.
+        let (head_timeout, stopping) = (limits.header_timeout, stopping.child_token());
         let tracked = Arc::new(tracker.track());
         let counted = open.enter();
         connections.spawn(async move {

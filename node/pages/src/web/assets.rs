@@ -38,6 +38,8 @@ struct Asset {
     /// Compressed forms, computed on first request.
     brotli: OnceLock<Bytes>,
     gzip: OnceLock<Bytes>,
+    /// The result of [`modules_to_preload`], which reads every imported script.
+    preloads: OnceLock<Vec<&'static str>>,
 }
 
 /// HTTP content encoding.
@@ -58,7 +60,8 @@ pub(crate) fn url_prefix() -> &'static str {
 /// Returns a module and its transitive static imports, so that a page can preload them all in one round trip.
 /// Dynamic `import()` calls are not followed.
 pub(crate) fn modules_to_preload(entry: &str) -> Vec<&'static str> {
-    transitive_imports(&ASSETS.by_name, entry)
+    let Some(asset) = ASSETS.by_name.get(entry) else { return Vec::new() };
+    asset.preloads.get_or_init(|| transitive_imports(&ASSETS.by_name, entry)).clone()
 }
 
 fn transitive_imports<'a>(by_name: &'a BTreeMap<String, Asset>, entry: &str) -> Vec<&'a str> {
@@ -214,7 +217,13 @@ impl ContentEncoding {
 
 impl Asset {
     fn new(name: &str, bytes: Bytes) -> Self {
-        Self { bytes, content_type: content_type(name), brotli: OnceLock::new(), gzip: OnceLock::new() }
+        Self {
+            bytes,
+            content_type: content_type(name),
+            brotli: OnceLock::new(),
+            gzip: OnceLock::new(),
+            preloads: OnceLock::new(),
+        }
     }
 
     /// Returns the source text of a script.
