@@ -43,7 +43,8 @@ impl From<OrderId> for BookingNumber {
 
 impl BookingNumber {
     /// Returns the counter field of the order's id.
-    pub(crate) const fn counter(self) -> u64 {
+    #[must_use]
+    pub const fn counter(self) -> u64 {
         self.counter
     }
 }

@@ -141,6 +141,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Statements(_)
             | ExtendedQuery::HasVenue(_)
             | ExtendedQuery::Inventory(_)
+            | ExtendedQuery::OrderList(_)
             | ExtendedQuery::OrderRecords(_)
             | ExtendedQuery::NamedRecord(_)
             | ExtendedQuery::OfficeMembers(_)

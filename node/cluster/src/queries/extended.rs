@@ -69,6 +69,7 @@ extended_queries! {
     Books(super::books::BooksQuery),
     GuestPeriods(super::books::GuestPeriodsQuery),
     LatestReviews(super::reviews::LatestReviewsQuery),
+    OrderList(super::order_list::IndexedOrderList),
     OrderRecords(super::order_records::OrderRecordsQuery),
     Inventory(super::sales::InventoryQuery),
     OrderPayments(super::orders::OrderPaymentsQuery),

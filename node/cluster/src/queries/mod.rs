@@ -20,6 +20,7 @@ pub mod extended;
 pub mod indexed;
 pub mod kills;
 pub mod messages;
+pub mod order_list;
 pub mod order_records;
 pub mod orders;
 pub mod payments;

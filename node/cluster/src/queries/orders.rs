@@ -160,7 +160,7 @@ impl ReadQuery for OrderByNumberQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let Ok(number) = self.number.parse() else { return Ok(Vec::new()) };
-        Ok(state.ledger()?.order_by_number(number)?.into_iter().collect())
+        Ok(state.sales_index()?.order_by_number(&state.ledger()?, number)?.into_iter().collect())
     }
 }
 

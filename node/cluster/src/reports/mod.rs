@@ -5,6 +5,7 @@
 
 pub mod book_sums;
 mod keywords;
+pub(crate) mod order_listing;
 pub mod order_rate;
 pub mod order_search;
 pub mod revenue;

@@ -80,7 +80,7 @@ pub fn search_orders(ledger: &Reader<'_>, wish: &OrderSearchQuery) -> Result<Ord
 
 /// Cache of normalized seat and area labels, loaded on first use for each hall.
 #[derive(Default)]
-struct SeatLabelCache {
+pub(super) struct SeatLabelCache {
     terms: BTreeMap<PerformanceId, Option<(HallId, u32)>>,
     halls: BTreeMap<(HallId, u32), HallLabels>,
 }
@@ -93,7 +93,12 @@ struct HallLabels {
 
 impl SeatLabelCache {
     /// Returns whether an order's number, people and seats contain every keyword.
-    fn matches(&mut self, ledger: &Reader<'_>, order: &Order, words: &Keywords) -> Result<bool, Failure> {
+    pub(super) fn matches(
+        &mut self,
+        ledger: &Reader<'_>,
+        order: &Order,
+        words: &Keywords,
+    ) -> Result<bool, Failure> {
         let given = order.tickets.iter().flat_map(|ticket| {
             let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
             holder.into_iter().chain(&ticket.offered)

@@ -15,7 +15,7 @@ use super::{
 use crate::tables::read_table;
 
 /// A group's index as of one commit. It agrees with the ledger in the same transaction.
-pub struct SalesIndex(Option<ReadOnlyTable<Bytes, Bytes>>);
+pub struct SalesIndex(pub(super) Option<ReadOnlyTable<Bytes, Bytes>>);
 
 /// The order of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,7 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::messages::OrdersByEmailQuery;
+use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
@@ -44,6 +46,22 @@ pub struct OrderMatches {
 }
 
 impl SalesService {
+    /// Returns a page of the selected orders that pass `filter`. The caller checks the permission.
+    #[compile_once]
+    pub async fn list_orders(
+        &self,
+        selection: &Selection,
+        filter: &OrderFilter,
+        cursor: Option<OrderListCursor>,
+        limit: usize,
+    ) -> OrderListPage {
+        let mut selection = selection.clone();
+        selection.venues.retain(|venue| filter.performance.is_none_or(|id| id.partition() == *venue));
+        let query = OrderListQuery::new(filter.clone(), cursor, limit);
+        let (groups, gaps) = self.0.replica.query_index(&selection, query.clone()).await;
+        query.merge(groups, gaps)
+    }
+
     /// Finds the orders whose name, e-mail address or seats contain all words of `text`. `seller` restricts
     /// the search to one organizer's events.
     #[compile_once]

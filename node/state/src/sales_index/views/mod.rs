@@ -2,6 +2,8 @@
 
 mod door_closings;
 
+pub mod orders;
+
 use marquee_ledger::sources::SourceRow;
 
 use super::Sale;
@@ -17,6 +19,8 @@ pub(super) const FORMAT: [u8; 3] = [1, char::UNICODE_VERSION.0, char::UNICODE_VE
 pub enum View {
     /// Orders by time.
     Orders = 10,
+    /// Orders by booking number.
+    BookingNumbers = 11,
     /// Orders by the names and e-mail addresses in them.
     Terms = 20,
     /// Purchases by their buyers.
@@ -34,7 +38,7 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
     let mut entries = Entries::default();
     match (row, sale) {
         (SourceRow::Order(order), Some(sale)) => {
-            entries.post(View::Orders, sale.scope, &[&order.id.0.to_be_bytes()], Vec::new());
+            orders::add_order(&mut entries, order, sale.scope);
         }
         (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
             door_closings::post(&mut entries, *venue, *subject, *closes_ms_after);
