@@ -70,6 +70,8 @@ impl OrderPaymentsQuery {
 impl ReadQuery for OrderPaymentsQuery {
     type Answer = Vec<Payment>;
 
+    const READS_MANY: bool = true;
+
     fn sold(&self) -> Vec<u32> {
         distinct_venues(self.0.iter().map(|order| order.partition()))
     }
@@ -90,6 +92,8 @@ pub struct FirstEntriesQuery(pub Vec<OrderId>);
 
 impl ReadQuery for FirstEntriesQuery {
     type Answer = Vec<(TicketId, Option<u64>)>;
+
+    const READS_MANY: bool = true;
 
     fn sold(&self) -> Vec<u32> {
         distinct_venues(self.0.iter().map(|order| order.partition()))

@@ -1,7 +1,7 @@
 //! Compresses pages and small JSON responses with reused compressors.
 //!
 //! Most of these responses are sent once. For them, allocating a compressor and searching for long matches costs
-//! more than the handler does. The pipeline's streaming compressor handles all other responses.
+//! more than the handler does. Streaming compressors handle all other responses.
 
 use std::cell::RefCell;
 
@@ -31,7 +31,7 @@ thread_local! {
 /// The encodings that a client accepts.
 #[derive(Clone, Copy)]
 pub(super) struct AcceptedEncodings {
-    gzip: bool,
+    pub(super) gzip: bool,
     zstd: bool,
 }
 

@@ -11,6 +11,7 @@ pub mod cookies;
 pub mod csrf;
 pub(crate) mod dispatch;
 pub mod document_cache;
+mod download_compression;
 pub mod group_servers;
 mod header_timeout;
 pub mod host_names;

@@ -31,6 +31,7 @@ use crate::routing::{self, AccessRule, Caching, Route, RouteKind};
 use crate::web::api_keys;
 use crate::web::compression::{AcceptedEncodings, compress_response};
 use crate::web::dispatch::dispatch;
+use crate::web::download_compression::{compress_download, is_streamed_csv};
 use crate::web::group_servers::{GroupServer, GroupServers};
 use crate::web::page_cache::{self, PublicPage};
 use crate::web::trace_headers::{self, X_REQUEST_ID};
@@ -40,6 +41,8 @@ use crate::{App, kinds, web::siblings};
 pub(super) const COMPRESS_BYTES_MIN: u64 = 1_024;
 /// The gzip level of large and streamed responses.
 const COMPRESSION_LEVEL: CompressionLevel = CompressionLevel::Precise(6);
+/// A workbook is a compressed archive already.
+const NOT_FOR_WORKBOOKS: NotForContentType = NotForContentType::const_new("application/vnd.openxmlformats-");
 
 const OPENER_POLICY_HEADER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 const RATE_LIMIT_HEADER: HeaderName = HeaderName::from_static("ratelimit");
@@ -75,8 +78,10 @@ impl<S> HttpService for S where
 /// Builds the HTTP service. The request's [`PeerIp`] must be the TCP peer; it is replaced by the forwarded
 /// client IP address if the peer is a trusted proxy.
 pub(crate) fn build_service(front: GroupServer, servers: Arc<GroupServers>) -> impl HttpService {
-    let worth_it =
-        SizeAbove::new(COMPRESS_BYTES_MIN).and(NotForContentType::SSE).and(NotForContentType::IMAGES);
+    let worth_it = SizeAbove::new(COMPRESS_BYTES_MIN)
+        .and(NotForContentType::SSE)
+        .and(NotForContentType::IMAGES)
+        .and(NOT_FOR_WORKBOOKS);
     let answer = tower::service_fn(move |request| {
         let (front, servers) = (front.clone(), Arc::clone(&servers));
         async move { Ok(handle_request(&front, &servers, request).await) }
@@ -143,6 +148,8 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     let mut response = trace::scope(Some(trace), answered.instrument(span)).await;
     if let Some(encoder) = encodings.encoder_for(&response) {
         response = compress_response(response, encoder).await;
+    } else if encodings.gzip && is_streamed_csv(&response) {
+        response = compress_download(response);
     }
     app.answered.record(&response);
     app.metrics.record_request(route, started.elapsed());

@@ -20,7 +20,7 @@ use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 const ENTRIES_PER_PAGE: usize = 50;
-const EXPORT_BATCH_SIZE: usize = 1_000;
+const EXPORT_BATCH_SIZE: usize = 250;
 const TABLE: Spreadsheet = Spreadsheet {
     name: "audit-log",
     columns: &[
@@ -124,20 +124,16 @@ pub(super) async fn export_audit_log(
     let (log, filter) = (selected_log(&page_context), params.to_filter()?);
     let query = AuditQuery { log, filter, before: None, limit: EXPORT_BATCH_SIZE };
     let batches = stream::try_unfold(Some((page_context.context(), query)), next_batch);
-    Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
+    TABLE.start(Format::from_uri(&uri), batches.boxed()).await
 }
 
 type ExportProgress = Option<(RequestContext, AuditQuery)>;
 
-async fn next_batch(mut progress: ExportProgress) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
-    while let Some((context, query)) = progress {
-        let (entries, before) = audit_log::search(&context, query.clone()).await?;
-        progress = before.is_some().then_some((context, AuditQuery { before, ..query }));
-        if !entries.is_empty() {
-            return Ok(Some((entries.into_iter().map(to_cells).collect(), progress)));
-        }
-    }
-    Ok(None)
+async fn next_batch(progress: ExportProgress) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
+    let Some((context, query)) = progress else { return Ok(None) };
+    let (entries, before) = audit_log::search(&context, query.clone()).await?;
+    let progress = before.is_some().then_some((context, AuditQuery { before, ..query }));
+    Ok(Some((entries.into_iter().map(to_cells).collect(), progress)))
 }
 
 fn to_cells(entry: AuditRow) -> Row {

@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use super::access::OrganizerContext;
 use super::form::FormValues;
-use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 use super::view_models::Breadcrumb;
 use crate::selling::documents::{DocumentLink, describe_missing};
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -169,17 +169,19 @@ pub(super) async fn export_documents(
         let selling = selling.clone();
         async move {
             let documents = selling.venue_documents(id, organization, year, after, EXPORT_BATCH_SIZE).await?;
-            let mut rows: Vec<Row> = Vec::new();
-            for document in &documents {
-                rows.extend(export_rows(
-                    document,
-                    &selling.document_details(document.number)?.unwrap_or_default(),
-                ));
-            }
-            Ok::<_, Problem>(documents.last().map(|last| (rows, Some(last.number))))
+            let Some(last) = documents.last().map(|last| last.number) else { return Ok(None) };
+            let rows = build_batch(Box::new(move || {
+                let mut rows = Vec::new();
+                for document in &documents {
+                    let details = selling.document_details(document.number)?.unwrap_or_default();
+                    rows.extend(export_rows(document, &details));
+                }
+                Ok(rows)
+            }));
+            Ok::<_, Problem>(Some((rows.await?, Some(last))))
         }
     });
-    Ok(TABLE.stream(Format::from_uri(&uri), batches.boxed()))
+    TABLE.start(Format::from_uri(&uri), batches.boxed()).await
 }
 
 fn export_rows(document: &Document, details: &DocumentDetails) -> Vec<Row> {

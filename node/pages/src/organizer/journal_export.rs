@@ -1,7 +1,5 @@
 //! The exports of the accounting journal, with one row for each line of an entry.
 
-use std::sync::Arc;
-
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
@@ -18,9 +16,9 @@ use serde::Deserialize;
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::accounting::money_row;
-use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 
-const BATCH_SIZE: usize = 1_000;
+const BATCH_SIZE: usize = 250;
 /// They have no names from the catalog, so that the export of a closed period never changes.
 const COLUMNS: &[&str] = &[
     "entry",
@@ -63,7 +61,7 @@ pub(super) struct FormatChoice {
     format: JournalFormat,
 }
 
-type Progress = Option<(Arc<Books>, Option<JournalCursor>)>;
+type Progress = Option<(Books, Option<JournalCursor>)>;
 
 pub(super) async fn export_journal(
     page_context: PageContext,
@@ -84,11 +82,10 @@ pub(super) async fn export_journal(
         JournalFormat::Basic => 17,
         JournalFormat::Detailed => 22,
     };
-    let batches = stream::try_unfold(Some((Arc::new(books), None)), move |progress| {
-        next_batch(progress, format, width)
-    });
+    let batches =
+        stream::try_unfold(Some((books, None)), move |progress| next_batch(progress, format, width));
     let sheet = Spreadsheet { name: "journal", columns: &COLUMNS[..width] };
-    Ok(sheet.stream(Format::from_uri(&uri), batches.boxed()))
+    sheet.start(Format::from_uri(&uri), batches.boxed()).await
 }
 
 async fn next_batch(
@@ -96,22 +93,18 @@ async fn next_batch(
     format: JournalFormat,
     width: usize,
 ) -> Result<Option<(Vec<Row>, Progress)>, Problem> {
-    let Some((books, mut cursor)) = progress else { return Ok(None) };
-    while let Some((venue, page, next)) = books.entries(cursor, BATCH_SIZE).await? {
+    let Some((books, cursor)) = progress else { return Ok(None) };
+    let Some((venue, page, next)) = books.entries(cursor, BATCH_SIZE).await? else { return Ok(None) };
+    let venue = venue.clone();
+    let rows = build_batch(Box::new(move || {
         let entries = page
             .entries
             .iter()
             .filter(|entry| matches!(format, JournalFormat::Detailed) || entry.row.order().is_some());
-        let rows: Vec<Row> = entries.flat_map(|entry| entry_rows(venue, &page, entry, width)).collect();
-        if !rows.is_empty() {
-            return Ok(Some((rows, next.map(|next| (Arc::clone(&books), Some(next))))));
-        }
-        if next.is_none() {
-            break;
-        }
-        cursor = next;
-    }
-    Ok(None)
+        Ok(entries.flat_map(|entry| entry_rows(&venue, &page, entry, width)).collect())
+    }))
+    .await?;
+    Ok(Some((rows, next.is_some().then_some((books, next)))))
 }
 
 fn entry_rows(venue: &VenueBooks, page: &BooksPage, entry: &BookEntry, width: usize) -> Vec<Row> {

@@ -1,8 +1,12 @@
 //! Tables that download as CSV (RFC 4180) or as an `.xlsx` workbook. Both formats are streamed.
+//!
+//! A download has one batch in memory and no open transaction between batches. It encodes on the blocking pool, and
+//! pauses after each batch for as long as the batch took, so that it uses about half a core.
 
 mod workbook;
 
 use std::io;
+use std::time::{Duration, Instant};
 
 use axum::body::Body;
 use axum::http::{Method, Uri, header};
@@ -15,12 +19,16 @@ use marquee_formats::import::builder::format_local_time;
 use marquee_http::Problem;
 use marquee_http::api::timestamps::format_timestamp;
 use marquee_http::routing::{RouteFlag, find_route};
-use marquee_http::web::streaming::{self, HeaderFooter};
+use marquee_http::web::streaming;
 use marquee_ledger::Currency;
 
 use self::workbook::WorkbookWriter;
 
-const ROW_BATCH_SIZE: usize = 500;
+pub(super) const ROW_BATCH_SIZE: usize = 500;
+/// A batch that took longer was waiting for another node or for the disk.
+const PAUSE_MAX: Duration = Duration::from_millis(50);
+/// Ends a failed CSV download, for clients that keep a partial file. Strict parsers reject the unclosed quote.
+const CSV_FAILURE_LINE: &str = "\"ERROR: The export failed and this file is incomplete. Download it again.";
 
 /// One cell for each column.
 pub(super) type Row = Vec<Cell>;
@@ -29,7 +37,7 @@ pub(super) type RowBatches = BoxStream<'static, Result<Vec<Row>, Problem>>;
 /// The description of a table.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Spreadsheet {
-    /// The name of the file and of its sheet: at most 31 ASCII letters, digits and hyphens.
+    /// The name of the file and of its sheet: at most 26 ASCII letters, digits and hyphens.
     pub(super) name: &'static str,
     /// The header row. Programs read it, so it is not translated, and additional columns go last.
     pub(super) columns: &'static [&'static str],
@@ -70,23 +78,36 @@ impl Spreadsheet {
         self.stream(format, streaming::stream_batches(rows, ROW_BATCH_SIZE).boxed())
     }
 
-    /// Returns a download that reads each batch when the client is ready for it. An error aborts the connection.
+    /// Like [`stream`](Self::stream), but waits for the first batch, so that its failure gets an error response.
+    pub(super) async fn start(self, format: Format, mut batches: RowBatches) -> Result<Response, Problem> {
+        Ok(match batches.try_next().await? {
+            Some(first) => self.stream(format, stream::iter([Ok(first)]).chain(batches).boxed()),
+            None => self.respond(format, Vec::new()),
+        })
+    }
+
+    /// Returns a download that reads each batch when the client is ready for it. A batch may be empty. An error aborts
+    /// the connection.
     pub(super) fn stream(self, format: Format, batches: RowBatches) -> Response {
         let header_row: Row = self.columns.iter().copied().map(Cell::text).collect();
         match format {
             Format::Csv => {
                 let head = with_byte_order_mark(&format_csv(&[header_row]));
-                let ends = HeaderFooter { head, ..HeaderFooter::default() };
-                let write = |rows: Vec<Row>| Ok(format_csv(&rows));
-                csv_response(self.name, streaming::streamed_body(ends, batches, write))
+                csv_response(self.name, table_body(TableWriter::Csv { head }, batches))
             }
             Format::Xlsx => {
-                let batches = stream::iter([Ok(vec![header_row])]).chain(batches).boxed();
-                let body = workbook_body(WorkbookWriter::new(self.name), batches);
-                download(&format!("{}.xlsx", self.name), workbook::CONTENT_TYPE, body)
+                let writer = TableWriter::Workbook(Box::new(WorkbookWriter::new(self.name, header_row)));
+                download(&format!("{}.xlsx", self.name), workbook::CONTENT_TYPE, table_body(writer, batches))
             }
         }
     }
+}
+
+/// Builds a batch on the blocking pool, where it may read from storage.
+pub(super) async fn build_batch(
+    build: Box<dyn FnOnce() -> Result<Vec<Row>, Problem> + Send>,
+) -> Result<Vec<Row>, Problem> {
+    tokio::task::spawn_blocking(build).await.map_err(|panicked| Problem::internal(&panicked))?
 }
 
 impl Cell {
@@ -136,22 +157,67 @@ fn format_csv(rows: &[Row]) -> String {
     text
 }
 
-type WorkbookProgress = Option<(WorkbookWriter, RowBatches)>;
+enum TableWriter {
+    /// `head` is empty once it has been sent.
+    Csv {
+        head: String,
+    },
+    Workbook(Box<WorkbookWriter>),
+}
 
-fn workbook_body(writer: WorkbookWriter, batches: RowBatches) -> Body {
-    let chunks = stream::try_unfold(Some((writer, batches)), next_workbook_chunk)
+impl TableWriter {
+    fn write_rows(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
+        match self {
+            Self::Csv { head } => Ok([std::mem::take(head), format_csv(rows)].concat().into_bytes()),
+            Self::Workbook(writer) => writer.write_rows(rows),
+        }
+    }
+
+    fn finish(self) -> io::Result<Vec<u8>> {
+        match self {
+            Self::Csv { head } => Ok(head.into_bytes()),
+            Self::Workbook(writer) => writer.finish(),
+        }
+    }
+}
+
+enum Progress {
+    Writing { writer: TableWriter, batches: RowBatches, pause: Duration },
+    Failed(io::Error),
+    Finished,
+}
+
+fn table_body(writer: TableWriter, batches: RowBatches) -> Body {
+    let chunks = stream::try_unfold(Progress::Writing { writer, batches, pause: Duration::ZERO }, next_chunk)
         // In HTTP/1.1, an empty chunk would mark the end of the body.
         .try_filter(|chunk: &Vec<u8>| std::future::ready(!chunk.is_empty()))
-        .inspect_err(|error| tracing::warn!(%error, "failed to export a workbook; aborting the connection"));
+        .inspect_err(|error| tracing::warn!(%error, "failed to export a table; aborting the connection"));
     Body::from_stream(chunks)
 }
 
-async fn next_workbook_chunk(progress: WorkbookProgress) -> io::Result<Option<(Vec<u8>, WorkbookProgress)>> {
-    let Some((mut writer, mut batches)) = progress else { return Ok(None) };
-    let Some(batch) = batches.next().await else { return Ok(Some((writer.finish()?, None))) };
-    let rows = batch.map_err(|problem| io::Error::other(problem.code().to_owned()))?;
+async fn next_chunk(progress: Progress) -> io::Result<Option<(Vec<u8>, Progress)>> {
+    let (mut writer, mut batches, pause) = match progress {
+        Progress::Writing { writer, batches, pause } => (writer, batches, pause),
+        Progress::Failed(error) => {
+            // Aborting discards the bytes that the connection has not sent yet.
+            tokio::time::sleep(PAUSE_MAX).await;
+            return Err(error);
+        }
+        Progress::Finished => return Ok(None),
+    };
+    tokio::time::sleep(pause).await;
+    let started = Instant::now();
+    let rows = match batches.next().await {
+        Some(Ok(rows)) => rows,
+        Some(Err(problem)) => {
+            // A workbook is invalid without its end.
+            let notice = if matches!(writer, TableWriter::Csv { .. }) { CSV_FAILURE_LINE } else { "" };
+            return Ok(Some((notice.into(), Progress::Failed(io::Error::other(problem.code().to_owned())))));
+        }
+        None => return Ok(Some((writer.finish()?, Progress::Finished))),
+    };
     let (chunk, writer) = tokio::task::spawn_blocking(move || (writer.write_rows(&rows), writer)).await?;
-    Ok(Some((chunk?, Some((writer, batches)))))
+    Ok(Some((chunk?, Progress::Writing { writer, batches, pause: started.elapsed().min(PAUSE_MAX) })))
 }
 
 #[cfg(test)]
@@ -184,7 +250,7 @@ mod tests {
     }
 
     /// Reads a ZIP archive through its central directory, and checks each file's size and checksum.
-    fn unzip(archive: &[u8]) -> Vec<(String, String)> {
+    pub(super) fn unzip(archive: &[u8]) -> Vec<(String, String)> {
         let number = |at: usize, bytes: usize| {
             archive[at..at + bytes].iter().rev().fold(0, |sum, byte| sum * 256 + usize::from(*byte))
         };
@@ -216,15 +282,51 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn failed_download_never_looks_complete() {
+        let failing_after = |count: usize| -> RowBatches {
+            let rows = (0..count).map(|_batch| Ok(vec![vec![Cell::Integer(7)]]));
+            stream::iter(rows.chain([Err(Problem::not_found("order"))])).boxed()
+        };
+        for format in [Format::Csv, Format::Xlsx] {
+            assert!(TABLE.start(format, failing_after(0)).await.is_err());
+            let body = TABLE.start(format, failing_after(2)).await.unwrap().into_body();
+            let mut chunks: Vec<_> = body.into_data_stream().collect().await;
+            assert!(chunks.pop().unwrap().is_err());
+            let received: Vec<u8> = chunks.into_iter().flat_map(Result::unwrap).collect();
+            let text = String::from_utf8_lossy(&received);
+            match format {
+                Format::Csv => {
+                    assert!(text.ends_with(&format!("at\r\n7\r\n7\r\n{CSV_FAILURE_LINE}")), "{text}")
+                }
+                Format::Xlsx => assert!(text.starts_with("PK") && !text.contains("PK\x05\x06")),
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn endless_table_is_sent_as_it_is_read() {
+        for format in [Format::Csv, Format::Xlsx] {
+            let batch = |first: i64| (first..first + 500).map(|number| vec![Cell::Integer(number)]);
+            let batches: RowBatches =
+                stream::iter((0..).step_by(500).map(move |first| Ok(batch(first).collect::<Vec<Row>>())))
+                    .boxed();
+            let mut chunks = TABLE.start(format, batches).await.unwrap().into_body().into_data_stream();
+            for _chunk in 0..3 {
+                assert!(chunks.next().await.unwrap().unwrap().len() < 1 << 20);
+            }
+        }
+    }
+
+    #[tokio::test]
     async fn workbook_has_the_required_parts_and_typed_cells() {
         let files = unzip(&export(Format::Xlsx).await);
         let names: Vec<&str> = files.iter().map(|(name, _text)| name.as_str()).collect();
         assert_eq!(
             names.join(" "),
-            "[Content_Types].xml _rels/.rels xl/workbook.xml xl/_rels/workbook.xml.rels xl/styles.xml \
-             xl/worksheets/sheet1.xml"
+            "_rels/.rels xl/styles.xml xl/worksheets/sheet1.xml xl/workbook.xml xl/_rels/workbook.xml.rels \
+             [Content_Types].xml"
         );
-        let sheet = &files[5].1;
+        let sheet = &files[2].1;
         for expected in [
             r#"<c r="A2" t="inlineStr"><is><t xml:space="preserve">=1,"&lt;a&gt;"</t></is></c>"#,
             r#"<c r="B2" s="0"><v>-2</v></c><c r="C2" s="2"><v>-4.50</v></c><c r="D2" s="1"><v>45292.5</v>"#,

@@ -1,7 +1,8 @@
-//! A streaming writer of workbooks with one sheet (ECMA-376 part 1, section 12.2).
+//! A streaming writer of workbooks (ECMA-376 part 1, section 12.2).
 //!
 //! A workbook is a ZIP archive of XML parts. Each part's size and checksum follow its data in a data descriptor,
-//! so the sheet is never held in memory. Text is stored in inline strings, which are never evaluated.
+//! so no sheet is held in memory. The parts that list the sheets come last, because a long table continues on further
+//! sheets. Text is stored in inline strings, which are never evaluated.
 
 use std::io::{self, Write};
 use std::mem;
@@ -20,6 +21,8 @@ pub(super) const CONTENT_TYPE: &str = "application/vnd.openxmlformats-officedocu
 /// Excel's limits on the rows of a sheet and on the UTF-16 code units of a cell.
 const ROWS_MAX: u32 = 1_048_576;
 const TEXT_UNITS_MAX: usize = 32_767;
+/// A sheet also ends at this size, so that wide rows do not overflow the archive's 32-bit sizes.
+const SHEET_BYTES_MAX: usize = 2_000_000_000;
 /// The serial number of 1970-01-01 in the 1900 date system.
 const UNIX_EPOCH_SERIAL: f64 = 25_569.0;
 
@@ -29,7 +32,7 @@ const ZIP_ENTRY_FIELDS: [u8; 10] = [20, 0, 8, 0, 8, 0, 0, 0, 0x21, 0];
 const XML_DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
 const MAIN_NAMESPACE: &str = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
 const RELATIONSHIP_TYPES: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
-const CONTENT_TYPES: &str = concat!(
+const CONTENT_TYPES_START: &str = concat!(
     r#"<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">"#,
     r#"<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>"#,
     r#"<Default Extension="xml" ContentType="application/xml"/>"#,
@@ -37,9 +40,8 @@ const CONTENT_TYPES: &str = concat!(
     r#"ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.sheet.main+xml"/>"#,
     r#"<Override PartName="/xl/styles.xml" "#,
     r#"ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.styles+xml"/>"#,
-    r#"<Override PartName="/xl/worksheets/sheet1.xml" "#,
-    r#"ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.worksheet+xml"/></Types>"#,
 );
+const SHEET_TYPE: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.worksheet+xml";
 /// Style 0 is the default, 1 is a date and time, and 2 and 3 are numbers with that many decimal places.
 const STYLES: &str = concat!(
     r#"<numFmts count="2"><numFmt numFmtId="164" formatCode="yyyy\-mm\-dd\ hh:mm"/>"#,
@@ -62,6 +64,10 @@ const SHEET_START: &str = concat!(
 /// Concatenating the results of [`write_rows`](Self::write_rows) and [`finish`](Self::finish) gives the file.
 pub(super) struct WorkbookWriter {
     sheet_name: &'static str,
+    /// The first row of every sheet.
+    header_row: Row,
+    sheets: usize,
+    /// The number of rows in the last sheet.
     rows: u32,
     /// Output that has not been returned yet, and the number of bytes that have.
     pending: Vec<u8>,
@@ -73,7 +79,7 @@ pub(super) struct WorkbookWriter {
 }
 
 struct OpenPart {
-    name: &'static str,
+    name: String,
     header_offset: usize,
     encoder: DeflateEncoder<Vec<u8>>,
     checksum: Crc,
@@ -82,9 +88,11 @@ struct OpenPart {
 }
 
 impl WorkbookWriter {
-    pub(super) const fn new(sheet_name: &'static str) -> Self {
+    pub(super) const fn new(sheet_name: &'static str, header_row: Row) -> Self {
         Self {
             sheet_name,
+            header_row,
+            sheets: 0,
             rows: 0,
             pending: Vec::new(),
             returned: 0,
@@ -94,19 +102,18 @@ impl WorkbookWriter {
         }
     }
 
-    /// Appends rows and returns the next bytes of the file, which may be none. Fails if the sheet is full.
+    /// Appends rows and returns the next bytes of the file, which may be none.
     pub(super) fn write_rows(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
-        let mut xml = String::new();
+        let (mut sheet, mut xml) = (self.take_sheet()?, String::new());
         for row in rows {
-            self.rows += 1;
-            if self.rows > ROWS_MAX {
-                return Err(io::Error::other("the table has more rows than a sheet can hold"));
+            if self.rows == ROWS_MAX || sheet.size + xml.len() >= SHEET_BYTES_MAX {
+                self.append(&mut sheet, &mem::take(&mut xml))?;
+                self.close_sheet(sheet)?;
+                sheet = self.open_sheet()?;
             }
-            xml.push_str(&format!(r#"<row r="{}">"#, self.rows));
-            xml.extend(row.iter().enumerate().map(|(column, cell)| format_cell(cell, column, self.rows)));
-            xml.push_str("</row>");
+            self.rows += 1;
+            push_row(&mut xml, row, self.rows);
         }
-        let mut sheet = self.take_sheet()?;
         self.append(&mut sheet, &xml)?;
         self.sheet = Some(sheet);
         self.returned += self.pending.len();
@@ -115,9 +122,9 @@ impl WorkbookWriter {
 
     /// Returns the last bytes of the file.
     pub(super) fn finish(mut self) -> io::Result<Vec<u8>> {
-        let mut sheet = self.take_sheet()?;
-        self.append(&mut sheet, "</sheetData></worksheet>")?;
-        self.close_part(sheet)?;
+        let sheet = self.take_sheet()?;
+        self.close_sheet(sheet)?;
+        self.write_sheet_lists()?;
         let (size, offset) = (zip_number(self.directory.len())?, zip_number(self.position())?);
         let parts = self.parts.to_le_bytes();
         let end: [&[u8]; 8] =
@@ -130,30 +137,58 @@ impl WorkbookWriter {
         if let Some(sheet) = self.sheet.take() {
             return Ok(sheet);
         }
-        let workbook = format!(
-            "<workbook xmlns=\"{MAIN_NAMESPACE}\" xmlns:r=\"{RELATIONSHIP_TYPES}\">\
-             <bookViews><workbookView/></bookViews>\
-             <sheets><sheet name=\"{}\" sheetId=\"1\" r:id=\"rId1\"/></sheets></workbook>",
-            self.sheet_name
-        );
-        let workbook_targets = [("worksheet", "worksheets/sheet1.xml"), ("styles", "styles.xml")];
-        for (name, xml) in [
-            ("[Content_Types].xml", CONTENT_TYPES.to_owned()),
-            ("_rels/.rels", format_relationships(&[("officeDocument", "xl/workbook.xml")])),
-            ("xl/workbook.xml", workbook),
-            ("xl/_rels/workbook.xml.rels", format_relationships(&workbook_targets)),
-            ("xl/styles.xml", format!(r#"<styleSheet xmlns="{MAIN_NAMESPACE}">{STYLES}</styleSheet>"#)),
-        ] {
-            let part = self.open_part(name, &xml)?;
-            self.close_part(part)?;
-        }
-        let start = format!(r#"<worksheet xmlns="{MAIN_NAMESPACE}">{SHEET_START}"#);
-        self.open_part("xl/worksheets/sheet1.xml", &start)
+        self.write_part(
+            "_rels/.rels",
+            &format_relationships(&[("officeDocument", "xl/workbook.xml".to_owned())]),
+        )?;
+        self.write_part(
+            "xl/styles.xml",
+            &format!(r#"<styleSheet xmlns="{MAIN_NAMESPACE}">{STYLES}</styleSheet>"#),
+        )?;
+        self.open_sheet()
     }
 
-    fn open_part(&mut self, name: &'static str, xml: &str) -> io::Result<OpenPart> {
+    fn open_sheet(&mut self) -> io::Result<OpenPart> {
+        self.sheets += 1;
+        self.rows = 1;
+        let mut xml = format!(r#"<worksheet xmlns="{MAIN_NAMESPACE}">{SHEET_START}"#);
+        push_row(&mut xml, &self.header_row, 1);
+        let name = format!("xl/worksheets/sheet{}.xml", self.sheets);
+        self.open_part(&name, &xml)
+    }
+
+    fn close_sheet(&mut self, mut sheet: OpenPart) -> io::Result<()> {
+        self.append(&mut sheet, "</sheetData></worksheet>")?;
+        self.close_part(sheet)
+    }
+
+    fn write_sheet_lists(&mut self) -> io::Result<()> {
+        let (mut sheets, mut types, mut targets) = (String::new(), String::new(), Vec::new());
+        for number in 1..=self.sheets {
+            let (name, path) = (self.sheet_name, format!("worksheets/sheet{number}.xml"));
+            let name = if number == 1 { name.to_owned() } else { format!("{name}-{number}") };
+            sheets.push_str(&format!(r#"<sheet name="{name}" sheetId="{number}" r:id="rId{number}"/>"#));
+            types.push_str(&format!(r#"<Override PartName="/xl/{path}" ContentType="{SHEET_TYPE}"/>"#));
+            targets.push(("worksheet", path));
+        }
+        targets.push(("styles", "styles.xml".to_owned()));
+        let workbook = format!(
+            "<workbook xmlns=\"{MAIN_NAMESPACE}\" xmlns:r=\"{RELATIONSHIP_TYPES}\">\
+             <bookViews><workbookView/></bookViews><sheets>{sheets}</sheets></workbook>"
+        );
+        self.write_part("xl/workbook.xml", &workbook)?;
+        self.write_part("xl/_rels/workbook.xml.rels", &format_relationships(&targets))?;
+        self.write_part("[Content_Types].xml", &format!("{CONTENT_TYPES_START}{types}</Types>"))
+    }
+
+    fn write_part(&mut self, name: &str, xml: &str) -> io::Result<()> {
+        let part = self.open_part(name, xml)?;
+        self.close_part(part)
+    }
+
+    fn open_part(&mut self, name: &str, xml: &str) -> io::Result<OpenPart> {
         let mut part = OpenPart {
-            name,
+            name: name.to_owned(),
             header_offset: self.position(),
             encoder: DeflateEncoder::new(Vec::new(), Compression::fast()),
             checksum: Crc::new(),
@@ -202,7 +237,7 @@ fn zip_number(number: usize) -> io::Result<[u8; 4]> {
     u32::try_from(number).map(u32::to_le_bytes).map_err(io::Error::other)
 }
 
-fn format_relationships(targets: &[(&str, &str)]) -> String {
+fn format_relationships(targets: &[(&str, String)]) -> String {
     let mut xml =
         r#"<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">"#.to_owned();
     for (id, (kind, target)) in (1_u32..).zip(targets) {
@@ -211,6 +246,12 @@ fn format_relationships(targets: &[(&str, &str)]) -> String {
         ));
     }
     xml + "</Relationships>"
+}
+
+fn push_row(xml: &mut String, cells: &[Cell], number: u32) {
+    xml.push_str(&format!(r#"<row r="{number}">"#));
+    xml.extend(cells.iter().enumerate().map(|(column, cell)| format_cell(cell, column, number)));
+    xml.push_str("</row>");
 }
 
 fn format_cell(cell: &Cell, column: usize, row: u32) -> String {
@@ -276,4 +317,37 @@ fn escape_text(text: &str) -> String {
 /// Ignores the closing underscore, because the escape of the following character could supply it.
 fn starts_with_escape(text: &[u8]) -> bool {
     text.starts_with(b"_x") && text.get(2..6).is_some_and(|digits| digits.iter().all(u8::is_ascii_hexdigit))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::unzip;
+    use super::*;
+
+    /// Returns the parts of a workbook to which `count` rows are added when its first sheet has room for two.
+    fn nearly_full_workbook(count: i64) -> Vec<(String, String)> {
+        let mut writer = WorkbookWriter::new("journal", vec![Cell::text("entry")]);
+        let mut file = writer.write_rows(&[]).unwrap();
+        writer.rows = ROWS_MAX - 2;
+        let rows: Vec<Row> = (1..=count).map(|number| vec![Cell::Integer(number)]).collect();
+        file.extend(writer.write_rows(&rows).unwrap());
+        file.extend(writer.finish().unwrap());
+        unzip(&file)
+    }
+
+    #[test]
+    fn long_table_continues_on_a_further_sheet() {
+        assert_eq!(nearly_full_workbook(2).len(), 6, "an exactly full sheet is the last one");
+        let parts = nearly_full_workbook(3);
+        for (name, expected) in [
+            ("xl/worksheets/sheet1.xml", r#"<c r="A1048576" s="0"><v>2</v></c></row></sheetData>"#),
+            ("xl/worksheets/sheet2.xml", r#"entry</t></is></c></row><row r="2"><c r="A2" s="0"><v>3</v>"#),
+            ("xl/workbook.xml", r#"<sheet name="journal-2" sheetId="2" r:id="rId2"/></sheets>"#),
+            ("xl/_rels/workbook.xml.rels", r#"Target="worksheets/sheet2.xml"/><Relationship Id="rId3""#),
+            ("[Content_Types].xml", r#"PartName="/xl/worksheets/sheet2.xml""#),
+        ] {
+            let text = &parts.iter().find(|part| part.0 == name).unwrap().1;
+            assert!(text.contains(expected), "{name}: {text}");
+        }
+    }
 }
