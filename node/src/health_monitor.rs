@@ -123,6 +123,11 @@ impl HealthMonitor {
             conditions
                 .extend(summarize_by_venue(orders.filter(|order| order.kind == kind).copied().collect()));
         }
+        let kind = ExtendedConditionKind::SalesIndexing;
+        let indexing = self.groups.iter().filter(|(_group, survey)| survey.orders.is_indexing);
+        let indexing =
+            indexing.map(|(group, _survey)| ExtendedCondition::new(kind, app.now_ms()).with_group(*group));
+        app.health().report(kind, indexing.collect());
         coverage::report_gaps(app, &led);
         let last_backup = last_backup_time(&app.settings.storage.data_dir)
             .and_then(|time| u64::try_from(time.duration_since(UNIX_EPOCH).ok()?.as_millis()).ok());
@@ -179,7 +184,6 @@ impl HealthMonitor {
 
 impl GroupSurvey {
     fn refresh(&mut self, replica: &Replica, sends_email: bool, now: Instant) -> Result<(), Failure> {
-        let applied = replica.group().metrics().applied_index;
         let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
         if !sends_email || state.messages().pending_count()? == 0 {
             self.delayed_emails.clear();
@@ -191,7 +195,7 @@ impl GroupSurvey {
             })?;
             (self.delayed_emails, self.emails_due_at) = (delayed, Some(due_at));
         }
-        self.orders.refresh(replica, &state, applied)?;
+        self.orders.refresh(replica, &state)?;
         self.at = Some(now);
         Ok(())
     }

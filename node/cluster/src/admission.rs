@@ -133,6 +133,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Books(_)
             | ExtendedQuery::GuestPeriods(_)
             | ExtendedQuery::Chargebacks(_)
+            | ExtendedQuery::OpenDisputes(_)
             | ExtendedQuery::ClerkOffices(_)
             | ExtendedQuery::DiscardedChanges(_)
             | ExtendedQuery::HasDiscardedOrders(_)

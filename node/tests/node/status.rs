@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::time::{Duration, SystemTime};
 
+use marquee_ledger::AccountId;
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
 use marquee_node::http::cluster::collect_cluster_status;
@@ -14,9 +15,10 @@ use marquee_replication::{GroupId, NodeId};
 use serde_json::{Value, json};
 
 use crate::cluster::create_and_sign_in;
+use crate::organizer::signed_in_browser;
 use crate::pages::{Browser, body_text};
 use crate::payments::{change_at_gateway, run_reconciliation};
-use crate::sales_fixture::SalesFixture;
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::test_cluster::{TestCluster, with_timeout};
 use crate::test_node::{build_request, send};
 
@@ -49,6 +51,11 @@ async fn fail_gateway_calls(show: &SalesFixture, calls: u32) {
     assert_eq!(send(show.gateway_address(), request).await.status, 204);
 }
 
+async fn has_dispute_notice(show: &SalesFixture, account: AccountId) -> bool {
+    let dashboard = signed_in_browser(&show.house, account, &[Role::Organizer]).get("/organizer").await;
+    body_text(&dashboard).contains("data-testid=\"dispute-notice\"")
+}
+
 #[tokio::test]
 async fn a_gateway_outage_and_a_dispute_are_reported_until_they_end() {
     let show = SalesFixture::open().await;
@@ -60,6 +67,8 @@ async fn a_gateway_outage_and_a_dispute_are_reported_until_they_end() {
     let dispute = &status.notices[0];
     assert!(status.healthy && dispute.words.contains(order["id"].as_str().unwrap()), "{status:?}");
     assert_eq!(dispute.venue_name.as_deref(), Some("Fox Theater"));
+    // The order has no open balance.
+    assert!(has_dispute_notice(&show, ORGANIZER).await && !has_dispute_notice(&show, STRANGER).await);
 
     fail_gateway_calls(&show, u32::MAX).await;
     let hold = show.hold(&[1]).await;
@@ -86,6 +95,7 @@ async fn a_gateway_outage_and_a_dispute_are_reported_until_they_end() {
     change_at_gateway(&show, &order, "dispute", &json!({"status": "won"})).await;
     run_reconciliation(&show, "").await;
     wait_for_status("the end of the dispute", app, &|status| status.notices.is_empty()).await;
+    assert!(!has_dispute_notice(&show, ORGANIZER).await);
     show.close().await;
 }
 

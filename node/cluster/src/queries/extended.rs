@@ -65,6 +65,7 @@ macro_rules! extended_queries {
 extended_queries! {
     SalesPauses(super::venues::SalesPausesQuery),
     Chargebacks(super::debts::ChargebacksQuery),
+    OpenDisputes(super::disputes::IndexedOpenDisputes),
     ClerkOffices(super::branches::ClerkOfficesQuery),
     Books(super::books::BooksQuery),
     GuestPeriods(super::books::GuestPeriodsQuery),

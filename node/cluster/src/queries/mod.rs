@@ -15,6 +15,7 @@ pub mod dashboard;
 pub mod debts;
 pub mod demand;
 pub mod discarded;
+pub mod disputes;
 pub mod erasure;
 pub mod extended;
 pub mod indexed;

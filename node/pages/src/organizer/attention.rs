@@ -3,11 +3,13 @@
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::dashboard::{BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
+use marquee_cluster::queries::disputes::OpenDisputesQuery;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::{OfficeId, VenueId, levels};
 use marquee_services::office::office_level;
 use marquee_services::organizations::{credentials, record_or_implicit};
+use marquee_services::selling::reports::scope::OrganizerScope;
 use marquee_services::support::list_for_agent;
 use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_state::organizations::{Permission, Resource};
@@ -36,9 +38,14 @@ impl AttentionItem {
 }
 
 pub(super) async fn list_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
-    let (balances, questions, webhooks) =
-        tokio::join!(balance_items(organizer), question_item(organizer), webhook_item(organizer, frame));
+    let (disputes, balances, questions, webhooks) = tokio::join!(
+        Box::pin(dispute_items(organizer)),
+        balance_items(organizer),
+        question_item(organizer),
+        webhook_item(organizer, frame)
+    );
     let mut items = organization_items(organizer, frame);
+    items.extend(disputes);
     items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(organizer, frame)));
     items
 }
@@ -102,9 +109,6 @@ async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
         if causes.has_failed_refund {
             add("failed-refund", "dashboard-failed-refunds");
         }
-        if causes.has_dispute {
-            add("dispute", "dashboard-disputes");
-        }
         add("balances", "balances-notice");
     }
     items
@@ -117,6 +121,39 @@ async fn balance_causes(organizer: &OrganizerContext, id: VenueId) -> BalanceCau
     }
     let query = BalanceCausesQuery(venue);
     if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await.unwrap_or_default()
+}
+
+async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
+    let (replica, grant, localizer) =
+        (&organizer.page_context.app.replica, &organizer.grant, &organizer.localizer);
+    if !grant.has(Permission::ViewOrders) {
+        return Vec::new();
+    }
+    let selection =
+        OrganizerScope::Of(grant.organization.owner()).selection_for(grant, &replica.catalog_cache().read());
+    let (groups, gaps) = replica.query_index(&selection, OpenDisputesQuery).await;
+    let (catalog, mut items) = (replica.catalog_cache().read(), Vec::new());
+    for venue in catalog.seller_venues(grant.organization) {
+        if let Some(disputes) =
+            groups.iter().flatten().find(|disputes| disputes.venue == venue.id.partition())
+        {
+            let number = localizer.format_number(disputes.count);
+            let text = localizer.with2("dashboard-disputes", "venue", &venue.facts.name, "number", &number);
+            items.push(AttentionItem::new(
+                "dispute",
+                text,
+                &format!("/organizer/orders/{}", disputes.oldest),
+            ));
+        }
+    }
+    if !gaps.is_empty() {
+        items.push(AttentionItem::new(
+            "disputes-unchecked",
+            localizer.t("dashboard-disputes-unchecked"),
+            "/organizer",
+        ));
+    }
+    items
 }
 
 async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {

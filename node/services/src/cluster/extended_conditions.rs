@@ -43,6 +43,8 @@ pub enum ExtendedConditionKind {
     SettingsFileIgnored,
     /// The last import of fees and payouts failed for the organization in the subject.
     PayoutImportFailing,
+    /// The leader of the group is building its sales index, so the status may lack disputes.
+    SalesIndexing,
 }
 
 impl ExtendedConditionKind {
@@ -56,6 +58,7 @@ impl ExtendedConditionKind {
             Self::EmailMissing => ("email-missing", "finding-email-missing"),
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::PayoutImportFailing => ("payout-import-failing", "finding-payout-import-failing"),
+            Self::SalesIndexing => ("sales-indexing", "finding-sales-indexing"),
             Self::SettingsDiffer => ("settings-differ", "finding-settings-differ"),
             Self::SettingsFileIgnored => ("settings-file-ignored", "finding-settings-file-ignored"),
             Self::SettingsNotApplied | Self::SettingsUnusable | Self::ArchiveSettingsUnusable => {

@@ -67,7 +67,7 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "email-delayed" => (NOTICE, "advice-email"),
         "payments-stuck" => (NOTICE, "advice-stuck-payments"),
         "refunds-failed" => (NOTICE, "advice-failed-refunds"),
-        "payout-import-failing" => (NOTICE, "advice-runbook"),
+        "payout-import-failing" | "sales-indexing" => (NOTICE, "advice-runbook"),
         "disputes-open" => (NOTICE, "advice-disputes"),
         _other => (WARNING, "advice-runbook"),
     }

@@ -1,5 +1,6 @@
 //! The views of the index. Each module defines what a source row contributes, and how to read it back.
 
+pub mod disputes;
 mod door_closings;
 
 pub mod orders;
@@ -25,6 +26,8 @@ pub enum View {
     Terms = 20,
     /// Purchases by their buyers.
     Customers = 30,
+    /// Orders with an open dispute.
+    Disputes = 35,
     /// Sales totals by day.
     DailySales = 40,
     /// Sums of the accounting journal.
@@ -38,6 +41,7 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
     let mut entries = Entries::default();
     match (row, sale) {
         (SourceRow::Order(order), Some(sale)) => {
+            disputes::add_order(&mut entries, order, sale.scope);
             orders::add_order(&mut entries, order, sale.scope);
         }
         (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
