@@ -10,9 +10,10 @@ use std::rc::Rc;
 use redb::{ReadableTable, Table, WriteTransaction};
 
 use crate::accounting::{JournalEntry, JournalRow};
-use crate::commerce::Transaction;
+use crate::commerce::{StatementEntry, Transaction};
 use crate::error::FatalError;
 use crate::ids::{EventId, OrganizationId, PerformanceId};
+use crate::levels;
 use crate::migration::{TableKind, venue_from_key};
 use crate::office::door::AdmissionRules;
 use crate::office::rows::{OfficeRecord, OfficeRows};
@@ -22,6 +23,7 @@ use crate::record;
 use crate::sales_totals::{SalesTotals, decode_sales_totals};
 use crate::tables::{IdKey, PairKey, PerformanceRecord, TableNames, read_record, split_pair};
 
+const PERFORMANCES: u8 = 0;
 const OFFICES: u8 = 1;
 const SALES_TOTALS: u8 = 2;
 const ORDERS: u8 = 3;
@@ -46,6 +48,22 @@ pub enum SourceRow {
         subject: u128,
         /// How long after the start the rules admit.
         closes_ms_after: u64,
+    },
+    /// A performance.
+    Performance {
+        /// The performance's id.
+        id: PerformanceId,
+        /// The latest default end of its sales at any feature level, in Unix milliseconds. It is after the start.
+        closes_at_ms: u64,
+    },
+    /// An entry from the statement of a bank, gateway or reseller.
+    Statement {
+        /// The venue's number.
+        venue: u32,
+        /// The key for [`Reader::statement_entries`].
+        key: u128,
+        /// The content.
+        entry: Box<StatementEntry>,
     },
     /// A row of the accounting journal.
     Journal {
@@ -75,6 +93,21 @@ impl SourceRow {
                 let closes_ms_after = record::decode::<AdmissionRules>(bytes)?.closes_ms_after;
                 Self::DoorRules { venue: venue_from_key(key), subject: split_pair(key).0, closes_ms_after }
             }
+            [PERFORMANCES, key @ ..] => {
+                let terms = record::decode::<PerformanceRecord>(bytes)?.terms;
+                let closes_at_ms = terms
+                    .default_closing_ms(levels::OFFICES)
+                    .max(terms.default_closing_ms(levels::END_BASED_WINDOWS));
+                Self::Performance { id: PerformanceId(u128::from_be_bytes(*sized(key)?)), closes_at_ms }
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&StatementEntry::KIND) => {
+                let key: &PairKey = sized(key)?;
+                Self::Statement {
+                    venue: venue_from_key(key),
+                    key: split_pair(key).1,
+                    entry: Box::new(record::decode(bytes)?),
+                }
+            }
             [OFFICES, key @ ..] => {
                 let key: &PairKey = sized(key)?;
                 let row = match key[KIND_POSITION] {
@@ -97,7 +130,7 @@ impl SourceRow {
         match self {
             Self::Order(order) => Some((order.performance, Some(order.event))),
             Self::SalesTotals(performance, _) => Some((*performance, None)),
-            Self::DoorRules { .. } => None,
+            Self::DoorRules { .. } | Self::Performance { .. } | Self::Statement { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
     }
@@ -105,7 +138,10 @@ impl SourceRow {
 
 fn is_source(table: u8, key: &[u8]) -> bool {
     table != OFFICES
-        || matches!(key[KIND_POSITION], JournalEntry::KIND | Transaction::KIND | AdmissionRules::KIND)
+        || matches!(
+            key[KIND_POSITION],
+            JournalEntry::KIND | Transaction::KIND | StatementEntry::KIND | AdmissionRules::KIND
+        )
 }
 
 fn row_name(table: u8, key: &[u8]) -> Vec<u8> {
@@ -135,8 +171,12 @@ impl SourceChanges {
     }
 
     pub(crate) fn record(&self, table: TableKind, key: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) {
-        let sources =
-            [(TableKind::Order, ORDERS), (TableKind::Turnover, SALES_TOTALS), (TableKind::Office, OFFICES)];
+        let sources = [
+            (TableKind::Order, ORDERS),
+            (TableKind::Turnover, SALES_TOTALS),
+            (TableKind::Office, OFFICES),
+            (TableKind::Offer, PERFORMANCES),
+        ];
         let Some((_, table)) = sources.into_iter().find(|(kind, _)| *kind == table) else { return };
         if old != new && is_source(table, key) {
             let mut rows = self.0.borrow_mut();
@@ -179,6 +219,7 @@ impl<'t> SourceTables<'t> {
         let bytes = match name {
             [ORDERS, key @ ..] => self.orders.get(sized::<16>(key)?)?,
             [SALES_TOTALS, key @ ..] => self.sales_totals.get(sized::<16>(key)?)?,
+            [PERFORMANCES, key @ ..] => self.performances.get(sized::<16>(key)?)?,
             [OFFICES, key @ ..] => self.offices.get(sized::<32>(key)?)?,
             _ => return Err(invalid_name()),
         };
@@ -195,6 +236,7 @@ impl<'t> SourceTables<'t> {
         scan.table(ORDERS, &self.orders)?;
         scan.table(SALES_TOTALS, &self.sales_totals)?;
         scan.table(OFFICES, &self.offices)?;
+        scan.table(PERFORMANCES, &self.performances)?;
         Ok(if scan.rows_left == 0 { scan.position } else { Vec::new() })
     }
 
@@ -225,7 +267,8 @@ impl Reader<'_> {
         let mut scan = Scan { position: SourceTables::END.to_vec(), rows_left: usize::MAX, visit };
         scan.table(ORDERS, self.orders_table()?)?;
         self.sales_totals_table()?.map_or(Ok(()), |rows| scan.table(SALES_TOTALS, rows))?;
-        self.open_office_table()?.map_or(Ok(()), |rows| scan.table(OFFICES, rows))
+        self.open_office_table()?.map_or(Ok(()), |rows| scan.table(OFFICES, rows))?;
+        scan.table(PERFORMANCES, &self.state.open_table(self.names.performances_table())?)
     }
 }
 

@@ -167,6 +167,18 @@ impl Account {
 }
 
 impl Method {
+    /// All methods, in the order of their declaration.
+    pub(super) const ALL: &'static [Self] = &[
+        Self::Gateway,
+        Self::Cash,
+        Self::Card,
+        Self::Split,
+        Self::Invoice,
+        Self::Credit,
+        Self::BankTransfer,
+        Self::Reseller,
+    ];
+
     /// Returns the name that exports and the API use.
     #[must_use]
     pub const fn name(self) -> &'static str {

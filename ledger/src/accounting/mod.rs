@@ -8,6 +8,7 @@
 //! [`series_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.
 
 mod chart;
+mod figures;
 pub(crate) mod periods;
 mod position;
 mod queries;
@@ -17,6 +18,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 pub use self::chart::{Account, AccountLine, Method};
+pub use self::figures::Figure;
 pub use self::periods::SellerClosing;
 pub(crate) use self::position::difference;
 pub use self::queries::JournalSelection;

@@ -80,11 +80,27 @@ impl Reader<'_> {
         Ok(starts.map(|starts| starts.0.into_iter().collect()))
     }
 
+    /// Returns a performance's current start in Unix milliseconds.
+    pub fn performance_start_ms(&self, id: PerformanceId) -> Result<Option<u64>, FatalError> {
+        Ok(self.performance_record(id)?.map(|record| record.terms.starts_at_ms))
+    }
+
     /// Collects the start times for a closing. It reads the whole period, so that applying the command need not.
     pub fn prepare_closing(
         &self,
         period: PeriodClosing,
         guest: Option<OrganizationId>,
+    ) -> Result<SellerClosing, FatalError> {
+        self.prepare_closing_with(period, guest, |_from_ms| Ok(None))
+    }
+
+    /// Like [`prepare_closing`](Self::prepare_closing). `list_later` lists at least the venue's performances that start
+    /// after a time. If it returns `None`, all performances are read.
+    pub fn prepare_closing_with(
+        &self,
+        period: PeriodClosing,
+        guest: Option<OrganizationId>,
+        list_later: impl FnOnce(u64) -> Result<Option<Vec<PerformanceId>>, FatalError>,
     ) -> Result<SellerClosing, FatalError> {
         let (venue, selection) = (period.venue.partition(), JournalSelection::Numbers(0..=period.last_entry));
         let previous = self.seller_periods(venue, guest, u64::MAX, 1)?.pop();
@@ -99,8 +115,10 @@ impl Reader<'_> {
                 ControlFlow::Continue(())
             })?;
         }
-        let mut starts = Vec::new();
-        for id in self.performances(None, usize::MAX)?.into_iter().filter(|id| id.partition() == venue) {
+        let later = list_later(last_ms)?.map_or_else(|| self.performances(None, usize::MAX), Ok)?;
+        let (mut candidates, mut starts) = (journaled.clone(), Vec::new());
+        candidates.extend(later.into_iter().filter(|id| id.partition() == venue));
+        for id in candidates {
             let Some(performance) = self.performance(id)? else { continue };
             let starts_at_ms = performance.terms.starts_at_ms;
             if journaled.contains(&id) || (performance.has_orders && starts_at_ms > last_ms) {

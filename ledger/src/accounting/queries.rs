@@ -24,7 +24,48 @@ pub enum JournalSelection {
     Time(Range<u64>),
 }
 
+impl JournalSelection {
+    /// Returns whether an entry among the [selected numbers](Reader::journal_numbers) with this time is selected.
+    #[must_use]
+    pub fn includes_time(&self, at_ms: u64) -> bool {
+        match self {
+            Self::Numbers(_) => true,
+            Self::Time(time) => time.contains(&at_ms),
+        }
+    }
+}
+
 impl Reader<'_> {
+    /// Returns a row that is known to exist.
+    pub fn journal_row(&self, venue: u32, number: u64) -> Result<JournalRow, FatalError> {
+        let row = self.with_office_table(|rows| read_row(rows, OfficeId::for_venue(venue).0, number))?;
+        row.ok_or_else(|| {
+            FatalError::contradiction(format!("the journal of venue {venue} lacks row {number}"))
+        })
+    }
+
+    /// Returns numbers that include all selected entries, or `None` if there are none.
+    pub fn journal_numbers(
+        &self,
+        venue: u32,
+        selection: &JournalSelection,
+    ) -> Result<Option<RangeInclusive<u64>>, FatalError> {
+        match selection {
+            JournalSelection::Numbers(numbers) => Ok(Some(numbers.clone())),
+            JournalSelection::Time(time) => {
+                self.with_office_table(|rows| numbers_around(rows, OfficeId::for_venue(venue).0, time))
+            }
+        }
+    }
+
+    /// Returns the latest UTC midnight in Unix milliseconds, and a number up to `last_entry`, such that the entries before
+    /// that time are exactly those through that number.
+    pub fn journal_cut(&self, venue: u32, last_entry: u64) -> Result<Option<(u64, u64)>, FatalError> {
+        let keys = self
+            .with_office_table(|rows| day_boundaries(rows, OfficeId::for_venue(venue).0, &(0..u64::MAX)))?;
+        Ok(latest_cut(keys.into_iter().map(|key| (key as u64, (key >> 64) as u64)).collect(), last_entry))
+    }
+
     /// Like [`scan_journal_rows`](Self::scan_journal_rows), for the rows that [convert](JournalRow::into_entry) to entries.
     pub fn scan_journal(
         &self,
@@ -49,20 +90,19 @@ impl Reader<'_> {
     ) -> Result<Option<u64>, FatalError> {
         let Some(rows) = self.open_office_table()? else { return Ok(None) };
         let scope = OfficeId::for_venue(venue).0;
-        let (numbers, time) = match selection {
-            JournalSelection::Numbers(numbers) => (Some(numbers.clone()), 0..u64::MAX),
-            JournalSelection::Time(time) => (numbers_around(rows, scope, time)?, time.clone()),
-        };
+        let numbers = self.journal_numbers(venue, selection)?;
         let Some((first, last)) = numbers.map(RangeInclusive::into_inner) else { return Ok(None) };
         for _batch in 0..SCANNED_ENTRIES_MAX / BATCH_SIZE {
-            let entries = read_rows(rows, scope, (u128::from(after) + 1).max(first.into()), BATCH_SIZE)?;
+            let next = (u128::from(after) + 1).max(first.into());
+            let limit = (u128::from(last) + 1).saturating_sub(next).min(BATCH_SIZE as u128);
+            let entries = read_rows(rows, scope, next, limit as usize)?;
             let is_last_batch = entries.len() < BATCH_SIZE;
             for (number, entry) in entries {
                 after = number;
                 if after > last {
                     return Ok(None);
                 }
-                if time.contains(&entry.at_ms()) && visit(after, entry).is_break() {
+                if selection.includes_time(entry.at_ms()) && visit(after, entry).is_break() {
                     return Ok((after < last).then_some(after));
                 }
             }
@@ -152,11 +192,50 @@ fn numbers_around(
     scope: u128,
     time: &Range<u64>,
 ) -> Result<Option<RangeInclusive<u64>>, FatalError> {
-    let (start, end) = (JournalHead::new(0, time.start), JournalHead::new(u64::MAX, time.end));
-    let mut keys = rows.items_down_from::<DayBoundary>(scope, end.boundary_key(), usize::MAX)?;
-    // The last entry has no boundary until an entry of another day follows it.
-    keys.extend(read_head(rows, scope)?.map(JournalHead::boundary_key));
-    keys.retain(|key| (start.boundary_key()..=end.boundary_key()).contains(key));
+    let keys = day_boundaries(rows, scope, time)?;
     let numbers = || keys.iter().map(|key| *key as u64);
     Ok(numbers().min().zip(numbers().max()).map(|(first, last)| first..=last))
+}
+
+/// Returns the [`DayBoundary`] keys of the UTC days that `time` touches.
+fn day_boundaries(rows: &impl OfficeRows, scope: u128, time: &Range<u64>) -> Result<Vec<u128>, FatalError> {
+    let first = JournalHead::new(0, time.start).boundary_key();
+    let last = JournalHead::new(u64::MAX, time.end).boundary_key().max(first);
+    let mut keys = rows.items_between::<DayBoundary>(scope, first, last)?;
+    // The last entry has no boundary until an entry of another day follows it.
+    keys.extend(
+        read_head(rows, scope)?.map(JournalHead::boundary_key).filter(|key| (first..=last).contains(key)),
+    );
+    Ok(keys)
+}
+
+/// Finds [`Reader::journal_cut`] from the number and day of each boundary.
+fn latest_cut(mut boundaries: Vec<(u64, u64)>, last_entry: u64) -> Option<(u64, u64)> {
+    boundaries.sort_unstable();
+    let (mut cuts, mut next_day) = (Vec::<(u64, u64)>::new(), 0_u64);
+    for (number, day) in boundaries {
+        // This entry has a higher number than every cut so far, so it must not be earlier.
+        while cuts.pop_if(|cut| cut.0 > day).is_some() {}
+        next_day = next_day.max(day + 1);
+        if number <= last_entry {
+            cuts.push((next_day, number));
+        }
+    }
+    cuts.pop().map(|(day, number)| (day.saturating_mul(86_400_000), number))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::latest_cut;
+
+    #[test]
+    fn a_cut_avoids_the_days_that_a_clock_correction_mixed() {
+        let boundaries = [(1, 10), (3, 10), (4, 11), (5, 12), (6, 12), (7, 11), (8, 13), (9, 13)];
+        let cut =
+            |last| latest_cut(boundaries.to_vec(), last).map(|(at_ms, number)| (at_ms / 86_400_000, number));
+        assert_eq!(
+            [2, 3, 6, 7, 8, 9].map(cut),
+            [None, Some((11, 3)), Some((11, 3)), Some((13, 7)), Some((13, 7)), Some((14, 9))]
+        );
+    }
 }

@@ -235,6 +235,13 @@ impl StatementCommand {
 }
 
 impl StatementEntry {
+    /// Returns the organizations that may see the entry: the seller, and the host that paid all of it.
+    pub fn parties(&self) -> impl Iterator<Item = OrganizationId> {
+        let host = self.items.first().and_then(|item| item.kind.host());
+        let is_only_payer = self.items.iter().all(|item| item.kind.host() == host);
+        [self.seller].into_iter().chain(host.filter(|_host| is_only_payer))
+    }
+
     /// Returns the item key of a seller's entry.
     pub(crate) fn key(seller: OrganizationId, host: Option<OrganizationId>, reference: &str) -> u128 {
         let mut hasher = blake3::Hasher::new();

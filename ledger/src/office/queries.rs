@@ -190,6 +190,13 @@ impl Reader<'_> {
         Ok(rows.first().map(|(_number, transaction)| transaction.at_ms))
     }
 
+    /// Returns whether a venue has any allotment, including closed ones.
+    pub fn has_allotments(&self, venue: u32) -> Result<bool, FatalError> {
+        self.with_office_table(|rows| {
+            Ok(!rows.some::<Allotment>(OfficeId::for_venue(venue).0, 0, 1)?.is_empty())
+        })
+    }
+
     /// Returns all allotments of a performance, including closed ones.
     pub fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, FatalError> {
         self.with_office_table(|rows| rows.allotments(performance))

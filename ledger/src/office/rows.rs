@@ -262,6 +262,17 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         rows.rev().take(limit).map(|row| Ok(split_pair(row?.0.value()).1)).collect()
     }
 
+    /// Returns the item keys of a scope from `first` through `last`, which must not be lower, in ascending order.
+    fn items_between<T: OfficeRecord>(
+        &self,
+        scope: u128,
+        first: u128,
+        last: u128,
+    ) -> Result<Vec<u128>, FatalError> {
+        let rows = self.range::<&PairKey>(&record_key::<T>(scope, first)..=&record_key::<T>(scope, last))?;
+        rows.map(|row| Ok(split_pair(row?.0.value()).1)).collect()
+    }
+
     /// Returns all allotments of a performance, including closed ones.
     fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, FatalError> {
         let listed = self.all::<AllotmentIndexEntry>(performance.0)?.into_iter();

@@ -330,7 +330,10 @@ pub(crate) async fn close_seller_period(
             (Some(number), Some(_until_ms)) if number < found => (number, 0),
             (Some(_) | None, until_ms) => (found, until_ms.unwrap_or(0)),
         };
-        Ok(ledger.prepare_closing(PeriodClosing { venue, last_entry, until_ms, time_zone, by }, guest)?)
+        let (period, index) =
+            (PeriodClosing { venue, last_entry, until_ms, time_zone, by }, snapshot.sales_index()?);
+        let list_later = |from_ms: u64| index.performances_open_from(venue.partition(), from_ms);
+        Ok(ledger.prepare_closing_with(period, guest, list_later)?)
     };
     let closing = tokio::task::spawn_blocking(prepare).await.map_err(|_stopped| Failure::Stopping)??;
     // A repeated request may have found a later entry than the original one.

@@ -9,6 +9,7 @@ use marquee_cluster::reports::book_sums::{BookBalances, Debt, Sides};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OrganizationId, PerformanceId};
 use marquee_state::accounts::Role;
+use marquee_state::sales_index::views::books::SLOT_MS;
 use serde::Deserialize;
 
 use crate::accounting::{Books, VenueBooks};
@@ -110,7 +111,7 @@ impl BalanceReport {
         let day = parse_date_param("as_of", &day.as_of)?;
         let days = ReportPeriod { from: None, to: day.map(|day| day.to_string()) };
         let (_from, as_of) = select_period(&mut books, period, &days).await?;
-        let now_ms = books.replica.now_ms();
+        let (now_ms, mut deferred_from_ms) = (books.replica.now_ms(), BTreeMap::new());
         for venue in &mut books.venues {
             venue.time.start = 0;
             match &mut venue.period {
@@ -119,6 +120,9 @@ impl BalanceReport {
                 None if day.is_none() => venue.time.end = venue.time.end.max(now_ms.saturating_add(1)),
                 None => {}
             }
+            deferred_from_ms.insert(venue.id, venue.time.end);
+            // The index has sums up to slot boundaries. Midnight is one, and no entry is later than now.
+            venue.time.end = venue.time.end.checked_next_multiple_of(SLOT_MS).unwrap_or(u64::MAX);
         }
         let (mut deferred, mut balances, mut unreachable) = (Vec::new(), BookBalances::default(), Vec::new());
         let same_report = |_venue: &VenueBooks| report.clone();
@@ -132,7 +136,7 @@ impl BalanceReport {
             };
             for (&(performance, currency), &net) in &page.balances.performances {
                 if let Some(&start_ms) = page.starts.get(&performance)
-                    && start_ms >= venue.time.end
+                    && start_ms >= deferred_from_ms[&venue.id]
                     && net != 0
                 {
                     deferred.push(DeferredRevenue {

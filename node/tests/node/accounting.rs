@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::queries::accounting::JournalFilter;
+use marquee_cluster::queries::books::{BooksQuery, BooksReport};
+use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::order::Buyer;
@@ -217,5 +221,56 @@ async fn an_unconnected_seller_and_the_operator_see_the_same_amount_owed() {
     let report = request_ok(&show, "GET", &format!("accounting/settlement?{ALL_DAYS}"), Value::Null).await;
     let payments = json!([{"currency": "USD", "payment_method": "gateway", "received": 4_500, "refunded": 500, "amount": 4_000}]);
     assert_eq!((&report["payments"], &report["accounts"][0]["balance"]), (&payments, &json!(3_000)));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_index_gives_the_same_books_as_a_scan() {
+    let show = Box::pin(SalesFixture::open()).await;
+    Box::pin(refund(&show, &buy(&show, 0, "card_ok").await, 500)).await;
+    let (replica, venue) =
+        (&show.house.app.replica, show.house.app.selling.performance(show.performance).unwrap().venue);
+    let [host, guest] = [ORGANIZER, STRANGER].map(OrganizationId::from_owner);
+    let money = Money { amount: 1_000, currency: "USD".parse().unwrap() };
+    let kinds = [StatementItemKind::HostPayment(host), StatementItemKind::OperatorOpeningBalance];
+    for kind in kinds {
+        let (reference, now_ms) = (kind.name().to_owned(), replica.now_ms());
+        let items = vec![StatementItem::new(kind, money)];
+        let command =
+            StatementCommand::record(venue.partition(), guest, Initiator::System, reference, now_ms, items);
+        replica
+            .submit_extended(None, ExtendedCommand::Statement(Box::new(command)))
+            .await
+            .unwrap()
+            .result
+            .unwrap();
+    }
+    buy(&show, 1, "card_ok").await;
+
+    assert!(replica.snapshot().unwrap().sales_index().unwrap().is_complete().unwrap());
+    for seller in [host, guest] {
+        let read = |selection: JournalSelection, report: BooksReport| {
+            let filter = JournalFilter {
+                venue,
+                seller,
+                includes_guests_counter_sales: seller == host,
+                selection,
+                after: 0,
+            };
+            BooksQuery::new(filter, report).read(replica, &replica.snapshot().unwrap()).unwrap()
+        };
+        // The index has no sums for a selection that starts at 1.
+        let [indexed, scanned] = [0, 1].map(|start| {
+            read(JournalSelection::Time(start..u64::MAX), BooksReport::Sums("Asia/Kathmandu".to_owned())).sums
+        });
+        assert!(!scanned.days.is_empty());
+        assert_eq!(indexed, scanned);
+        for report in [BooksReport::Balances, BooksReport::OperatorDebts] {
+            let [indexed, scanned] =
+                [0, 1].map(|first| read(JournalSelection::Numbers(first..=99), report.clone()).balances);
+            assert_eq!(scanned.debts.len(), 2);
+            assert_eq!(indexed, scanned);
+        }
+    }
     show.close().await;
 }

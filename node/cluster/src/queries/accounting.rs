@@ -43,7 +43,7 @@ impl JournalFilter {
         mut visit: impl FnMut(u64, JournalEntry) -> ControlFlow<()>,
     ) -> Result<Option<u64>, Failure> {
         let mut rows = RowFilter::new(replica, self);
-        let visit_permitted = |number: u64, row: JournalRow| {
+        let mut visit_permitted = |number: u64, row: JournalRow| {
             let entry = rows.entry(number, row).and_then(|found| {
                 let is_own = found.is_own;
                 let entry = found.row.into_entry()?;
@@ -52,10 +52,7 @@ impl JournalFilter {
             });
             entry.map_or(ControlFlow::Continue(()), |entry| visit(number, entry))
         };
-        let ledger = state.ledger()?;
-        let next =
-            ledger.scan_journal_rows(self.venue.partition(), &self.selection, self.after, visit_permitted)?;
-        Ok(next)
+        self.scan_rows(replica, state, self.after, &mut visit_permitted)
     }
 }
 

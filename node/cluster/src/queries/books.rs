@@ -1,5 +1,7 @@
 //! Queries of one organization's books in a venue's journal: its own rows, and the money that it handles for guests.
 
+mod from_index;
+
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -138,6 +140,11 @@ impl BooksQuery {
         TimeZone::get(zone).unwrap_or(TimeZone::UTC)
     }
 
+    /// Returns the organization, unless it owns the venue.
+    fn guest(&self) -> Option<OrganizationId> {
+        (!self.filter.includes_guests_counter_sales).then_some(self.filter.seller)
+    }
+
     /// Returns the last entry of the selected period.
     fn period(&self) -> Option<u64> {
         match &self.filter.selection {
@@ -185,22 +192,28 @@ impl ReadQuery for BooksQuery {
         let (mut page, mut rows, zone) = (BooksPage::default(), RowFilter::new(replica, filter), self.zone());
         let limit =
             if let BooksReport::Entries(limit) = self.report { limit.min(PAGE_SIZE_MAX) } else { usize::MAX };
-        let next = ledger.scan_journal_rows(venue, &filter.selection, filter.after, |number, row| {
-            self.add(&mut page, &mut rows, &zone, number, row);
-            if page.entries.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        page.next = next;
-        let guest = (!filter.includes_guests_counter_sales).then_some(filter.seller);
+        if let Some(after) = self.add_indexed(&mut page, &mut rows, state)? {
+            let visit: &mut dyn FnMut(u64, JournalRow) -> ControlFlow<()> = &mut |number, row| {
+                self.add(&mut page, &mut rows, &zone, number, row);
+                if page.entries.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            };
+            let next = if matches!(self.report, BooksReport::OperatorDebts) {
+                ledger.scan_journal_rows(venue, &filter.selection, after, visit)?
+            } else {
+                filter.scan_rows(replica, state, after, visit)?
+            };
+            page.next = next;
+        }
         if let Some(last_entry) = self.period()
-            && let Some(starts) = ledger.period_starts(venue, guest, last_entry)?
+            && let Some(starts) = ledger.period_starts(venue, self.guest(), last_entry)?
         {
             page.starts =
                 performances_in(&page).into_iter().filter_map(|id| Some((id, *starts.get(&id)?))).collect();
             return Ok(page);
         }
         for id in self.unfixed_performances(&page) {
-            if let Some(performance) = ledger.performance(id)? {
-                page.starts.insert(id, performance.terms.starts_at_ms);
+            if !page.starts.contains_key(&id) {
+                page.starts.extend(ledger.performance_start_ms(id)?.map(|start_ms| (id, start_ms)));
             }
         }
         Ok(page)

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use marquee_ledger::OrganizationId;
 use marquee_ledger::commerce::StatementEntry;
+use marquee_state::sales_index::Scope;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -95,7 +96,16 @@ impl ReadQuery for StatementsQuery {
                 }
             }
             StatementSelection::ValueTime(time, first) => {
-                let rows = ledger.statement_entries(venue, u128::from_be_bytes(first), SCAN_MAX + 1)?;
+                let (index, first, mut rows) = (state.sales_index()?, u128::from_be_bytes(first), Vec::new());
+                if index.covers(&[venue])? {
+                    let mut keys = index.statement_keys(Scope::new(venue, organization), &time)?;
+                    keys.sort_unstable();
+                    for key in keys.into_iter().filter(|key| *key >= first).take(SCAN_MAX + 1) {
+                        rows.append(&mut ledger.statement_entries(venue, key, 1)?);
+                    }
+                } else {
+                    rows = ledger.statement_entries(venue, first, SCAN_MAX + 1)?;
+                }
                 page.next = rows
                     .get(SCAN_MAX)
                     .map(|(key, _entry)| StatementSelection::ValueTime(time.clone(), key.to_be_bytes()));
@@ -103,10 +113,7 @@ impl ReadQuery for StatementsQuery {
                 page.entries.extend(entries.filter(|entry| time.contains(&entry.value_at_ms)));
             }
         }
-        page.entries.retain(|entry| {
-            entry.seller == organization
-                || entry.items.iter().all(|item| item.kind.host() == Some(organization))
-        });
+        page.entries.retain(|entry| entry.parties().any(|party| party == organization));
         Ok(page)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_ledger::accounting::{Account, Channel, Method, TaxClass};
+use marquee_ledger::accounting::{Account, Channel, Figure, Method, TaxClass};
 use marquee_ledger::commerce::Amount;
 use marquee_ledger::{Currency, OrderId, OrganizationId, PerformanceId};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::queries::books::BookEntry;
 
 /// The changes during a time.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BookSums {
     /// All lines, by the day in the venue's time zone. Each day balances in each currency.
@@ -27,10 +27,10 @@ pub struct BookSums {
 }
 
 /// The amounts that are summed from the journal's start.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BookBalances {
-    /// The net revenue that each performance earns.
+    /// The net revenue that each performance earns. It is complete only for those that start after the selection.
     pub performances: BTreeMap<(PerformanceId, Currency), i64>,
     /// The money that was collected for a seller as debits, and paid to it as credits.
     pub debts: BTreeMap<Debt, Sides>,
@@ -66,10 +66,6 @@ impl Sides {
     pub const fn balance(self) -> i64 {
         self.debit.saturating_sub(self.credit)
     }
-
-    fn of(amount: i64) -> Self {
-        Self { debit: amount.max(0), credit: amount.saturating_neg().max(0) }
-    }
 }
 
 impl BookSums {
@@ -94,28 +90,30 @@ impl BookSums {
     }
 
     pub(crate) fn add(&mut self, entry: &BookEntry, zone: &TimeZone) {
-        let (row, currency) = (&entry.row, entry.row.currency());
-        let at = Timestamp::from_millisecond(row.at_ms() as i64).unwrap_or(Timestamp::MAX);
-        let day = zone.to_datetime(at).date();
-        let lines = if entry.is_own { row.lines() } else { row.host_lines() };
-        add_all(
-            &mut self.days,
-            lines.iter().map(|line| ((day, currency, line.account, line.tax), Sides::of(line.amount))),
-        );
-        let Some(order) = row.order().filter(|_order| entry.is_own) else { return };
-        let revenue = row.revenue().into_iter();
-        add_all(
-            &mut self.sales,
-            revenue.map(|(method, rate, amount)| ((currency, order.channel, method, rate), amount)),
-        );
-        let payments = row.payments().into_iter();
-        add_all(&mut self.payments, payments.map(|(method, amount)| ((currency, method), Sides::of(amount))));
-        let written_off =
-            lines.iter().filter(|line| matches!(line.account, Account::BadDebts | Account::ForfeitedRefunds));
-        add_all(
-            &mut self.write_offs,
-            written_off.map(|line| ((day, order.id, currency, line.account), line.amount)),
-        );
+        self.add_figures(entry.row.at_ms(), zone, entry.row.currency(), &entry.row.figures(entry.is_own));
+    }
+
+    pub(crate) fn add_figures(
+        &mut self,
+        at_ms: u64,
+        zone: &TimeZone,
+        currency: Currency,
+        figures: &[(Figure, [i64; 2])],
+    ) {
+        let day =
+            zone.to_datetime(Timestamp::from_millisecond(at_ms as i64).unwrap_or(Timestamp::MAX)).date();
+        for &(figure, [first, second]) in figures {
+            let sides = Sides { debit: first, credit: second };
+            if let Figure::Line(account, rate) = figure {
+                add_all(&mut self.days, [((day, currency, account, rate), sides)]);
+            } else if let Figure::Revenue(channel, method, rate) = figure {
+                add_all(&mut self.sales, [((currency, channel, method, rate), Amount::new(first, second))]);
+            } else if let Figure::Payment(method) = figure {
+                add_all(&mut self.payments, [((currency, method), sides)]);
+            } else if let Figure::WriteOff(order, account) = figure {
+                add_all(&mut self.write_offs, [((day, order, currency, account), first)]);
+            }
+        }
     }
 }
 
@@ -129,33 +127,37 @@ impl BookBalances {
 
     pub(crate) fn add(&mut self, entry: &BookEntry) {
         let row = &entry.row;
-        for line in row.host_lines().iter().filter(|line| line.account == Account::DueToGuests) {
-            self.add_debt(entry, row.seller().host, -line.amount);
-        }
-        if entry.is_own {
-            self.add_operator_debt(entry);
-            self.has_unconnected_payments |= row.order().is_some_and(|order| !order.is_connected)
-                && row.payments().iter().any(|(method, _amount)| *method == Method::Gateway);
-            let earned =
-                row.order().map(|order| ((order.performance, row.currency()), row.performance_revenue()));
-            add_all(&mut self.performances, earned);
+        self.add_figures(entry.seller, row.currency(), &row.figures(entry.is_own));
+        if let Some(order) = row.order().filter(|_order| entry.is_own) {
+            self.add_revenue(order.performance, row.currency(), row.performance_revenue());
         }
     }
 
     pub(crate) fn add_operator_debt(&mut self, entry: &BookEntry) {
-        self.add_debt(entry, None, entry.row.due_from_operator());
+        let mut figures = entry.row.figures(true);
+        figures.retain(|(figure, _amounts)| *figure == Figure::OperatorDebt);
+        self.add_figures(entry.seller, entry.row.currency(), &figures);
     }
 
-    fn add_debt(&mut self, entry: &BookEntry, host: Option<OrganizationId>, change: i64) {
-        // An opening balance has neither an order nor lines.
-        let is_collected = entry.row.order().is_some() || entry.row.lines().is_empty();
-        let sides = if is_collected {
-            Sides { debit: change, credit: 0 }
-        } else {
-            Sides { debit: 0, credit: -change }
-        };
-        let debt = Debt { seller: entry.seller, host, currency: entry.row.currency() };
-        add_all(&mut self.debts, (change != 0).then_some((debt, sides)));
+    pub(crate) fn add_revenue(&mut self, performance: PerformanceId, currency: Currency, net: i64) {
+        add_all(&mut self.performances, [((performance, currency), net)]);
+    }
+
+    pub(crate) fn add_figures(
+        &mut self,
+        seller: OrganizationId,
+        currency: Currency,
+        figures: &[(Figure, [i64; 2])],
+    ) {
+        for &(figure, [debit, credit]) in figures {
+            self.has_unconnected_payments |= figure == Figure::UnconnectedPayment;
+            let debt = if let Figure::HostDebt { guest, host } = figure {
+                Some(Debt { seller: guest, host: Some(host), currency })
+            } else {
+                (figure == Figure::OperatorDebt).then_some(Debt { seller, host: None, currency })
+            };
+            add_all(&mut self.debts, debt.map(|debt| (debt, Sides { debit, credit })));
+        }
     }
 }
 

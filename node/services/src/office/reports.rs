@@ -20,6 +20,9 @@ const BATCH_SIZE: usize = 100;
 /// A branch's name and id, a seller and a currency.
 pub type ResellerKey = (String, OfficeId, OrganizationId, Currency);
 
+/// Returns a performance's seller, unless the performance has left the catalog.
+type SellerLookup<'a> = &'a dyn Fn(PerformanceId) -> Option<OrganizationId>;
+
 /// The figures of one venue and period.
 #[derive(Debug, Default)]
 pub struct OfficeReport {
@@ -125,12 +128,24 @@ impl OfficeReport {
         sellers: &BTreeMap<PerformanceId, OrganizationId>,
         period: &Range<u64>,
     ) -> Result<Option<Self>, FatalError> {
+        let performances: Vec<PerformanceId> = sellers.keys().copied().collect();
+        Self::read_with(ledger, venue, &|id| sellers.get(&id).copied(), &performances, period)
+    }
+
+    /// Like [`read`](Self::read). `performances` lists at least those that a branch could sell during the period.
+    pub(super) fn read_with(
+        ledger: &Reader<'_>,
+        venue: u32,
+        seller_of: SellerLookup<'_>,
+        performances: &[PerformanceId],
+        period: &Range<u64>,
+    ) -> Result<Option<Self>, FatalError> {
         let mut report = Self::default();
         for (till, _state) in ledger.tills(OfficeId::for_venue(venue))? {
-            report.add_till(ledger, till, sellers, period)?;
+            report.add_till(ledger, till, seller_of, period)?;
         }
         report.closings.sort_by_key(|closing| (closing.receipt.at_ms, closing.till, closing.receipt.number));
-        report.add_branches(ledger, venue, sellers, period)?;
+        report.add_branches(ledger, venue, seller_of, performances, period)?;
         Ok((report.records_read <= RECORDS_MAX).then_some(report))
     }
 
@@ -139,7 +154,7 @@ impl OfficeReport {
         &mut self,
         ledger: &Reader<'_>,
         till: TillId,
-        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+        seller_of: SellerLookup<'_>,
         period: &Range<u64>,
     ) -> Result<(), FatalError> {
         let mut last = u64::MAX;
@@ -157,7 +172,7 @@ impl OfficeReport {
                     return Ok(());
                 }
                 if receipt.at_ms < period.end {
-                    self.add_receipt(ledger, till, &receipt, sellers)?;
+                    self.add_receipt(ledger, till, &receipt, seller_of)?;
                 }
             }
         }
@@ -169,7 +184,7 @@ impl OfficeReport {
         ledger: &Reader<'_>,
         till: TillId,
         receipt: &Receipt,
-        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+        seller_of: SellerLookup<'_>,
     ) -> Result<(), FatalError> {
         self.records_read += 1;
         if let ReceiptEvent::Closed { session } = receipt.event {
@@ -178,7 +193,7 @@ impl OfficeReport {
         let ReceiptEvent::Traded { sold, returned, tender, .. } = &receipt.event else { return Ok(()) };
         for (lines, sign) in [(sold, 1), (returned, -1)] {
             let Some(lines) = lines.as_ref().filter(|lines| lines.amount != 0) else { continue };
-            let seller = sellers.get(&lines.performance).copied();
+            let seller = seller_of(lines.performance);
             let takings = self.takings.entry((seller, receipt.currency)).or_default();
             let totals = tender.totals(sign * lines.amount, &lines.payments);
             takings.cash += totals.cash;

@@ -1,15 +1,14 @@
 //! Reads a venue's box office report for a period, on the venue's home node.
 
-use std::collections::BTreeMap;
+use std::ops::Range;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 
-use super::read_ledger;
 use super::reports::{OfficeReport, RECORDS_MAX};
 use crate::report_params::{ReportPeriod, invalid_param, time_of_days};
 use crate::{NodeServices, Problem, RequestContext};
@@ -48,28 +47,40 @@ pub async fn read(
     venue: VenueId,
     period: &ReportPeriod,
 ) -> Result<PeriodReport, Problem> {
-    let (zone, sellers) = {
+    let zone = {
         let catalog = node.replica().catalog_cache().read();
         catalog.venue(venue).ok_or_else(|| Problem::not_found("venue"))?;
-        let sellers: BTreeMap<PerformanceId, OrganizationId> = catalog
-            .upcoming_at_venue(venue, 0)
-            .filter_map(|performance| {
-                let owner = catalog.event_or_draft(performance.event)?.stamp.owner;
-                Some((performance.id, OrganizationId::from_owner(owner)))
-            })
-            .collect();
-        (catalog.time_zone(venue), sellers)
+        catalog.time_zone(venue)
     };
     let (from, to) = period.days(&zone, node.replica().clock_ms())?;
     let span = time_of_days(from, to, &zone);
     let replica = node.replica().clone();
-    let read = move || {
-        read_ledger(&replica, |ledger| OfficeReport::read(ledger, venue.partition(), &sellers, &span))
-    };
+    let read = move || read_figures(&replica, venue, &span);
     let figures = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
     let figures = figures.ok_or_else(|| {
         let detail = format!("the period has over {RECORDS_MAX} receipts and orders; choose a shorter one");
         invalid_param("from", &detail)
     })?;
     Ok(PeriodReport { from, to, zone, figures })
+}
+
+fn read_figures(
+    replica: &Replica,
+    venue: VenueId,
+    time: &Range<u64>,
+) -> Result<Option<OfficeReport>, Failure> {
+    let (snapshot, number) = (replica.snapshot()?, venue.partition());
+    let (ledger, mut performances) = (snapshot.ledger()?, Vec::new());
+    if ledger.has_allotments(number)? {
+        performances =
+            snapshot.sales_index()?.performances_open_from(number, time.start)?.unwrap_or_else(|| {
+                let catalog = replica.catalog_cache().read();
+                catalog.upcoming_at_venue(venue, 0).map(|performance| performance.id).collect()
+            });
+    }
+    let seller_of = |id: PerformanceId| {
+        let catalog = replica.catalog_cache().read();
+        Some(OrganizationId::from_owner(catalog.event_or_draft(catalog.performance(id)?.event)?.stamp.owner))
+    };
+    Ok(OfficeReport::read_with(&ledger, number, &seller_of, &performances, time)?)
 }

@@ -113,7 +113,7 @@ impl Scope {
         start_ms.saturating_sub(LOOKBACK_MS)..end_ms.min(now_ms).saturating_add(MARGIN_MS)
     }
 
-    /// Returns whether the seller may have payments on the operator's account. Reads the whole journal, because a payment
+    /// Returns whether the seller may have payments on the operator's account. Covers the whole journal, because a payment
     /// of any age can be refunded in the selected time.
     pub(super) async fn needs_operator_account(&self, books: &Books) -> Result<bool, Failure> {
         if self.account.is_none() {

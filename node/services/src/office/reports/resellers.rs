@@ -13,7 +13,7 @@ use marquee_ledger::office::till::INVOICE_METHOD;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, OfficeId, Order, OrganizationId, PerformanceId, levels};
 
-use super::{OfficeReport, RECORDS_MAX, ResellerBalance, ResellerKey, ResellerTotals};
+use super::{OfficeReport, RECORDS_MAX, ResellerBalance, ResellerKey, ResellerTotals, SellerLookup};
 
 impl OfficeReport {
     /// Returns the balance of one of the [`resellers`](Self::resellers).
@@ -31,22 +31,23 @@ impl OfficeReport {
         &mut self,
         ledger: &Reader<'_>,
         venue: u32,
-        sellers: &BTreeMap<PerformanceId, OrganizationId>,
+        seller_of: SellerLookup<'_>,
+        performances: &[PerformanceId],
         period: &Range<u64>,
     ) -> Result<(), FatalError> {
         let names: BTreeMap<OfficeId, String> =
             ledger.branches(venue)?.into_iter().map(|(id, branch)| (id, branch.name)).collect();
         let name_of = |branch: OfficeId| names.get(&branch).map_or("", String::as_str);
         let journaled_from_ms = ledger.first_transaction_ms(venue)?.unwrap_or(u64::MAX);
-        let mut has_branches = !names.is_empty();
-        for (performance, seller) in sellers {
-            for allotment in ledger.allotments(*performance)? {
-                has_branches = true;
+        let has_branches = !names.is_empty() || ledger.has_allotments(venue)?;
+        for &performance in performances {
+            for allotment in ledger.allotments(performance)? {
+                let Some(seller) = seller_of(performance) else { continue };
                 self.add_allotment(
                     ledger,
                     &allotment,
                     name_of(allotment.branch),
-                    *seller,
+                    seller,
                     period,
                     journaled_from_ms,
                 )?;
@@ -68,8 +69,7 @@ impl OfficeReport {
                     self.add_statement_item(transaction, venue, &names);
                     continue;
                 };
-                let seller =
-                    transaction.seller.organization.or_else(|| sellers.get(&order.performance).copied());
+                let seller = transaction.seller.organization.or_else(|| seller_of(order.performance));
                 if let Some((branch, seller)) =
                     ledger.reporting_branch(order.performance, order.id)?.zip(seller)
                 {

@@ -1,7 +1,9 @@
 //! The views of the index. Each module defines what a source row contributes, and how to read it back.
 
+pub mod books;
 pub mod disputes;
 mod door_closings;
+mod schedule;
 
 pub mod orders;
 
@@ -32,6 +34,16 @@ pub enum View {
     DailySales = 40,
     /// Sums of the accounting journal.
     Books = 50,
+    /// Running sums of the money that sellers are owed.
+    BookBalances = 51,
+    /// The journal's net revenue by performance.
+    PerformanceRevenue = 52,
+    /// Guests' journal rows by number.
+    JournalRows = 53,
+    /// Statement entries by value time.
+    Statements = 54,
+    /// Performances by the end of their sales.
+    Schedule = 55,
     /// Door rules by their closing time.
     DoorClosings = 90,
 }
@@ -47,6 +59,13 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
         (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
             door_closings::post(&mut entries, *venue, *subject, *closes_ms_after);
         }
+        (SourceRow::Journal { venue, number, row }, _) => {
+            books::add_row(&mut entries, *venue, *number, row, sale)
+        }
+        (SourceRow::Statement { venue, key, entry }, _) => {
+            books::post_statement(&mut entries, *venue, *key, entry)
+        }
+        (SourceRow::Performance { id, closes_at_ms }, _) => schedule::post(&mut entries, *id, *closes_at_ms),
         _ => {}
     }
     entries
