@@ -25,8 +25,8 @@ use super::localizer::Localizer;
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use super::venue_reports::ReportSection;
 
-/// The number of closed periods that the page lists, and of months that it offers to close.
-const PERIODS_MAX: usize = 36;
+/// The number of closed periods that one query reads.
+const PERIODS_PER_QUERY: usize = 500;
 
 #[derive(Template)]
 #[template(path = "organizer/accounting.html")]
@@ -126,7 +126,7 @@ pub(super) async fn show_accounting(
     let zone = books.venues.first().map_or(TimeZone::UTC, |first| first.zone.clone());
     let mut periods = None;
     if let Some(only) = &only
-        && let Ok(closed) = books.periods(only.id, u64::MAX, PERIODS_MAX).await
+        && let Ok(closed) = closed_periods(&books, only.id).await
     {
         periods = Some(PeriodsView::new(&organizer, only, &closed));
     }
@@ -219,6 +219,20 @@ pub(super) fn money_row(mut row: Row, amounts: &[i64], currency: Currency) -> Ro
     row
 }
 
+/// Returns all of the seller's closed periods at a venue, newest first.
+async fn closed_periods(books: &Books, venue: VenueId) -> Result<Vec<AccountingPeriod>, Problem> {
+    let mut periods = Vec::<AccountingPeriod>::new();
+    loop {
+        let last_entry = periods.last().map_or(u64::MAX, |oldest| oldest.last_entry.saturating_sub(1));
+        let older = books.periods(venue, last_entry, PERIODS_PER_QUERY).await?;
+        let is_last_page = older.len() < PERIODS_PER_QUERY;
+        periods.extend(older);
+        if is_last_page {
+            return Ok(periods);
+        }
+    }
+}
+
 fn period_path(venue: VenueId, period: &AccountingPeriod) -> String {
     format!("/organizer/accounting?venue_id={venue}&period={}", period.last_entry)
 }
@@ -270,9 +284,8 @@ impl PeriodsView {
         let may_close = organizer.grant.has(Permission::SettleBalances);
         let open_from_ms = periods.first().map_or(venue.id.millis(), |latest| latest.until_ms);
         let months = std::iter::successors(Some(last_month), |day| Some(month_before(*day)))
-            .take(if may_close { PERIODS_MAX } else { 0 })
             .map(|day| (day, time_of_days(day, day, &venue.zone)))
-            .take_while(|(_day, time)| time.end > open_from_ms)
+            .take_while(|(_day, time)| may_close && time.end > open_from_ms)
             .map(|(day, time)| (day.to_string(), localizer.format_month(time.start, &venue.zone)));
         Self {
             closed: closed.collect(),

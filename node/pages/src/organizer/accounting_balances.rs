@@ -166,7 +166,8 @@ fn owed_section(page_context: &PageContext, localizer: &Localizer, report: &Bala
         let labels = vec![Cell::Text(name(debt.seller)), Cell::Text(debtor)];
         money_row(labels, &[sides.debit, sides.credit, sides.balance()], debt.currency)
     });
-    ReportSection::new(localizer, OWED, &rows.collect::<Vec<Row>>())
+    // The table has no download, so the page shows all of it.
+    ReportSection::with_limit(localizer, OWED, &rows.collect::<Vec<Row>>(), usize::MAX)
 }
 
 /// The totals come first, because a long table is truncated.

@@ -229,6 +229,10 @@ fn seller_name(app: &App, venue: &Venue, seller: OrganizationId) -> Cell {
 
 impl ReportSection {
     pub(super) fn new(localizer: &Localizer, table: Spreadsheet, rows: &[Row]) -> Self {
+        Self::with_limit(localizer, table, rows, SHOWN_ROWS_MAX)
+    }
+
+    pub(super) fn with_limit(localizer: &Localizer, table: Spreadsheet, rows: &[Row], limit: usize) -> Self {
         let texts = localizer.texts();
         // Formatted amounts already show their currency.
         let label = |column: &&str| (*column != "currency").then(|| texts.word("report-column", column));
@@ -245,8 +249,8 @@ impl ReportSection {
             title: texts.word("report-title", table.name),
             about: texts.word("report-about", table.name),
             columns: rows.first().map(show_row).unwrap_or_default(),
-            rows: rows.iter().take(SHOWN_ROWS_MAX).map(show_row).collect(),
-            is_truncated: rows.len() > SHOWN_ROWS_MAX,
+            rows: rows.iter().take(limit).map(show_row).collect(),
+            is_truncated: rows.len() > limit,
         }
     }
 }

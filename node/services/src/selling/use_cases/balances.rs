@@ -95,7 +95,7 @@ pub enum BalanceList {
     UsedReturns,
 }
 
-/// Reads up to `limit` orders, and returns those that the caller may manage, with the cursor of the next page.
+/// Returns up to `limit` orders that the caller may manage, with the cursor of the next page.
 ///
 /// # Errors
 /// If the caller is not authorized, or the venue is moving to another group.
@@ -115,9 +115,24 @@ pub fn list_balances(
     } else if !is_support {
         context.authorize(Permission::ViewOrders, Resource::Venue(venue))?;
     }
+    // Another organization's event can play at the venue.
+    let is_visible = |order: &Order| selling.may_manage_order(order, &context.credentials());
     let mut orders = match list {
-        BalanceList::Open => selling.open_balances(venue, after, limit + 1)?,
-        BalanceList::UsedReturns => selling.used_returns(venue, after, limit + 1)?,
+        BalanceList::Open | BalanceList::UsedReturns => {
+            let (mut visible, mut cursor) = (Vec::new(), after);
+            loop {
+                let batch = if matches!(list, BalanceList::Open) {
+                    selling.open_balances(venue, cursor, limit + 1)?
+                } else {
+                    selling.used_returns(venue, cursor, limit + 1)?
+                };
+                cursor = batch.get(limit).map(|last| last.id);
+                visible.extend(batch.into_iter().filter(is_visible));
+                if cursor.is_none() || visible.len() > limit {
+                    break visible;
+                }
+            }
+        }
         BalanceList::OpenOf(performance) => {
             // Unlike the venue's index, a scan also finds refunds that failed below feature level 9.
             let (snapshot, mut open) = (selling.venue_snapshot(venue.partition())?, Vec::new());
@@ -136,6 +151,7 @@ pub fn list_balances(
                     open.push(order);
                 }
             }
+            open.retain(is_visible);
             open.sort_by_key(|order| order.id);
             open
         }
@@ -143,7 +159,5 @@ pub fn list_balances(
     let has_more = orders.len() > limit;
     orders.truncate(limit);
     let next = orders.last().filter(|_last| has_more).map(|last| last.id);
-    // Another organization's event can play at the venue.
-    orders.retain(|order| selling.may_manage_order(order, &context.credentials()));
     Ok((orders, next))
 }
