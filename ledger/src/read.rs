@@ -3,7 +3,6 @@
 //! A [`Reader`] opens only the tables that its queries need, and keeps the most used ones open. The readers of a
 //! [`LedgerSnapshot`](crate::LedgerSnapshot) share them. Results reflect the state after the last entry in the snapshot.
 
-use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -37,8 +36,8 @@ use crate::terms::{PerformanceStatus, Terms};
 
 /// Number of outbox tasks read at a time to find the oldest one with a time.
 const TASK_BATCH_SIZE: usize = 100;
-/// Maximum number of orders scanned when the binary search for a booking number fails.
-const BOOKING_NUMBER_SCAN_LIMIT: usize = 100_000;
+/// How far a step of the search for a booking number looks for an order of the number's venue.
+const BOOKING_NUMBER_PROBE_ORDERS: usize = 256;
 
 /// A read-only view of a ledger's tables in one snapshot.
 pub struct Reader<'t> {
@@ -240,61 +239,38 @@ impl<'t> Reader<'t> {
 
     /// Finds the order with this booking number.
     ///
-    /// Runs a binary search in each performance of the venue, because order counters normally ascend with
-    /// order ids. Restored orders, and orders placed while a clock was wrong, can break that ordering. The
-    /// fallback is a linear scan of the venue's first 100,000 orders.
+    /// Runs a binary search over all orders, because counters normally ascend with order ids. Restored orders, venue
+    /// moves and wrong clocks can break that ordering, so a miss reads the ids of all orders. A node therefore asks its
+    /// sales index first.
     ///
     /// # Errors
     /// Fails on a storage error.
     pub fn order_by_number(&self, number: BookingNumber) -> Result<Option<OrderId>, FatalError> {
-        let offers = self.state.open_table(self.names.performances_table())?;
+        let (orders, mut low, mut high) = (self.orders_table()?, 0_u128, u128::MAX);
+        while low < high {
+            let (middle, mut pivot) = (low + (high - low) / 2, None);
+            let (first, end) = (id_key(middle), id_key(high));
+            // Another venue's counter is only a fallback, because it may come from another group.
+            for (skipped, row) in orders.range::<&IdKey>(&first..&end)?.enumerate() {
+                let order = OrderId(u128::from_be_bytes(*row?.0.value()));
+                crate::rows_read::count(1);
+                if order.partition() == number.venue || skipped == BOOKING_NUMBER_PROBE_ORDERS {
+                    pivot = Some(order);
+                    break;
+                }
+            }
+            match pivot {
+                Some(order) if BookingNumber::from(order) == number => return Ok(Some(order)),
+                Some(order) if order.counter() < number.counter() => low = order.0 + 1,
+                _ => high = middle,
+            }
+        }
         let index = self.state.open_table(self.names.performance_orders())?;
-        let mut performances = Vec::new();
-        for row in offers.iter()? {
-            let performance = PerformanceId(u128::from_be_bytes(*row?.0.value()));
-            if performance.partition() == number.venue {
-                performances.push(performance);
-            }
-        }
-        for performance in performances.iter().copied() {
-            // Returns the first or last order whose id is in `from..=to`.
-            let end_of = |from: u128, to: u128, is_first: bool| {
-                let (from, to) = (order_key(performance, OrderId(from)), order_key(performance, OrderId(to)));
-                let mut rows = index.range::<&PairKey>(&from..=&to)?;
-                let row = if is_first { rows.next() } else { rows.next_back() }.transpose()?;
-                Ok::<_, FatalError>(row.map(|row| OrderId(split_pair(row.0.value()).1)))
-            };
-            let mut ends = (end_of(0, u128::MAX, true)?, end_of(0, u128::MAX, false)?);
-            // For most performances, the wanted counter is outside the range from their first order to their
-            // last, so they cost only those two lookups.
-            while let (Some(first), Some(last)) = ends
-                && (first.counter()..=last.counter()).contains(&number.counter())
-            {
-                if let Some(found) = [first, last].into_iter().find(|end| end.counter() == number.counter()) {
-                    return Ok(Some(found));
-                }
-                // Neither boundary matches, so bisect the range.
-                let middle = first.0 + (last.0 - first.0) / 2;
-                let next = end_of(middle + 1, last.0, true)?.unwrap_or(last);
-                ends = match next.counter().cmp(&number.counter()) {
-                    Ordering::Equal => return Ok(Some(next)),
-                    Ordering::Less => (Some(next), Some(last)),
-                    Ordering::Greater => (Some(first), end_of(first.0, middle, false)?),
-                };
-            }
-        }
-        let mut looked = 0;
-        for performance in performances {
-            let (from, to) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
-            for row in index.range::<&PairKey>(&from..=&to)? {
-                let order = OrderId(split_pair(row?.0.value()).1);
-                if order.counter() == number.counter() {
-                    return Ok(Some(order));
-                }
-                looked += 1;
-                if looked == BOOKING_NUMBER_SCAN_LIMIT {
-                    return Ok(None);
-                }
+        for row in index.iter()?.rev() {
+            let order = OrderId(split_pair(row?.0.value()).1);
+            crate::rows_read::count(1);
+            if BookingNumber::from(order) == number {
+                return Ok(Some(order));
             }
         }
         Ok(None)
