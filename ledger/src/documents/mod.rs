@@ -365,6 +365,16 @@ impl Reader<'_> {
         })
     }
 
+    /// Returns the order that a document bills, or `None` if no document has this number.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn order_of_document(&self, number: DocumentNumber) -> Result<Option<OrderId>, FatalError> {
+        let document =
+            self.read_office_record::<Document>(OfficeId::for_venue(number.venue).0, number.key())?;
+        Ok(document.filter(|document| document.number == number).map(|document| document.order))
+    }
+
     /// Returns the receipt or invoice that an order's next credit note would refer to.
     ///
     /// # Errors

@@ -138,11 +138,6 @@ impl IndexQuery for OrderListQuery {
     }
 }
 
-#[expect(
-    clippy::ref_option,
-    clippy::trivially_copy_pass_by_ref,
-    reason = "serde passes a reference to the field"
-)]
 fn serialize_channel<S: Serializer>(channel: &Option<Channel>, serializer: S) -> Result<S::Ok, S::Error> {
     CHANNELS.iter().position(|known| Some(*known) == *channel).serialize(serializer)
 }

@@ -1,6 +1,9 @@
 //! Matches what staff type against orders, reservations and conversations.
 
 use marquee_search::fold::fold;
+use marquee_state::sales_index::views::terms::{
+    Person, is_unspaced_script, join_words, spells_umlaut, word_suffixes,
+};
 use serde::{Deserialize, Serialize};
 
 /// Keywords up to this length usually denote a row or seat. As substrings, they would match almost any order
@@ -10,6 +13,10 @@ const SHORT_KEYWORD_CHARS_MAX: usize = 2;
 const PARTIAL_SPELLING_CHARS_MIN: usize = 4;
 /// Minimum number of digits that identify a telephone number without its country code.
 const PHONE_DIGITS_MIN: usize = 6;
+/// The number of keywords that are tried as the start of a name. The others must match all the same.
+pub(super) const NAME_KEYWORDS_MAX: usize = 8;
+/// The length of a seat such as `C112`. The second part of a booking number is longer.
+const SEAT_CHARS_MAX: usize = 4;
 
 /// Normalized search keywords.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +44,7 @@ impl Keywords {
 
     /// Like [`matches`](Self::matches), but a short keyword may also be an initial in one of the folded
     /// `names`, provided that another keyword matches the same name. `C 12` therefore still means a seat.
+    /// Hyphens and spaces in a name do not matter.
     #[must_use]
     pub fn matches_with_names(&self, text: &str, names: &[String]) -> bool {
         let is_initial = |keyword: &str| {
@@ -45,7 +53,34 @@ impl Keywords {
                     && self.0.iter().any(|other| contains_keyword(name, other))
             })
         };
-        self.0.iter().all(|keyword| contains_keyword(text, keyword) || is_initial(keyword))
+        let is_in_name = |phrase: &str| {
+            names.iter().any(|name| word_suffixes(name).any(|rest| starts_with_joined(rest, phrase)))
+        };
+        self.0
+            .iter()
+            .all(|keyword| contains_keyword(text, keyword) || is_initial(keyword) || is_in_name(keyword))
+            || (self.0.len() > 1 && self.rotations().any(|phrase| is_in_name(&phrase)))
+    }
+
+    /// Returns whether the keywords match the folded `text` together with these people's names and e-mail addresses.
+    pub(super) fn matches_people(&self, mut text: String, people: &[Person]) -> bool {
+        for person in people {
+            text.extend([" ", person.email.as_str(), " ", person.name.as_str()]);
+        }
+        let names: Vec<String> = people.iter().map(|person| person.name.clone()).collect();
+        self.matches_with_names(&text, &names)
+            || people.iter().any(|person| starts_with_joined(&person.email, &self.0.concat()))
+    }
+
+    pub(super) fn words(&self) -> &[String] {
+        &self.0
+    }
+
+    /// Returns all keywords as one word, starting with each of them in turn.
+    pub(super) fn rotations(&self) -> impl Iterator<Item = String> {
+        (0..self.0.len().min(NAME_KEYWORDS_MAX)).map(move |first| {
+            self.0[first..].iter().chain(&self.0[..first]).map(String::as_str).collect::<String>()
+        })
     }
 
     /// Returns whether the keywords match a name and telephone number, both as entered. The number may be
@@ -66,6 +101,32 @@ impl Keywords {
         self.matches_with_names(&text, &names)
             || (is_same_number && Self(words).matches_with_names(&text, &names))
     }
+}
+
+/// Returns whether a query seems to name a seat, such as `C12`, `C 12` or `row C`. The sales index has no seats.
+pub(super) fn names_seat(text: &str) -> bool {
+    let is_seat = |word: &str| {
+        let number = word.trim_start_matches(|letter: char| letter.is_ascii_alphabetic());
+        word.len() <= SEAT_CHARS_MAX
+            && (1..=SHORT_KEYWORD_CHARS_MAX).contains(&(word.len() - number.len()))
+            && number.parse::<u32>().is_ok()
+    };
+    let Keywords(words) = Keywords::new(text);
+    !text.contains('@')
+        && (words.iter().any(|word| is_seat(word))
+            || words
+                .windows(2)
+                .any(|pair| matches!(pair[0].as_str(), "row" | "seat") || is_seat(&pair.concat())))
+}
+
+/// Compares two folded texts without their spaces.
+fn starts_with_joined(text: &str, prefix: &str) -> bool {
+    // Most texts fail here, which saves the allocations.
+    if text.chars().next() != prefix.chars().next() {
+        return false;
+    }
+    let prefix = join_words(prefix);
+    prefix.chars().count() >= PARTIAL_SPELLING_CHARS_MIN && join_words(text).starts_with(&prefix)
 }
 
 fn contains_keyword(text: &str, keyword: &str) -> bool {
@@ -95,27 +156,12 @@ fn contract_umlauts(text: &str) -> String {
     let mut contracted = String::with_capacity(text.len());
     let mut previous = ' ';
     for letter in text.chars() {
-        if !matches!((previous, letter), ('a' | 'o' | 'u', 'e') | ('a', 'a')) {
+        if !spells_umlaut(previous, letter) {
             contracted.push(letter);
         }
         previous = letter;
     }
     contracted
-}
-
-/// Returns whether a folded letter is Thai, Lao, Burmese, Korean, Khmer, Japanese or Chinese. Names in these
-/// scripts are often written without a space.
-const fn is_unspaced_script(letter: char) -> bool {
-    matches!(
-        letter,
-        '\u{e00}'..='\u{eff}'
-            | '\u{1000}'..='\u{109f}'
-            | '\u{1100}'..='\u{11ff}'
-            | '\u{1780}'..='\u{17ff}'
-            | '\u{2e80}'..='\u{9fff}'
-            | '\u{f900}'..='\u{faff}'
-            | '\u{20000}'..='\u{3ffff}'
-    )
 }
 
 #[cfg(test)]
@@ -134,6 +180,10 @@ mod tests {
             ("Jörg Müller", "Jörg M", true),
             ("Jörg Müller", "J. Mueller", true),
             ("Jörg Müller", "Jörg K", false),
+            ("Anna Meyer-Schmidt", "meyerschmidt A12", true),
+            ("Ana Delacruz", "de la Cruz, Ana", true),
+            ("Ana de la Cruz", "Delacruz", true),
+            ("Νίκος Παππάς", "ΠΑΠΠΑΣ", true),
             ("Wei Li", "W Li", true),
             ("Carl Smith", "C 12", false),
             ("Carl Smith", "row C", false),
@@ -148,6 +198,16 @@ mod tests {
             let text = format!("{} stalls row a seat 12 a12", fold(name));
             let matches = Keywords::new(query).matches_with_names(&text, &[fold(name)]);
             assert_eq!(matches, is_found, "{query} for {name}");
+        }
+    }
+
+    #[test]
+    fn seats_are_told_from_names_and_numbers() {
+        for text in ["C12", "Ada AA 7", "stalls row C"] {
+            assert!(names_seat(text), "{text}");
+        }
+        for text in ["Wei Li", "Buyer 12", "c12@example.com", "7-AB123", "A-12345", "7-1-2027-00012"] {
+            assert!(!names_seat(text), "{text}");
         }
     }
 

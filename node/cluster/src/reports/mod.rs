@@ -5,9 +5,11 @@
 
 pub mod book_sums;
 mod keywords;
+mod name_search;
 pub(crate) mod order_listing;
 pub mod order_rate;
 pub mod order_search;
+mod references;
 pub mod revenue;
 pub mod sales;
 

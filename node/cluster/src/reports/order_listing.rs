@@ -1,15 +1,27 @@
 //! Reads one group's part of an [order list](crate::queries::order_list).
+//!
+//! Each matching order has one *position*, which depends only on the order and the query. Groups therefore agree on the
+//! sort order, and no order is on two pages. A position is the best kind of match, a phrase's term, and the [`Recency`].
 
 use marquee_ledger::Order;
 use marquee_ledger::read::Reader;
-use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
-use marquee_state::sales_index::{SalesIndex, Scope, View};
+use marquee_state::sales_index::views::orders::{OrderList, Recency, recency, split_recency};
+use marquee_state::sales_index::views::terms::{Person, Posting};
+use marquee_state::sales_index::{Direction, KeyRange, SalesIndex, Scope, View};
 
-use super::order_search::{Keywords, SeatLabelCache};
+use super::keywords::names_seat;
+use super::name_search::{NameMatch, NameSearch};
+use super::order_search::{Keywords, SeatLabelCache, referenced_orders};
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::queries::indexed::Selection;
 use crate::queries::order_list::{CHANNELS, GroupOrders, OrderListCursor, OrderListQuery};
 use crate::replica::Failure;
+
+// The kinds of match, best first.
+const REFERENCE: u8 = 0;
+const PHRASE: u8 = 1;
+const SCATTERED: u8 = 2;
+const SCANNED: u8 = 3;
 
 pub(crate) fn read_page(
     query: &OrderListQuery,
@@ -24,12 +36,34 @@ pub(crate) fn read_page(
         scopes: index.scopes(View::Orders, &selection.venues, selection.seller)?,
         lists: query.filter.lists(),
         position: query.after.0.to_vec(),
-        orders_read: 0,
+        referenced: Vec::new(),
+        rejected: 0,
         page: GroupOrders::default(),
     };
-    let (words, mut seats) = (Keywords::new(&query.filter.words), SeatLabelCache::default());
-    listing.add_newest(&mut |order| Ok(words.is_empty() || seats.matches(ledger, order, &words)?))?;
+    let text = query.filter.words.trim();
+    let (words, mut seats) = (Keywords::new(text), SeatLabelCache::default());
+    if text.is_empty() {
+        listing.add_newest(&mut |_order| Ok(true))?;
+    } else if !words.is_empty() {
+        listing.add_referenced(selection)?;
+        if query.filter.performance.is_some() {
+            listing.add_newest(&mut |order| seats.matches(ledger, order, &words))?;
+        } else {
+            let search = NameSearch::new(text);
+            listing.add_phrases(&search)?;
+            listing.add_scattered(&search)?;
+            if names_seat(text) {
+                listing.add_newest(&mut |order| {
+                    Ok(seats.matches(ledger, order, &words)? && best_match(&search, order).is_none())
+                })?;
+            }
+        }
+    }
     Ok(listing.page)
+}
+
+fn best_match(search: &NameSearch, order: &Order) -> Option<NameMatch> {
+    Person::all_of(order).iter().filter_map(|person| search.check(person)).min()
 }
 
 /// Decides whether a candidate is listed at its position.
@@ -44,7 +78,9 @@ struct Listing<'l, 't> {
     lists: Vec<OrderList>,
     /// The position of the last candidate, or the cursor. It ends with a [`Recency`].
     position: Vec<u8>,
-    orders_read: usize,
+    /// The orders that the query names by number.
+    referenced: Vec<Recency>,
+    rejected: usize,
     page: GroupOrders,
 }
 
@@ -53,15 +89,22 @@ impl Listing<'_, '_> {
         self.page.stopped_at.is_some()
     }
 
-    /// Adds the order at the position `prefix` + `recency` if it passes the filter and `check`.
-    fn offer(&mut self, prefix: &[u8], recency: &Recency, check: Check<'_>) -> Result<(), Failure> {
-        let (position, (placed_at_ms, id)) = ([prefix, &recency[..]].concat(), split_recency(recency));
-        if self.is_full() || position <= self.position || !self.query.filter.sold_ms().contains(&placed_at_ms)
-        {
+    /// Returns whether the page can take no more matches of this kind.
+    fn is_past(&self, kind: u8) -> bool {
+        self.is_full() || self.position.first().is_some_and(|current| *current > kind)
+    }
+
+    /// Adds the order at the position `prefix` + `candidate` if it passes the filter and `check`. Without a check, the
+    /// candidate is rejected unread.
+    fn offer(&mut self, prefix: &[u8], candidate: &Recency, check: Option<Check<'_>>) -> Result<(), Failure> {
+        let (position, (placed_at_ms, id)) = ([prefix, &candidate[..]].concat(), split_recency(candidate));
+        if self.is_full() || position <= self.position {
             return Ok(());
         }
-        self.orders_read += 1;
-        if let Some(order) = self.ledger.order(id)?
+        if let Some(check) = check
+            && self.query.filter.sold_ms().contains(&placed_at_ms)
+            && !self.referenced.contains(candidate)
+            && let Some(order) = self.ledger.order(id)?
             && self.lists.iter().all(|list| OrderList::of(&order).contains(list))
             && check(&order)?
         {
@@ -70,20 +113,86 @@ impl Listing<'_, '_> {
                 return Ok(());
             }
             self.page.orders.push((OrderListCursor(position.clone().into()), order));
-        }
-        if self.orders_read == MAX_SCANNED_ORDERS + self.page.orders.len() {
-            self.page.stopped_at = Some(OrderListCursor(position.clone().into()));
+        } else {
+            self.rejected += 1;
+            if self.rejected == MAX_SCANNED_ORDERS {
+                self.page.stopped_at = Some(OrderListCursor(position.clone().into()));
+            }
         }
         self.position = position;
         Ok(())
     }
 
+    fn add_referenced(&mut self, selection: &Selection) -> Result<(), Failure> {
+        let mut candidates = Vec::new();
+        for order in referenced_orders(self.index, self.ledger, &selection.venues, &self.query.filter.words)?
+        {
+            let seller = match self.index.scope_of(order.performance)? {
+                Some(scope) => Some(scope.seller),
+                None => self.ledger.event_seller(order.id.partition(), order.event)?.organization,
+            };
+            if selection.seller.is_none() || selection.seller == seller {
+                candidates.push(recency(order.placed_at_ms, order.id));
+            }
+        }
+        candidates.sort_unstable();
+        for candidate in &candidates {
+            let check: Check<'_> = &mut |_order| Ok(true);
+            self.offer(&[REFERENCE], candidate, Some(check))?;
+        }
+        self.referenced = candidates;
+        Ok(())
+    }
+
+    fn add_phrases(&mut self, search: &NameSearch) -> Result<(), Failure> {
+        for phrase in &search.phrases {
+            let keys = KeyRange::prefixed(phrase)
+                .starting_at(self.position.strip_prefix(&[PHRASE]).unwrap_or_default());
+            for row in self.index.scan(View::Terms, &self.scopes, &keys, Direction::Ascending)? {
+                if self.is_past(PHRASE) {
+                    return Ok(());
+                }
+                let posting = Posting::decode(&row?)?;
+                let prefix = [&[PHRASE], &posting.term[..]].concat();
+                let here = Some(NameMatch::Phrase(posting.term));
+                // Two people in an order can share a term, and then also a position.
+                let may_match = posting.has_other_people || search.check(&posting.person) == here;
+                let check: Check<'_> = &mut |order| Ok(best_match(search, order) == here);
+                self.offer(&prefix, &posting.order, may_match.then_some(check))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_scattered(&mut self, search: &NameSearch) -> Result<(), Failure> {
+        if self.is_past(SCATTERED) {
+            return Ok(());
+        }
+        let Some(word) = search.rarest_word(self.index, &self.scopes)? else { return Ok(()) };
+        let mut candidates = Vec::new();
+        search.for_each_match(self.index, &self.scopes, word, &mut |posting, found| {
+            candidates.extend((found == NameMatch::Scattered).then_some(posting.order));
+        })?;
+        candidates.sort_unstable();
+        for candidate in &candidates {
+            let check: Check<'_> = &mut |order| Ok(best_match(search, order) == Some(NameMatch::Scattered));
+            self.offer(&[SCATTERED], candidate, Some(check))?;
+        }
+        Ok(())
+    }
+
     fn add_newest(&mut self, check: Check<'_>) -> Result<(), Failure> {
-        let (mut after, mut count) = (self.position.last_chunk().copied(), self.query.limit + 1);
+        let mut after: Option<Recency> =
+            self.position.strip_prefix(&[SCANNED]).and_then(<[u8]>::first_chunk).copied();
+        if after.is_none() && self.is_past(SCATTERED) {
+            // The page is full, or the cursor is no position.
+            return Ok(());
+        }
+        let mut count = self.query.limit + 1;
         loop {
             let candidates = self.newest_candidates(after, count)?;
             for candidate in &candidates {
-                self.offer(&[], candidate, check)?;
+                self.offer(&[SCANNED], candidate, Some(&mut *check))?;
             }
             if self.is_full() || candidates.len() < count {
                 return Ok(());

@@ -1,16 +1,22 @@
 //! Paginated listing and keyword search of the orders of performances.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::layout::Layout;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{BookingNumber, HallId, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
+use marquee_state::sales_index::views::orders::split_recency;
+use marquee_state::sales_index::views::terms::Person;
+use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
 pub use super::keywords::Keywords;
+use super::keywords::names_seat;
+use super::name_search::NameSearch;
+pub use super::references::referenced_orders;
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::replica::Failure;
 
@@ -46,26 +52,69 @@ pub struct OrderSearchPage {
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn search_orders(ledger: &Reader<'_>, wish: &OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
+pub fn search_orders(ledger: &Reader<'_>, query: &OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
+    search_orders_with(ledger, query, &IndexedMatches::new())
+}
+
+/// All matching orders of some performances.
+pub type IndexedMatches = BTreeMap<PerformanceId, BTreeSet<OrderId>>;
+
+/// Looks a name or e-mail address up in a venue's index, without reading any order. Returns `None` if only a scan
+/// can answer: the text is empty or names a seat, or the index is incomplete.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn indexed_matches(
+    index: &SalesIndex,
+    venue: u32,
+    text: &str,
+) -> Result<Option<IndexedMatches>, Failure> {
+    let search = NameSearch::new(text);
+    if search.phrases.is_empty() || names_seat(text) || !index.covers(&[venue])? {
+        return Ok(None);
+    }
+    let (scopes, mut matches) = (index.scopes(View::Terms, &[venue], None)?, IndexedMatches::new());
+    for prefix in search.phrases.iter().map(Vec::as_slice).chain(search.rarest_word(index, &scopes)?) {
+        search.for_each_match(index, &scopes, prefix, &mut |posting, _found| {
+            matches.entry(posting.performance).or_default().insert(split_recency(&posting.order).1);
+        })?;
+    }
+    Ok(Some(matches))
+}
+
+/// Like [`search_orders`], but scans only the performances that are not in `indexed`.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn search_orders_with(
+    ledger: &Reader<'_>,
+    query: &OrderSearchQuery,
+    indexed: &IndexedMatches,
+) -> Result<OrderSearchPage, Failure> {
     let mut found = OrderSearchPage::default();
     let mut halls = SeatLabelCache::default();
     let mut looked = 0;
-    let mut after = wish.after;
-    for performance in &wish.performances {
+    let mut after = query.after;
+    for performance in &query.performances {
+        let known = indexed.get(performance);
+        let do_all_match = known.is_some() || query.words.is_empty();
         loop {
             // Read one extra order to detect whether there is a next page.
-            let chunk =
-                if wish.words.is_empty() { (wish.limit + 1).min(SCAN_BATCH_SIZE) } else { SCAN_BATCH_SIZE };
-            let orders = ledger.performance_orders(*performance, Some(after), chunk)?;
+            let chunk = if do_all_match { (query.limit + 1).min(SCAN_BATCH_SIZE) } else { SCAN_BATCH_SIZE };
+            let orders = match known {
+                Some(ids) => ledger
+                    .orders(&Vec::from_iter(ids.iter().copied().filter(|id| *id > after).take(chunk)))?,
+                None => ledger.performance_orders(*performance, Some(after), chunk)?,
+            };
             let is_end = orders.len() < chunk;
             for order in orders {
-                if found.orders.len() == wish.limit || looked == MAX_SCANNED_ORDERS {
+                if found.orders.len() == query.limit || looked == MAX_SCANNED_ORDERS {
                     found.next = Some((*performance, after));
                     return Ok(found);
                 }
                 looked += 1;
                 after = order.id;
-                if wish.words.is_empty() || halls.matches(ledger, &order, &wish.words)? {
+                if do_all_match || halls.matches(ledger, &order, &query.words)? {
                     found.orders.push(order);
                 }
             }
@@ -99,20 +148,9 @@ impl SeatLabelCache {
         order: &Order,
         words: &Keywords,
     ) -> Result<bool, Failure> {
-        let given = order.tickets.iter().flat_map(|ticket| {
-            let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
-            holder.into_iter().chain(&ticket.offered)
-        });
-        let people = std::iter::once(&order.buyer).chain(given);
         let mut text = order.id.to_string().replace('_', " ");
         text.push(' ');
         text.push_str(&fold(&BookingNumber::from(order.id).to_string()));
-        let mut person_names = Vec::new();
-        for person in people {
-            let name = fold(&person.name);
-            text.extend([" ", fold(&person.email).as_str(), " ", name.as_str()]);
-            person_names.push(name);
-        }
         if let Some(names) = self.labels_for(ledger, order.performance)? {
             for ticket in &order.tickets {
                 let name = match ticket.place.place {
@@ -123,7 +161,7 @@ impl SeatLabelCache {
                 text.push_str(name.map_or("", String::as_str));
             }
         }
-        Ok(words.matches_with_names(&text, &person_names))
+        Ok(words.matches_people(text, &Person::all_of(order)))
     }
 
     fn labels_for(

@@ -169,10 +169,11 @@ struct BookingSearchQuery {
     /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
-    /// A booking number, or words from a name, e-mail address, seat or a reservation's phone number. Omit it
+    /// A booking or invoice number, or words from a name, e-mail address, seat or a reservation's phone number. Omit it
     /// to list all bookings, such as for a door list.
     q: Option<String>,
-    /// Whether to search the venue's upcoming performances, and then those of the last 30 days.
+    /// Whether to search the venue's upcoming performances, and then its past ones. A search for a seat or without `q`
+    /// goes back 30 days.
     all_performances: Option<bool>,
     /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
     seat_id: Option<String>,

@@ -46,7 +46,7 @@ struct GuestErasureForm {
     /// The guest's e-mail address.
     #[schema(example = "ada@example.com")]
     email: String,
-    /// Whether to search all orders, which is slow. It also finds orders about which no e-mail was sent. If e-mail is
+    /// Whether to search the orders of all venues. This also finds orders about which no e-mail was sent. If e-mail is
     /// disabled, all orders are always searched.
     #[serde(default)]
     search_all_orders: bool,

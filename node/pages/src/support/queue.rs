@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_http::Problem;
@@ -43,8 +44,8 @@ struct QueuePage {
     account: Option<(String, String)>,
     /// Bookings that match the search.
     orders: Vec<OrderRow>,
-    /// Whether more bookings may match.
-    has_more_orders: bool,
+    next_orders: Option<String>,
+    gaps: Gaps,
 }
 
 /// A booking in the search results.
@@ -83,6 +84,9 @@ pub(super) struct QueueQuery {
     state: String,
     #[serde(default)]
     mine: bool,
+    /// Whether the cursor continues the bookings instead of the conversations.
+    #[serde(default)]
+    orders: bool,
 }
 
 impl QueueQuery {
@@ -127,12 +131,17 @@ pub(super) async fn show_queue(
         .into_iter()
         .find(|state| state.as_str() == sought.state)
         .unwrap_or(ConversationStatus::Open);
+    let (after, orders_after) = if sought.orders {
+        (None, page.decode_cursor()?)
+    } else {
+        (page.decode_cursor::<QueueCursor>()?, None)
+    };
     let wish = ConversationSearchQuery {
         state,
         seller: page_context.organization.map(|id| id.owner()),
         assignee: sought.mine.then_some(by.account),
         words: Keywords::new(&sought.q),
-        after: page.decode_cursor::<QueueCursor>()?,
+        after,
         limit: PAGE_SIZE,
     };
     let (seller, root) = match reach {
@@ -140,7 +149,8 @@ pub(super) async fn show_queue(
         AgentScope::Own(account) => (Some(account), "/organizer"),
     };
     let listed = list_for_agent(&page_context.app.replica, &by, wish);
-    let (listed, found) = tokio::join!(listed, page_context.app.selling.search_orders(&sought.q, seller));
+    let (listed, found) =
+        tokio::join!(listed, page_context.app.selling.search_orders_from(&sought.q, seller, orders_after));
     let listed = listed?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
@@ -175,7 +185,11 @@ pub(super) async fn show_queue(
         finds_accounts: reach == AgentScope::All,
         account: account.map(|account| (account.name.as_str().to_owned(), account.email.to_string())),
         orders: found.orders.iter().filter_map(|order| OrderRow::new(&page_context, order, root)).collect(),
-        has_more_orders: found.is_partial,
+        next_orders: found
+            .next
+            .and_then(encode_cursor)
+            .map(|cursor| sought.build_url(state.as_str(), Some(&cursor)) + "&orders=true"),
+        gaps: found.gaps,
         states: states.into(),
         state: state.as_str(),
         rows,

@@ -2,17 +2,21 @@
 //! catalog copy, so it works offline. The functions block; call them on a blocking thread.
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR, search_orders};
+use marquee_cluster::reports::order_search::{
+    IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, referenced_orders,
+    search_orders, search_orders_with,
+};
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::TicketStatus;
-use marquee_ledger::{BookingNumber, OfficeId, Order, OrderId, PerformanceId};
+use marquee_ledger::{OfficeId, Order, OrderId, PerformanceId};
+use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 
 use super::reservations::OpenReservation;
 use super::{read_ledger, staff};
 
-/// How long after its end a performance is still part of a venue-wide search: 30 days.
+/// How long after its end a performance is still part of a venue-wide search for a seat, or without words: 30 days.
 const RECENT_MS: u64 = 30 * 24 * 3_600_000;
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;
@@ -41,13 +45,11 @@ impl Matches {
     }
 }
 
-/// Looks up `text` as a booking number. Returns `None` if the venue has no order with that number.
+/// Looks up `text` as a booking number, invoice number or transfer reference. Returns `None` if the venue has no such
+/// order.
 pub fn by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Option<Matches>, Failure> {
-    let Some(number) = text.parse::<BookingNumber>().ok().filter(|number| number.venue == office.venue())
-    else {
-        return Ok(None);
-    };
-    let orders = read_ledger(replica, |ledger| ledger.orders(ledger.order_by_number(number)?.as_slice()))?;
+    let snapshot = replica.snapshot()?;
+    let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
 }
 
@@ -75,7 +77,7 @@ pub fn in_performance(
 }
 
 /// Returns a page of matches from the `preferred` performance, then the venue's upcoming performances, then its
-/// recent ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
+/// past ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
 pub fn in_venue(
     replica: &Replica,
     office: OfficeId,
@@ -85,13 +87,35 @@ pub fn in_venue(
     limit: usize,
 ) -> Result<(Matches, Option<VenueCursor>), Failure> {
     let (now_ms, first, after) = cursor.unwrap_or_else(|| (replica.now_ms(), (0, 0, PerformanceId(0)), None));
-    let mut positions = search_positions(replica, office, preferred, now_ms);
+    let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
+    let (ledger, index) = (snapshot.ledger()?, snapshot.sales_index()?);
+    let (mut indexed, mut positions);
+    if let Some(matches) = indexed_matches(&index, office.venue(), text)? {
+        indexed = matches;
+        // The index has no reservations.
+        for (_rank, _distance_ms, performance) in search_positions(replica, office, None, now_ms, now_ms) {
+            if ledger.reservations(performance)?.iter().any(|open| is_match(&words, open)) {
+                indexed.entry(performance).or_default();
+            }
+        }
+        // The preferred performance is scanned, so that sections and parts of words match there too.
+        indexed.retain(|performance, _orders| Some(*performance) != preferred);
+        let catalog = replica.catalog_cache().read();
+        let performances =
+            indexed.keys().copied().chain(preferred).filter_map(|id| catalog.performance_or_draft(id));
+        positions =
+            Vec::from_iter(performances.map(|performance| search_position(performance, preferred, now_ms)));
+    } else {
+        let is_indexing = !words.is_empty() && !index.covers(&[office.venue()])?;
+        let ends_from_ms = if is_indexing { 0 } else { now_ms.saturating_sub(RECENT_MS) };
+        indexed = IndexedMatches::new();
+        positions = search_positions(replica, office, preferred, now_ms, ends_from_ms);
+    }
+    positions.sort_unstable();
     positions.retain(|position| *position >= first);
     // The cursor's performance may have been rescheduled since.
     let after = after.filter(|_order| positions.first() == Some(&first));
 
-    let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
-    let ledger = snapshot.ledger()?;
     let (mut performances, mut reservations) = (Vec::new(), Vec::new());
     for &(_, _, performance) in positions.iter().take(PERFORMANCES_PER_PAGE_MAX) {
         // A performance's reservations are on the page that starts it.
@@ -105,7 +129,7 @@ pub fn in_venue(
         }
     }
     let query = OrderSearchQuery { performances, after: after.unwrap_or(START_CURSOR), words, limit };
-    let page = search_orders(&ledger, &query)?;
+    let page = search_orders_with(&ledger, &query, &indexed)?;
     let stopped_in =
         page.next.and_then(|(last, _order)| query.performances.iter().position(|id| *id == last));
     if let Some(index) = stopped_in {
@@ -139,32 +163,35 @@ fn is_match(words: &Keywords, (_id, customer, _hold): &OpenReservation) -> bool 
     words.matches_contact(&customer.name, &customer.phone)
 }
 
-/// Returns the performances of a venue-wide search that began at `now_ms`, in the order in which they are searched.
+/// Returns the positions of the venue's performances that end at `ends_from_ms` or later.
 fn search_positions(
     replica: &Replica,
     office: OfficeId,
     preferred: Option<PerformanceId>,
     now_ms: u64,
+    ends_from_ms: u64,
 ) -> Vec<SearchPosition> {
     let Some(venue) = staff::office_venue(replica, office) else { return Vec::new() };
-    let recent_ms = now_ms.saturating_sub(RECENT_MS);
     let longest_ms = u64::from(*DURATION_MINUTES_RANGE.end()) * 60_000;
     let mut positions = Vec::new();
     for performance in
-        replica.catalog_cache().read().upcoming_at_venue(venue.id, recent_ms.saturating_sub(longest_ms))
+        replica.catalog_cache().read().upcoming_at_venue(venue.id, ends_from_ms.saturating_sub(longest_ms))
     {
-        let starts_at_ms = performance.schedule.starts_at_ms;
-        let rank = if preferred == Some(performance.id) {
-            0
-        } else if starts_at_ms >= now_ms {
-            1
-        } else if performance.schedule.known_end_ms().unwrap_or(starts_at_ms) >= recent_ms {
-            2
-        } else {
-            continue;
-        };
-        positions.push((rank, starts_at_ms.abs_diff(now_ms), performance.id));
+        let ends_at_ms = performance.schedule.known_end_ms().unwrap_or(performance.schedule.starts_at_ms);
+        if ends_at_ms >= ends_from_ms || preferred == Some(performance.id) {
+            positions.push(search_position(performance, preferred, now_ms));
+        }
     }
-    positions.sort_unstable();
     positions
+}
+
+/// Returns a performance's position in a venue-wide search that began at `now_ms`.
+fn search_position(
+    performance: &Performance,
+    preferred: Option<PerformanceId>,
+    now_ms: u64,
+) -> SearchPosition {
+    let starts_at_ms = performance.schedule.starts_at_ms;
+    let rank = if preferred == Some(performance.id) { 0 } else { 1 + u8::from(starts_at_ms < now_ms) };
+    (rank, starts_at_ms.abs_diff(now_ms), performance.id)
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::queries::messages::GuestOrdersQuery;
+use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR};
 use marquee_compile_once::compile_once;
@@ -14,6 +15,7 @@ use marquee_state::messages::{self, has_email};
 use marquee_state::partition::Partition;
 use marquee_state::support;
 
+use super::reports::scope::OrganizerScope;
 use super::{SalesError, SalesService};
 
 /// The maximum number of orders taken from the index of one e-mail address per request, newest first.
@@ -81,7 +83,7 @@ impl SalesService {
         let mut result =
             GuestErasure { has_more: ids.len() == ORDERS_PER_EMAIL_MAX, ..GuestErasure::default() };
         if scans_all || !self.0.settings.load().writes {
-            ids.extend(Box::pin(self.scan_for_email(email)).await?);
+            ids.extend(Box::pin(self.search_for_email(email)).await?);
         }
         ids.sort_unstable();
         ids.dedup();
@@ -110,6 +112,25 @@ impl SalesService {
         _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
         _ = Box::pin(replica.submit_messages(messages::Command::forget_recipient(email, None))).await?;
         Ok(result)
+    }
+
+    /// Finds all orders that have an e-mail address. An erasure must miss none, so it scans if the sales index has gaps.
+    async fn search_for_email(&self, email: &EmailAddress) -> Result<BTreeSet<OrderId>, Failure> {
+        let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
+        let (filter, mut cursor, mut found) = (OrderFilter::matching(email.as_str()), None, BTreeSet::new());
+        loop {
+            let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
+            if !page.gaps.is_empty() {
+                return self.scan_for_email(email).await;
+            }
+            for order in &page.orders {
+                found.extend(order.people().any(|person| has_email(person, email)).then_some(order.id));
+            }
+            cursor = page.next;
+            if cursor.is_none() {
+                return Ok(found);
+            }
+        }
     }
 
     /// Searches the orders of all performances for an e-mail address. The result may include similar ones.

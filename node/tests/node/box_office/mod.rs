@@ -9,6 +9,7 @@ mod exchanges;
 mod invoices;
 mod offline;
 mod order_pages;
+mod order_search;
 mod prices;
 mod reports;
 mod returns;

@@ -1,6 +1,7 @@
 balances-title = Offene Posten
 balances-notice = { $venue } hat offene Erstattungen oder Rechnungen.
 balances-open = Offene Erstattungen und Rechnungen
+balances-search = Bestellung nach Verwendungszweck, Rechnungsnummer oder Name suchen
 balances-none = Nichts ist offen. Erstattungen, die der Zahlungsdienst noch bearbeitet, erscheinen hier nicht.
 balances-returns = Rücknahmen benutzter Tickets
 balances-no-returns = Es wurden keine benutzten Tickets zurückgenommen.

@@ -83,7 +83,7 @@ till-print-here = Beleg { $number } über den Browser drucken
 
 till-find = Buchung suchen
 till-find-what = Name, E-Mail, Telefon, Platz oder Buchungsnummer
-till-find-hint = Durchsucht alle kommenden Termine und die letzten 30 Tage. Telefonnummern finden nur Reservierungen.
+till-find-hint = Durchsucht alle kommenden und vergangenen Termine. Telefonnummern finden nur Reservierungen.
 till-find-more = Es kann weitere geben. Tippen Sie, um sie einzugrenzen.
 till-find-further = Weitersuchen
 till-seat-no-booking = Für { $place } gibt es keine Buchung oder Reservierung. Der Platz liegt in einem Warenkorb oder ist nicht im Verkauf.

@@ -1,6 +1,7 @@
 balances-title = Open balances
 balances-notice = { $venue } has unpaid refunds or invoices.
 balances-open = Unpaid refunds and invoices
+balances-search = Find an order by payment reference, invoice number or name
 balances-none = Nothing is open. Refunds that the payment provider is still processing are not listed.
 balances-returns = Returns of used tickets
 balances-no-returns = No used tickets were returned.

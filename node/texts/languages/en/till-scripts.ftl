@@ -85,7 +85,7 @@ till-print-here = Print receipt { $number } from the browser
 
 till-find = Find booking
 till-find-what = Name, e-mail, phone, seat or booking number
-till-find-hint = Searches all upcoming performances and the last 30 days. Phone numbers find reservations only.
+till-find-hint = Searches all upcoming and past performances. Phone numbers find reservations only.
 till-find-more = There may be more results. Type to narrow the search.
 till-find-further = Search further
 till-seat-no-booking = { $place } has no booking or reservation. It is held by a customer or off sale.

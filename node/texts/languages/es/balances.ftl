@@ -1,6 +1,7 @@
 balances-title = Saldos pendientes
 balances-notice = { $venue } tiene devoluciones o facturas sin pagar.
 balances-open = Devoluciones y facturas sin pagar
+balances-search = Buscar un pedido por referencia de pago, número de factura o nombre
 balances-none = No hay nada pendiente. No se muestran las devoluciones que el proveedor de pagos aún está procesando.
 balances-returns = Devoluciones de entradas usadas
 balances-no-returns = No se ha devuelto ninguna entrada usada.

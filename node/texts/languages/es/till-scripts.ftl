@@ -83,7 +83,7 @@ till-print-here = Imprimir el recibo { $number } con el navegador
 
 till-find = Buscar reserva
 till-find-what = Nombre, correo, teléfono, butaca o número de reserva
-till-find-hint = Busca en todas las próximas funciones y en los últimos 30 días. El teléfono solo encuentra reservas sin pagar.
+till-find-hint = Busca en todas las funciones, próximas y pasadas. El teléfono solo encuentra reservas sin pagar.
 till-find-more = Puede haber más. Escriba para acotar.
 till-find-further = Seguir buscando
 till-seat-no-booking = { $place } no tiene ninguna reserva. La butaca está retenida por un cliente o fuera de venta.

@@ -1,10 +1,6 @@
-//! Order search for support staff, by e-mail address, name or seat instead of a booking number.
-//!
-//! An e-mail address is looked up in its own shard, through the messages sent to it at any time. Other terms
-//! are searched in the orders of upcoming and recent performances. Both searches are bounded, and the result
-//! indicates when it may be incomplete.
+//! Order lists and order search for organizers and support staff.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -14,13 +10,13 @@ use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor, OrderLi
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, Order, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::has_email;
 use marquee_state::partition::Partition;
 
-use super::order_search::{Keywords, OrderSearchQuery, START_CURSOR};
+use super::scope::OrganizerScope;
 use crate::selling::SalesService;
 
 /// The maximum number of orders returned.
@@ -28,11 +24,6 @@ pub const MAX_RESULTS: usize = 30;
 /// The maximum number of orders read per e-mail address. Some may belong to other buyers who transferred a
 /// ticket to it.
 const MAX_ORDERS_PER_EMAIL: usize = 200;
-/// The maximum number of upcoming performances searched.
-const MAX_UPCOMING_PERFORMANCES: usize = 400;
-const MAX_PAST_PERFORMANCES: usize = 100;
-/// The maximum age of the past performances searched, in milliseconds.
-const LOOKBACK_MS: u64 = 30 * 24 * 3_600_000;
 /// The timeout for a group's response.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -62,25 +53,28 @@ impl SalesService {
         query.merge(groups, gaps)
     }
 
-    /// Finds the orders whose name, e-mail address or seats contain all words of `text`. `seller` restricts
-    /// the search to one organizer's events.
+    /// Returns a page of the orders that match `text`, and none for a blank text. `seller` restricts the search to one
+    /// organizer's events.
+    pub async fn search_orders_from(
+        &self,
+        text: &str,
+        seller: Option<AccountId>,
+        cursor: Option<OrderListCursor>,
+    ) -> OrderListPage {
+        if text.trim().is_empty() {
+            return OrderListPage::default();
+        }
+        let scope = seller.map_or(OrganizerScope::All, OrganizerScope::Of);
+        let selection = scope.selection(&self.0.replica.catalog_cache().read());
+        self.list_orders(&selection, &OrderFilter::matching(text), cursor, MAX_RESULTS).await
+    }
+
+    /// Returns the first page of [`search_orders_from`](Self::search_orders_from).
     #[compile_once]
     pub async fn search_orders(&self, text: &str, seller: Option<AccountId>) -> OrderMatches {
-        let words = Keywords::new(text);
-        if words.is_empty() {
-            return OrderMatches::default();
-        }
-        let by_address = async {
-            match text.trim().parse::<EmailAddress>() {
-                Ok(address) => self.orders_by_email(&address, seller).await,
-                Err(_other_words) => OrderMatches::default(),
-            }
-        };
-        let (mut found, near) = tokio::join!(by_address, self.search_current_performances(&words, seller));
-        let known: BTreeSet<OrderId> = found.orders.iter().map(|order| order.id).collect();
-        found.orders.extend(near.orders.into_iter().filter(|order| !known.contains(&order.id)));
-        found.is_partial |= near.is_partial;
-        found.sort_and_truncate()
+        let page = self.search_orders_from(text, seller, None).await;
+        OrderMatches { is_partial: page.next.is_some() || !page.gaps.is_empty(), orders: page.orders }
+            .sort_and_truncate()
     }
 
     /// Finds the orders placed with an e-mail address. `seller` restricts the search to one organizer's
@@ -117,43 +111,6 @@ impl SalesService {
             );
         }
         found.sort_and_truncate()
-    }
-
-    /// Finds the orders of upcoming and recent performances that contain all of `words`.
-    async fn search_current_performances(&self, words: &Keywords, seller: Option<AccountId>) -> OrderMatches {
-        let replica = &self.0.replica;
-        let mut by_group: BTreeMap<GroupId, Vec<PerformanceId>> = BTreeMap::new();
-        for id in self.recent_and_upcoming_performances(seller) {
-            let group = replica.context().owning_group(Partition::Venue(id.partition()), replica.id());
-            by_group.entry(group).or_default().push(id);
-        }
-        let asked = by_group.into_values().map(|performances| {
-            let first = performances[0];
-            let wish = OrderSearchQuery { performances, after: START_CURSOR, words: words.clone(), limit: MAX_RESULTS };
-            async move { with_timeout(replica.context().query_performances(replica.id(), first, &wish)).await }
-        });
-        let mut found = OrderMatches::default();
-        for answer in join_all(asked).await {
-            if let Some(some) = found.ok_or_mark_partial(answer) {
-                found.is_partial |= some.next.is_some();
-                found.orders.extend(some.orders);
-            }
-        }
-        found.sort_and_truncate()
-    }
-
-    fn recent_and_upcoming_performances(&self, seller: Option<AccountId>) -> Vec<PerformanceId> {
-        let now_ms = self.0.replica.now_ms();
-        let catalog = self.0.replica.catalog_cache().read();
-        let is_own = |event| catalog.event(event).is_some_and(|event| Some(event.stamp.owner) == seller);
-        let dates = |from_ms, until_ms| {
-            let dates = catalog.performances_between(from_ms, until_ms);
-            dates.filter(|date| seller.is_none() || is_own(date.event)).map(|date| date.id)
-        };
-        let mut near: Vec<_> = dates(now_ms, u64::MAX).take(MAX_UPCOMING_PERFORMANCES).collect();
-        let behind: Vec<_> = dates(now_ms.saturating_sub(LOOKBACK_MS), now_ms).collect();
-        near.extend(behind.into_iter().rev().take(MAX_PAST_PERFORMANCES));
-        near
     }
 
     fn belongs_to_seller(&self, order: &Order, seller: Option<AccountId>) -> bool {

@@ -6,6 +6,7 @@ mod door_closings;
 mod schedule;
 
 pub mod orders;
+pub mod terms;
 
 use marquee_ledger::sources::SourceRow;
 
@@ -55,6 +56,7 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
         (SourceRow::Order(order), Some(sale)) => {
             disputes::add_order(&mut entries, order, sale.scope);
             orders::add_order(&mut entries, order, sale.scope);
+            terms::post_order(&mut entries, order, sale.scope);
         }
         (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
             door_closings::post(&mut entries, *venue, *subject, *closes_ms_after);

@@ -1,0 +1,95 @@
+//! Finds people in the [terms](marquee_state::sales_index::views::terms) of the sales index.
+//!
+//! A person matches as a *phrase* if a term starts with all keywords, in any rotation ("Müller, Jörg"). These postings
+//! are adjacent. Otherwise the keywords may be *scattered*: each starts a term ("Anna Schmidt" for Anna Meyer-Schmidt).
+//! These matches are among the postings of the rarest keyword.
+
+use marquee_ledger::FatalError;
+use marquee_search::fold::fold;
+use marquee_state::sales_index::views::terms::{Person, Posting, term};
+use marquee_state::sales_index::{Direction, KeyRange, SalesIndex, Scope, View};
+
+use super::keywords::{Keywords, NAME_KEYWORDS_MAX};
+
+/// How a person matches. The better match sorts first.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum NameMatch {
+    /// Holds the first matching term, as in [`Posting::term`].
+    Phrase(Vec<u8>),
+    Scattered,
+}
+
+pub(super) struct NameSearch {
+    keywords: Keywords,
+    /// The term prefixes of phrase matches, in ascending order.
+    pub(super) phrases: Vec<Vec<u8>>,
+    /// The term prefixes that a scattered match has. Empty for a single keyword and for an e-mail address.
+    words: Vec<Vec<u8>>,
+}
+
+impl NameSearch {
+    pub(super) fn new(text: &str) -> Self {
+        let keywords = Keywords::new(text);
+        let (mut phrases, mut words) = (Vec::new(), Vec::new());
+        if let Some(email) = text.split_whitespace().find(|word| word.contains('@')) {
+            phrases.push(term(&fold(email)));
+        } else {
+            phrases.extend(keywords.rotations().map(|phrase| term(&phrase)));
+            if phrases.len() > 1 {
+                words.extend(keywords.words().iter().take(NAME_KEYWORDS_MAX).map(|word| term(word)));
+            }
+        }
+        phrases.retain(|phrase| !phrase.is_empty());
+        phrases.sort_unstable();
+        Self { keywords, phrases, words }
+    }
+
+    pub(super) fn check(&self, person: &Person) -> Option<NameMatch> {
+        let terms = person.terms();
+        let as_phrase =
+            terms.iter().filter(|term| self.phrases.iter().any(|phrase| term.starts_with(phrase))).min();
+        let is_scattered = !self.words.is_empty()
+            && self.words.iter().all(|word| terms.iter().any(|term| term.starts_with(word)));
+        let found = match as_phrase {
+            Some(term) => NameMatch::Phrase([&term[..], &[0]].concat()),
+            None if is_scattered => NameMatch::Scattered,
+            None => return None,
+        };
+        self.keywords.matches_people(String::new(), std::slice::from_ref(person)).then_some(found)
+    }
+
+    /// Returns the prefix with the fewest postings among those that all scattered matches have.
+    pub(super) fn rarest_word(
+        &self,
+        index: &SalesIndex,
+        scopes: &[Scope],
+    ) -> Result<Option<&[u8]>, FatalError> {
+        let mut scans = Vec::new();
+        for word in &self.words {
+            scans.push(index.scan(View::Terms, scopes, &KeyRange::prefixed(word), Direction::Ascending)?);
+        }
+        for turn in (0..scans.len()).cycle() {
+            if scans[turn].next().transpose()?.is_none() {
+                return Ok(Some(self.words[turn].as_slice()));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Visits the matching postings whose terms start with `prefix`. It reads no orders.
+    pub(super) fn for_each_match(
+        &self,
+        index: &SalesIndex,
+        scopes: &[Scope],
+        prefix: &[u8],
+        on_match: &mut dyn FnMut(&Posting, NameMatch),
+    ) -> Result<(), FatalError> {
+        for row in index.scan(View::Terms, scopes, &KeyRange::prefixed(prefix), Direction::Ascending)? {
+            let posting = Posting::decode(&row?)?;
+            if let Some(found) = self.check(&posting.person) {
+                on_match(&posting, found);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,141 @@
+//! Finds the booking numbers, document numbers and ids in a text, such as a line of a bank statement.
+
+use marquee_ledger::documents::DocumentNumber;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{BookingNumber, FatalError, Order, OrderId, TicketId};
+use marquee_state::sales_index::SalesIndex;
+
+use super::keywords::Keywords;
+
+/// A SEPA remittance text has 140 characters, and so at most this many words.
+const WORDS_MAX: usize = 70;
+/// The parts of the longest document number.
+const NUMBER_WORDS_MAX: usize = 5;
+
+/// Returns the orders at these venues that `text` refers to. Case, hyphens, spaces and other words do not matter. The
+/// result is exact even while the index is incomplete.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn referenced_orders(
+    index: &SalesIndex,
+    ledger: &Reader<'_>,
+    venues: &[u32],
+    text: &str,
+) -> Result<Vec<Order>, FatalError> {
+    let References { mut orders, bookings, documents } = References::parse(text, venues);
+    for number in bookings {
+        orders.extend(index.order_by_number(ledger, number)?);
+    }
+    for number in documents {
+        orders.extend(ledger.order_of_document(number)?);
+    }
+    orders.sort_unstable();
+    orders.dedup();
+    ledger.orders(&orders)
+}
+
+/// The possible readings of a text.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct References {
+    orders: Vec<OrderId>,
+    bookings: Vec<BookingNumber>,
+    documents: Vec<DocumentNumber>,
+}
+
+impl References {
+    fn parse(text: &str, venues: &[u32]) -> Self {
+        let mut found = Self::default();
+        if text.contains('@') {
+            return found;
+        }
+        for token in text.split_whitespace().take(WORDS_MAX).chain([text]) {
+            let token = token.trim_matches(|letter: char| !letter.is_alphanumeric()).to_ascii_lowercase();
+            found
+                .orders
+                .extend(token.parse::<OrderId>().or_else(|_other| token.parse().map(TicketId::order)).ok());
+            found.bookings.extend(token.parse::<BookingNumber>().ok());
+        }
+        let keywords = Keywords::new(text);
+        for count in 1..=NUMBER_WORDS_MAX {
+            for run in keywords.words().windows(count).take(WORDS_MAX) {
+                let joined = run.concat().to_ascii_uppercase();
+                found.add_bookings(&joined, count == keywords.words().len());
+                // A label may be attached, as in `INV7-1-2027-00012`.
+                found.add_documents(joined.trim_start_matches(char::is_alphabetic), venues);
+            }
+        }
+        found.orders.retain(|order| venues.contains(&order.partition()));
+        found.bookings.retain(|number| venues.contains(&number.venue));
+        found.bookings.dedup();
+        found
+    }
+
+    /// Adds the booking numbers that read `joined` without their hyphen.
+    fn add_bookings(&mut self, joined: &str, is_whole_text: bool) {
+        // Every 32nd name or telephone number has a valid check digit, so those get no leniency.
+        let is_mixed = joined.contains(char::is_numeric) && joined.contains(char::is_alphabetic);
+        for (venue, rest) in (1..=7).filter_map(|digits| joined.split_at_checked(digits)) {
+            let text = format!("{venue}-{rest}");
+            let number = text.parse::<BookingNumber>().ok();
+            self.bookings
+                .extend(number.filter(|number| is_mixed || (is_whole_text && number.to_string() == text)));
+        }
+    }
+
+    /// Adds the document numbers that read `joined` without their hyphens.
+    fn add_documents(&mut self, joined: &str, venues: &[u32]) {
+        for (venue, rest) in (1..=10).filter_map(|digits| joined.split_at_checked(digits)) {
+            if !venue.parse::<u32>().is_ok_and(|venue| venues.contains(&venue)) {
+                continue;
+            }
+            for (seller, rest) in (1..=5).filter_map(|digits| rest.split_at_checked(digits)) {
+                let Some((year, rest)) = rest.split_at_checked(4) else { continue };
+                for (epoch, sequence) in
+                    (5..=8).filter_map(|digits| rest.split_at_checked(rest.len().checked_sub(digits)?))
+                {
+                    let text = format!("{venue}-{seller}-{year}-{epoch}-{sequence}").replace("--", "-");
+                    self.documents.extend(text.parse::<DocumentNumber>().ok());
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn spellings(number: &str) -> [String; 5] {
+        [
+            number.to_lowercase(),
+            number.replace('-', ""),
+            number.replace('-', " "),
+            number.replace('-', "–"),
+            format!("Tickets ({number}), Jörg Müller"),
+        ]
+    }
+
+    #[test]
+    fn booking_numbers_are_read_in_any_spelling() {
+        for venue in [1, 20, 1_234] {
+            for counter in 1..100 {
+                let number = BookingNumber::from(OrderId::from_parts(0, venue, counter));
+                for text in spellings(&number.to_string()) {
+                    assert!(References::parse(&text, &[venue]).bookings.contains(&number), "{text}");
+                    assert_eq!(References::parse(&text, &[]), References::default(), "{text}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn document_numbers_are_read_in_any_spelling() {
+        for written in ["7-1-2027-00012", "71-12-2027-123456", "7-2-2027-1A3185C5000-00001"] {
+            let number: DocumentNumber = written.parse().unwrap();
+            for text in spellings(written).into_iter().chain([format!("INV{written}")]) {
+                assert!(References::parse(&text, &[7, 71]).documents.contains(&number), "{text}");
+            }
+        }
+    }
+}
