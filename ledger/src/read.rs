@@ -23,7 +23,7 @@ use crate::journal::{self, ChainLink};
 use crate::layout::{Layout, SeatIndex};
 use crate::limits::{self, Limits};
 use crate::office::rows::OfficeRows;
-use crate::order::Order;
+use crate::order::{Order, OrderStatus};
 use crate::record;
 use crate::refusal::Refusal;
 use crate::sales_totals::{self, SalesTotals};
@@ -454,6 +454,27 @@ impl<'t> Reader<'t> {
         let offers = self.state.open_table(self.names.performances_table())?;
         let rows = offers.range::<&IdKey>(&first..)?.take(limit);
         rows.map(|row| Ok(PerformanceId(u128::from_be_bytes(*row?.0.value())))).collect()
+    }
+
+    /// Visits the id and status of a performance's orders from `first` on, without decoding the orders.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn for_each_order_status(
+        &self,
+        performance: PerformanceId,
+        first: OrderId,
+        callback: &mut dyn FnMut(OrderId, OrderStatus),
+    ) -> Result<(), FatalError> {
+        let (first, last) = (order_key(performance, first), order_key(performance, OrderId(u128::MAX)));
+        let index = self.state.open_table(self.names.performance_orders())?;
+        for row in index.range::<&PairKey>(&first..=&last)? {
+            let id = OrderId(split_pair(row?.0.value()).1);
+            if let Some((status, _payment)) = self.order_progress(id)? {
+                callback(id, status);
+            }
+        }
+        Ok(())
     }
 
     /// Returns whether a performance ever had an order.

@@ -16,6 +16,7 @@ mod order_sales;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
+use std::ops::AddAssign;
 
 pub(crate) use fast_decoder::decode_sales_totals;
 use marquee_schema::Stored;
@@ -251,7 +252,7 @@ impl SalesTotals {
                 true
             }
             OrderStatus::Cancelled => {
-                if order.exchanged_ticket_count() < order.tickets.len() {
+                if order.is_in_order_counts() {
                     self.cancelled += sign;
                 }
                 true
@@ -308,6 +309,24 @@ impl DaySales {
         self.cancelled += sign * change.cancelled;
         self.sold += sign * change.sold;
         self.refunded += sign * change.refunded;
+    }
+}
+
+impl AddAssign for DaySales {
+    fn add_assign(&mut self, other: Self) {
+        self.tally(other, 1);
+    }
+}
+
+impl Order {
+    /// Returns whether the sales totals count the order as waiting, booked or canceled.
+    #[must_use]
+    pub fn is_in_order_counts(&self) -> bool {
+        match self.status {
+            OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Booked => true,
+            OrderStatus::Cancelled => self.exchanged_ticket_count() < self.tickets.len(),
+            OrderStatus::Declined | OrderStatus::Unfulfilled => false,
+        }
     }
 }
 

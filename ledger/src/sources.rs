@@ -124,6 +124,13 @@ impl SourceRow {
         })
     }
 
+    /// Returns the performance whose own record is called `name`.
+    #[must_use]
+    pub fn performance_named(name: &[u8]) -> Option<PerformanceId> {
+        let [PERFORMANCES, key @ ..] = name else { return None };
+        Some(PerformanceId(u128::from_be_bytes(key.try_into().ok()?)))
+    }
+
     /// Returns the performance that the row belongs to, with its event if the row names it.
     #[must_use]
     pub fn performance(&self) -> Option<(PerformanceId, Option<EventId>)> {
@@ -247,6 +254,32 @@ impl<'t> SourceTables<'t> {
     pub fn event(&self, performance: PerformanceId) -> Result<Option<EventId>, FatalError> {
         Ok(read_record::<PerformanceRecord>(&self.performances, performance.0)?
             .map(|record| record.terms.event))
+    }
+
+    /// Returns the meaning of a performance's category and concession numbers: the hall and the layout version in
+    /// big-endian order, then the concession keys separated by zero bytes. It is empty for an unknown performance.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn legend(&self, performance: PerformanceId) -> Result<Vec<u8>, FatalError> {
+        let Some(PerformanceRecord { terms, .. }) =
+            read_record::<PerformanceRecord>(&self.performances, performance.0)?
+        else {
+            return Ok(Vec::new());
+        };
+        let (hall, version) = (terms.hall.0.to_be_bytes(), terms.layout_version.to_be_bytes());
+        Ok([&hall[..], &version[..], terms.concessions.join("\0").as_bytes()].concat())
+    }
+
+    /// Returns a performance's sales totals, once counting has started.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn sales_totals(&self, performance: PerformanceId) -> Result<Option<SalesTotals>, FatalError> {
+        self.sales_totals
+            .get(&performance.0.to_be_bytes())?
+            .map(|bytes| decode_sales_totals(bytes.value()))
+            .transpose()
     }
 
     /// Returns an event's seller, if the ledger has recorded it.

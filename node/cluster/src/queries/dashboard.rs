@@ -29,7 +29,7 @@ impl ReadQuery for AdmissionsQuery {
     }
 }
 
-/// Finds out why the venue with this number has open balances, from its oldest ones.
+/// Finds out why the venue with this number has open balances, from its oldest ones. Only older nodes send it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BalanceCausesQuery(pub u32);
 

@@ -31,6 +31,7 @@ pub mod reviews;
 pub mod sales;
 pub mod statements;
 pub mod support;
+pub mod totals;
 pub mod venues;
 pub mod waitlist;
 pub mod webhooks;

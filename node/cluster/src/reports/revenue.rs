@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use marquee_ledger::quote::full_refund_quote;
 use marquee_ledger::read::Reader;
-use marquee_ledger::sales_totals::UtcOffsets;
+use marquee_ledger::sales_totals::{CurrencySales, UtcOffsets};
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
 
@@ -73,16 +73,21 @@ impl RevenueTotals {
         self.refunds_under_way += number(turnover.refunds_under_way);
         self.refunds_failed += number(turnover.refunds_failed);
         for (currency, sales) in &turnover.sales {
-            let sums = self.money.entry(*currency).or_default();
-            sums.net += sales.sums.net;
-            sums.refunded += sales.sums.refunded;
-            sums.at_stake += sales.sums.at_stake;
-            for ((category, _concession), sold) in &sales.types {
-                let category = self.categories.entry(*category).or_default();
-                category.tickets += number(sold.tickets);
-                category.amount += sold.amount;
-                self.tickets += number(sold.tickets);
-            }
+            self.add_currency_sales(*currency, sales);
+        }
+    }
+
+    pub(crate) fn add_currency_sales(&mut self, currency: Currency, sales: &CurrencySales) {
+        let sums = self.money.entry(currency).or_default();
+        sums.net += sales.sums.net;
+        sums.refunded += sales.sums.refunded;
+        sums.at_stake += sales.sums.at_stake;
+        for ((category, _concession), sold) in &sales.types {
+            let tickets = u64::try_from(sold.tickets).unwrap_or(0);
+            let category = self.categories.entry(*category).or_default();
+            category.tickets += tickets;
+            category.amount += sold.amount;
+            self.tickets += tickets;
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::read::Reader;
-use marquee_ledger::sales_totals::{CurrencySales, Day, DaySales, MoneyTotals, TicketTypeSales};
+use marquee_ledger::sales_totals::{CurrencySales, Day, MoneyTotals, TicketTypeSales};
 use marquee_ledger::{Currency, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
 
@@ -68,18 +68,13 @@ impl SalesSummary {
     }
 }
 
-fn add_sales(all: &mut CurrencySales, more: &CurrencySales, period: DayRange) {
+pub(crate) fn add_sales(all: &mut CurrencySales, more: &CurrencySales, period: DayRange) {
     let MoneyTotals { net, refunded, at_stake } = more.sums;
     all.sums.net += net;
     all.sums.refunded += refunded;
     all.sums.at_stake += at_stake;
-    for (day, DaySales { tickets, cancelled, sold, refunded }) in more.days.range(period.from..=period.until)
-    {
-        let all = all.days.entry(*day).or_default();
-        all.tickets += tickets;
-        all.cancelled += cancelled;
-        all.sold += sold;
-        all.refunded += refunded;
+    for (day, sold) in more.days.range(period.from..=period.until) {
+        *all.days.entry(*day).or_default() += *sold;
     }
     for (kind, TicketTypeSales { tickets, amount }) in &more.types {
         let all = all.types.entry(*kind).or_default();

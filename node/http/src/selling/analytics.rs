@@ -1,16 +1,20 @@
 //! Sales analytics for organizers.
 
+use std::time::Duration;
+
 use axum::extract::State;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::totals::SalesReportQuery;
 use marquee_cluster::reports::sales::DayRange;
 use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, EventId};
-use marquee_services::RequestContext;
 use marquee_services::report_params::parse_date_param;
 use marquee_services::selling::reports::analysis::{
     SalesAnalysis, add_daily_sales, date_to_day, day_to_date,
 };
 pub use marquee_services::selling::reports::scope::OrganizerScope;
-use marquee_services::selling::reports::scope::reported_performances;
+use marquee_services::selling::reports::scope::{latest_performances, reported_selection};
+use marquee_services::{RequestContext, kinds};
 use marquee_state::organizations::OrganizationId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -21,9 +25,6 @@ use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, routes};
-
-/// Maximum number of events reported, best-selling first.
-const EVENTS_MAX: usize = 200;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ANALYTICS, routes!(read_analytics))
@@ -41,9 +42,11 @@ struct AnalyticsBody {
     currencies: Vec<CurrencySalesBody>,
     /// Conversion counts for all time, regardless of the period.
     conversion: ConversionBody,
-    /// Number of performances missing from these figures.
-    /// Their sales are still being counted after an upgrade, or their venue is unreachable.
+    /// Number of performances that may be missing from these figures.
+    /// Their sales are still being counted or indexed, or their venue is unreachable.
     uncounted_performances: u64,
+    /// Whether any sales may be missing from these figures.
+    is_partial: bool,
 }
 
 /// Sales in one currency.
@@ -58,7 +61,7 @@ struct CurrencySalesBody {
     total: SalesBody,
     /// Days with at least one sale or refund.
     days: Vec<DaySalesBody>,
-    /// Sales of the 200 best-selling events.
+    /// Events with a sale or refund in the period, best-selling first.
     events: Vec<EventSalesBody>,
     /// Currently valid tickets by price category and concession, regardless of the period.
     types: Vec<TicketTypeSalesBody>,
@@ -174,8 +177,12 @@ async fn read_analytics(
     let currency =
         non_empty_param(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();
     let currency = currency.map_err(|wrong| invalid_param("currency", &format!("{wrong}")))?;
-    let performances = reported_performances(&context, grant.organization, named, event)?;
-    let analysis = app.selling.analyze_sales(&performances, period).await?;
+    let selection = reported_selection(&context, grant.organization, named, event)?;
+    let (analysis, gaps) = app.selling.sales_report(&selection, SalesReportQuery::new(event, period)).await;
+    if !gaps.unreachable.is_empty() && gaps.unreachable.len() == selection.venues.len() {
+        let problem = Problem::new(kinds::NOT_HOME).detail("none of the report's venues could be reached");
+        return Err(problem.retry_after(Duration::from_secs(1)));
+    }
     let wanted = |known: &Currency| currency.is_none_or(|wanted| wanted == *known);
     let currencies = analysis.total.sales.keys().copied().filter(wanted);
     Ok(axum::Json(AnalyticsBody {
@@ -187,8 +194,20 @@ async fn read_analytics(
             holds: analysis.total.holds,
             bought: analysis.total.holds_bought,
         },
-        uncounted_performances: analysis.total.uncounted,
+        uncounted_performances: analysis.total.uncounted
+            + count_performances_in_gaps(&app, selection, event, &gaps),
+        is_partial: analysis.total.uncounted > 0 || !gaps.is_empty(),
     }))
+}
+
+fn count_performances_in_gaps(
+    app: &App,
+    mut selection: Selection,
+    event: Option<EventId>,
+    gaps: &Gaps,
+) -> u64 {
+    selection.venues.retain(|venue| gaps.is_indexing || gaps.unreachable.contains(venue));
+    latest_performances(&app.replica.catalog_cache().read(), &selection, event).count() as u64
 }
 
 impl CurrencySalesBody {
@@ -199,7 +218,7 @@ impl CurrencySalesBody {
         let catalog = app.replica.catalog_cache().read();
         let title =
             |event| catalog.event_or_draft(event).map(|event| event.facts.title.clone()).unwrap_or_default();
-        let events = analysis.events.get(&currency).into_iter().flatten().take(EVENTS_MAX);
+        let events = analysis.events.get(&currency).into_iter().flatten();
         let types = analysis.types.get(&currency).into_iter().flatten();
         Self {
             currency,

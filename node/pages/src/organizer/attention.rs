@@ -1,13 +1,13 @@
-//! The dashboard's list of things that need attention. Each check is limited to members who may act on it, and
-//! is skipped if its group does not respond in time.
+//! The dashboard's list of things that need attention. Each check is limited to members who may act on it. If a
+//! check cannot finish, the list says that it is incomplete.
 
-use futures_util::future::join_all;
-use marquee_cluster::queries::dashboard::{BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
+use marquee_cluster::queries::dashboard::HasFailingWebhookQuery;
 use marquee_cluster::queries::disputes::OpenDisputesQuery;
+use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::support::ConversationSearchQuery;
+use marquee_cluster::queries::totals::BalanceAlertsQuery;
 use marquee_cluster::reports::order_search::Keywords;
-use marquee_ledger::{OfficeId, VenueId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::levels;
 use marquee_services::organizations::{credentials, record_or_implicit};
 use marquee_services::selling::reports::scope::OrganizerScope;
 use marquee_services::support::list_for_agent;
@@ -18,11 +18,13 @@ use marquee_state::support::ConversationStatus;
 
 use super::super::web::visit::PageLayout;
 use super::access::OrganizerContext;
-use super::balances::{balances_path, venues_with_open_balances};
+use super::balances::balances_path;
 use super::today::if_prompt;
 
 /// How long before its expiry an API key is listed.
 const KEY_EXPIRY_WARNING_MS: u64 = 14 * 24 * 3_600_000;
+/// The kind of the item that stands in for unfinished checks.
+const INCOMPLETE: &str = "incomplete";
 
 pub(super) struct AttentionItem {
     /// The test id, without its suffix.
@@ -34,6 +36,10 @@ pub(super) struct AttentionItem {
 impl AttentionItem {
     fn new(kind: &'static str, text: String, href: &str) -> Self {
         Self { kind, text, href: href.to_owned() }
+    }
+
+    fn incomplete(organizer: &OrganizerContext) -> Self {
+        Self::new(INCOMPLETE, organizer.localizer.t("dashboard-attention-incomplete"), "/organizer")
     }
 }
 
@@ -47,6 +53,10 @@ pub(super) async fn list_items(organizer: &OrganizerContext, frame: &PageLayout)
     let mut items = organization_items(organizer, frame);
     items.extend(disputes);
     items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(organizer, frame)));
+    if items.iter().any(|item| item.kind == INCOMPLETE) {
+        items.retain(|item| item.kind != INCOMPLETE);
+        items.insert(0, AttentionItem::incomplete(organizer));
+    }
     items
 }
 
@@ -95,32 +105,35 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
 }
 
 async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let venues = venues_with_open_balances(organizer).await;
-    let causes = join_all(venues.iter().map(|venue| balance_causes(organizer, venue.0))).await;
-    let mut items = Vec::new();
-    for ((id, name), causes) in venues.iter().zip(causes) {
+    let (replica, organization) = (&organizer.page_context.app.replica, organizer.grant.organization);
+    let venues: Vec<_> = {
+        let catalog = replica.catalog_cache().read();
+        catalog
+            .organization_venues(organization)
+            .filter(|venue| organizer.can_access_venue(venue))
+            .cloned()
+            .collect()
+    };
+    let selection = Selection::new(Some(organization), venues.iter().map(|venue| venue.id.partition()));
+    let (answers, gaps) = replica.query_index(&selection, BalanceAlertsQuery).await;
+    let mut items = Vec::from_iter((!gaps.is_empty()).then(|| AttentionItem::incomplete(organizer)));
+    for venue in venues {
+        let alert =
+            answers.iter().flatten().find(|(number, _has_failed_refund)| *number == venue.id.partition());
+        let Some(&(_number, has_failed_refund)) = alert else { continue };
         let mut add = |kind: &'static str, text_key: &str| {
             items.push(AttentionItem::new(
                 kind,
-                organizer.localizer.with(text_key, "venue", name),
-                &balances_path(*id),
+                organizer.localizer.with(text_key, "venue", &venue.facts.name),
+                &balances_path(venue.id),
             ));
         };
-        if causes.has_failed_refund {
+        if has_failed_refund {
             add("failed-refund", "dashboard-failed-refunds");
         }
         add("balances", "balances-notice");
     }
     items
-}
-
-async fn balance_causes(organizer: &OrganizerContext, id: VenueId) -> BalanceCauses {
-    let (replica, venue) = (&organizer.page_context.app.replica, id.partition());
-    if office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS {
-        return BalanceCauses::default();
-    }
-    let query = BalanceCausesQuery(venue);
-    if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await.unwrap_or_default()
 }
 
 async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
@@ -147,11 +160,7 @@ async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
         }
     }
     if !gaps.is_empty() {
-        items.push(AttentionItem::new(
-            "disputes-unchecked",
-            localizer.t("dashboard-disputes-unchecked"),
-            "/organizer",
-        ));
+        items.push(AttentionItem::incomplete(organizer));
     }
     items
 }
@@ -169,14 +178,12 @@ async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
         after: None,
         limit: 1,
     };
-    let open = if_prompt(list_for_agent(
-        &organizer.page_context.app.replica,
-        organizer.page_context.caller.claims()?,
-        query,
-    ))
-    .await?;
-    (!open.conversations.is_empty())
-        .then(|| AttentionItem::new("questions", organizer.localizer.t("dashboard-questions"), "/support"))
+    let (replica, claims) = (&organizer.page_context.app.replica, organizer.page_context.caller.claims()?);
+    let open = list_for_agent(replica, claims, query).await.ok()?;
+    if open.conversations.is_empty() {
+        return (open.silent > 0).then(|| AttentionItem::incomplete(organizer));
+    }
+    Some(AttentionItem::new("questions", organizer.localizer.t("dashboard-questions"), "/support"))
 }
 
 async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
@@ -189,7 +196,10 @@ async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Optio
         return None;
     }
     let group = replica.context().owning_group(Partition::Shard(owner.partition()), replica.id());
-    let is_failing = if_prompt(replica.context().query(group, HasFailingWebhookQuery(owner))).await?;
+    let Some(is_failing) = if_prompt(replica.context().query(group, HasFailingWebhookQuery(owner))).await
+    else {
+        return Some(AttentionItem::incomplete(organizer));
+    };
     is_failing.then(|| {
         AttentionItem::new("webhooks", organizer.localizer.t("dashboard-webhooks"), "/organizer/webhooks")
     })

@@ -1,17 +1,12 @@
 //! `/organizer/venues/{id}/balances`: a venue's unpaid refunds, open invoices and returns of used tickets.
 
-use std::time::Duration;
-
 use askama::Template;
 use axum::response::Response;
-use futures_util::future::join_all;
-use marquee_cluster::queries::orders::HasOpenBalanceQuery;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::history::OrderAction;
-use marquee_ledger::{AccountId, BookingNumber, OfficeId, Order, OrderId, PerformanceId, VenueId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, PerformanceId, VenueId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{BalanceList, list_balances};
 use marquee_texts::FormattedTime;
@@ -26,9 +21,6 @@ use super::view_models::Breadcrumb;
 
 /// Orders per page in each list.
 const PAGE_SIZE: usize = 50;
-/// Maximum number of venues that the dashboard checks for open balances, and how long it waits for each.
-const NOTICE_VENUES_MAX: usize = 50;
-const NOTICE_TIMEOUT: Duration = Duration::from_millis(400);
 
 #[derive(Template)]
 #[template(path = "organizer/balances.html")]
@@ -122,30 +114,6 @@ pub(super) async fn show_balances(
 
 pub(super) fn balances_path(venue: VenueId) -> String {
     format!("/organizer/venues/{venue}/balances")
-}
-
-/// Returns the id and name of each of the caller's own venues that has an open balance. Omits a venue whose
-/// home node does not respond in time.
-pub(super) async fn venues_with_open_balances(organizer: &OrganizerContext) -> Vec<(VenueId, String)> {
-    let (replica, owner) = (&organizer.page_context.app.replica, organizer.grant.organization.owner());
-    let venues: Vec<(VenueId, String)> = {
-        let catalog = replica.catalog_cache().read();
-        let own = catalog
-            .venues_all()
-            .filter(|venue| venue.stamp.owner == owner && organizer.can_access_venue(venue));
-        own.take(NOTICE_VENUES_MAX).map(|venue| (venue.id, venue.facts.name.clone())).collect()
-    };
-    let checks = venues.into_iter().map(|(id, name)| async move {
-        let venue = id.partition();
-        if office_level(replica, OfficeId::for_venue(venue)) < levels::AFTER_SALES {
-            return None;
-        }
-        let query = HasOpenBalanceQuery(venue);
-        let answer = replica.context().query_venue(replica.id(), venue, &query);
-        let is_open = tokio::time::timeout(NOTICE_TIMEOUT, answer).await.ok()?.ok()?;
-        is_open.then_some((id, name))
-    });
-    join_all(checks).await.into_iter().flatten().collect()
 }
 
 fn balance_rows(

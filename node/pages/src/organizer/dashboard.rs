@@ -2,15 +2,14 @@
 //! next performances and revenue.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::Problem;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::PerformanceId;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
@@ -25,8 +24,6 @@ use super::view_models::{OccupancyBar, format_amounts};
 /// Events per page, and performances per event.
 const PAGE_SIZE: usize = 12;
 const PERFORMANCES_PER_EVENT: usize = 3;
-/// Timeout for computing an event's revenue.
-const REVENUE_TIMEOUT: Duration = Duration::from_millis(200);
 
 #[derive(Template)]
 #[template(path = "organizer/dashboard.html")]
@@ -37,6 +34,7 @@ struct DashboardPage {
     today: Vec<TodayRow>,
     more_today: Option<String>,
     sales: Option<RecentSales>,
+    gaps: Gaps,
     needs_setup: bool,
     cards: Vec<DashboardEventCard>,
     next: Option<String>,
@@ -51,7 +49,7 @@ struct DashboardEventCard {
     dates: Vec<UpcomingPerformanceRow>,
     dates_count: String,
     shows_sales: bool,
-    /// `None` while it is still being computed.
+    /// `None` if some sales would be missing.
     revenue: Option<String>,
     tickets: Option<String>,
 }
@@ -91,27 +89,23 @@ pub(super) async fn show_dashboard(
     let (own, more) = list_own_events(&organizer, skip);
     let frame = organizer.page_context.layout(NavItem::Organize);
     let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&organizer);
-    let performances = today::own_performances(&organizer);
     let localizer = organizer.localizer;
     let selling = &organizer.page_context.app.selling;
     let ids: Vec<PerformanceId> = own.iter().flat_map(|own| &own.next).map(|next| next.id).collect();
     let mut counts = selling.fetch_seat_counts(&ids).await?.into_iter();
-    let takings = own.iter().map(|own| async move {
-        if own.shows_sales {
-            selling.revenue(RevenueScope::Event(own.event.id), REVENUE_TIMEOUT).await
-        } else {
-            None
-        }
-    });
-    let (takings, attention, today, sales) = tokio::join!(
-        futures_util::future::join_all(takings),
+    let reported = own.iter().filter(|own| own.shows_sales).map(|own| own.event.id).collect();
+    let ((revenues, mut gaps), attention, today, (sales, sales_gaps)) = tokio::join!(
+        selling.event_revenues(reported),
         Box::pin(attention::list_items(&organizer, &frame)),
         Box::pin(today::list_performances(&organizer, query.skip_today)),
-        Box::pin(today::sum_recent_sales(&organizer, &performances)),
+        Box::pin(today::sum_recent_sales(&organizer)),
     );
+    gaps.merge(sales_gaps);
     let (today, has_more_today) = today?;
     let mut cards = Vec::with_capacity(own.len());
-    for (own, takings) in own.iter().zip(takings) {
+    let mut revenues = revenues.into_iter();
+    for own in &own {
+        let takings = if own.shows_sales { revenues.next().flatten() } else { None };
         let currency = own.next.first().map(|next| next.sale.currency);
         let dates = own.next.iter().zip(counts.by_ref().take(own.next.len()));
         let dates = dates.map(|(performance, counts)| performance_row(&organizer, performance, counts));
@@ -139,6 +133,7 @@ pub(super) async fn show_dashboard(
             .then(|| format!("/organizer?skip_today={}", query.skip_today + today.len())),
         today,
         sales,
+        gaps,
         needs_setup,
         cards,
         next: next.map(|cursor| format!("/organizer?cursor={cursor}")),

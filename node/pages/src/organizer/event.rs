@@ -3,16 +3,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::Problem;
 use marquee_http::catalog::publishing::preview_path;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
 use marquee_state::catalog::Performance;
 use marquee_state::organizations::{Permission, Resource};
 use serde::Deserialize;
@@ -22,9 +21,6 @@ use super::access::OrganizerContext;
 use super::performance_table::{self, PerformanceRow, PerformanceSelector, ROWS_PER_PAGE, StatusFilter};
 use super::publishing::PublicationPanel;
 use super::view_models::{Breadcrumb, format_amounts};
-
-/// Timeout for computing the event's revenue.
-const REVENUE_TIMEOUT: Duration = Duration::from_millis(150);
 
 /// Number of hall conflicts listed. The page states their total.
 const CONFLICTS_SHOWN_MAX: usize = 10;
@@ -41,8 +37,9 @@ struct EventPage {
     analytics_href: String,
     title: String,
     kind: String,
-    /// `None` while it is still being computed.
+    /// `None` if some sales would be missing.
     takings: Option<RevenueView>,
+    gaps: Gaps,
     panel: PublicationPanel,
     dates_count: String,
     filter: FilterView,
@@ -176,11 +173,8 @@ pub(super) async fn show_event(
     } else {
         performance_table::build_rows(&organizer.page_context.app, &localizer, &performances).await?
     };
-    let takings = if shows_sales {
-        organizer.page_context.app.selling.revenue(RevenueScope::Event(id), REVENUE_TIMEOUT).await
-    } else {
-        None
-    };
+    let reported = if shows_sales { vec![id] } else { Vec::new() };
+    let (mut revenues, gaps) = organizer.page_context.app.selling.event_revenues(reported).await;
     let currency = performances.first().map(|performance| performance.sale.currency);
     let here = format!("/organizer/events/{id}");
     let frame = organizer.page_context.layout(NavItem::Organize);
@@ -196,7 +190,8 @@ pub(super) async fn show_event(
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
         kind: localizer.event_kind_label(event.facts.kind),
-        takings: takings.map(|takings| RevenueView {
+        gaps,
+        takings: revenues.pop().flatten().map(|takings| RevenueView {
             revenue: format_amounts(&localizer, &takings, currency, |sums| sums.net),
             refunded: format_amounts(&localizer, &takings, currency, |sums| sums.refunded),
             tickets: localizer.format_number(takings.tickets),

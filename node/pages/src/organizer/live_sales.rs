@@ -25,7 +25,7 @@ use super::reservations::{ReservationRow, reservation_rows};
 use super::view_models::{Badge, Breadcrumb, OccupancyBar, format_amounts, performance_badge};
 
 /// Timeout for computing the performance's revenue.
-const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(400);
+const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
 #[derive(Template)]
 #[template(path = "organizer/live.html")]

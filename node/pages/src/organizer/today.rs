@@ -1,5 +1,5 @@
-//! The dashboard's performances of today, and its sales of today and the last seven days. Each venue is queried
-//! separately, because it has its own time zone and its home node may be unreachable.
+//! The dashboard's performances of today, and its sales of today and the last seven days. Each venue's
+//! time zone decides which day is today.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::dashboard::AdmissionsQuery;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::totals::SalesReportQuery;
 use marquee_cluster::reports::sales::DayRange;
 use marquee_http::Problem;
 use marquee_ledger::sales_totals::{Day, DaySales};
@@ -14,9 +16,10 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, OfficeId, PerformanceId, VenueId, levels};
 use marquee_services::office::office_level;
 use marquee_services::selling::reports::analysis::add_daily_sales;
-use marquee_services::selling::reports::scope::OrganizerScope;
+use marquee_services::selling::reports::scope::{OrganizerScope, latest_performances};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::Permission;
+use marquee_state::partition::Partition;
 
 use super::access::OrganizerContext;
 use super::analytics::current_day;
@@ -24,10 +27,8 @@ use super::dashboard::{UpcomingPerformanceRow, performance_row};
 use super::localizer::Localizer;
 
 /// How long the dashboard waits for a query.
-const QUERY_TIMEOUT: Duration = Duration::from_millis(400);
-/// Limits on the venues that are queried, the performances whose sales are summed, and the rows per page.
-const VENUES_MAX: usize = 50;
-const PERFORMANCES_MAX: usize = 5_000;
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
+/// Today's performances per page.
 const ROWS_MAX: usize = 50;
 /// A performance that starts further from now than this is not today in any time zone.
 const LONGEST_DAY_MS: u64 = 26 * 3_600_000;
@@ -55,19 +56,6 @@ pub(super) struct RecentSales {
 /// Returns the result of a query, or `None` if it fails or is slow.
 pub(super) async fn if_prompt<T, E>(query: impl Future<Output = Result<T, E>>) -> Option<T> {
     tokio::time::timeout(QUERY_TIMEOUT, Box::pin(query)).await.ok()?.ok()
-}
-
-/// Returns the published performances that the member may see, by start time.
-pub(super) fn own_performances(organizer: &OrganizerContext) -> Vec<Arc<Performance>> {
-    let owner = organizer.grant.organization.owner();
-    let scope = if organizer.is_operator() { OrganizerScope::All } else { OrganizerScope::Of(owner) };
-    let mut all = scope.performances_for(
-        &organizer.grant,
-        &organizer.page_context.app.replica.catalog_cache().read(),
-        None,
-    );
-    all.sort_unstable_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));
-    all
 }
 
 /// Returns the date at a venue at a given time.
@@ -105,67 +93,99 @@ pub(super) async fn list_performances(
     let has_more = shown.len() > ROWS_MAX;
     shown.truncate(ROWS_MAX);
     let ids: Vec<PerformanceId> = shown.iter().map(|performance| performance.id).collect();
-    let admitted = join_all(ids.iter().map(|id| count_admitted(organizer, *id))).await;
+    let admitted = count_admitted(organizer, &ids).await;
     let counts = app.selling.fetch_seat_counts(&ids).await?;
     let mut rows = Vec::with_capacity(shown.len());
-    for ((performance, counts), admitted) in shown.iter().zip(counts).zip(admitted) {
+    for (performance, counts) in shown.iter().zip(counts) {
         let event = app.replica.catalog_cache().read().event_or_draft(performance.event).cloned();
         rows.push(TodayRow {
             title: event.map(|event| event.facts.title.clone()).unwrap_or_default(),
             line: performance_row(organizer, performance, counts),
-            admitted: admitted.map(|count| organizer.localizer.count("dashboard-admitted", count.into())),
+            admitted: admitted
+                .get(&performance.id)
+                .map(|&count| organizer.localizer.count("dashboard-admitted", count.into())),
         });
     }
     Ok((rows, has_more))
 }
 
-async fn count_admitted(organizer: &OrganizerContext, id: PerformanceId) -> Option<u32> {
-    let (replica, venue) = (&organizer.page_context.app.replica, id.partition());
-    if !organizer.grant.has(Permission::ViewSales)
-        || office_level(replica, OfficeId::for_venue(venue)) < levels::ORGANIZATIONS
-    {
-        return None;
+/// Sends one query to each group, and leaves out the performances of those that do not respond.
+async fn count_admitted(organizer: &OrganizerContext, ids: &[PerformanceId]) -> BTreeMap<PerformanceId, u32> {
+    let replica = &organizer.page_context.app.replica;
+    let mut groups = BTreeMap::<_, Vec<PerformanceId>>::new();
+    for id in ids {
+        let venue = id.partition();
+        if organizer.grant.has(Permission::ViewSales)
+            && office_level(replica, OfficeId::for_venue(venue)) >= levels::ORGANIZATIONS
+        {
+            groups
+                .entry(replica.context().owning_group(Partition::Venue(venue), replica.id()))
+                .or_default()
+                .push(*id);
+        }
     }
-    let query = AdmissionsQuery(vec![id]);
-    if_prompt(replica.context().query_venue(replica.id(), venue, &query)).await?.pop()
+    let mut queries = Vec::new();
+    for (group, performances) in &groups {
+        queries.push(if_prompt(replica.context().query(*group, AdmissionsQuery(performances.clone()))));
+    }
+    let (answers, mut admitted) = (join_all(queries).await, BTreeMap::new());
+    for (performances, counts) in groups.into_values().zip(answers) {
+        admitted.extend(performances.into_iter().zip(counts.unwrap_or_default()));
+    }
+    admitted
 }
 
-/// Sums the sales of the latest performances. Returns `None` if there are none, or the member may not see sales.
-pub(super) async fn sum_recent_sales(
-    organizer: &OrganizerContext,
-    own: &[Arc<Performance>],
-) -> Option<RecentSales> {
-    if !organizer.grant.has(Permission::ViewSales) {
-        return None;
+/// Returns the last performance's currency, and the member's venues by their current date. Returns `None` if there is
+/// no performance, or the member may not see sales.
+fn select_venues(organizer: &OrganizerContext) -> Option<(Currency, Vec<(Day, Selection)>)> {
+    let grant = Some(&organizer.grant).filter(|grant| grant.has(Permission::ViewSales))?;
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let (scope, venues): (_, Vec<_>) = if organizer.is_operator() {
+        (OrganizerScope::All, catalog.venues_all().collect())
+    } else {
+        (OrganizerScope::Of(grant.organization.owner()), catalog.seller_venues(grant.organization).collect())
+    };
+    let selection = scope.selection_for(grant, &catalog);
+    let currency = latest_performances(&catalog, &selection, None).next()?.sale.currency;
+    let mut days = BTreeMap::<Day, Vec<u32>>::new();
+    for venue in venues {
+        let number = venue.id.partition();
+        if selection.venues.binary_search(&number).is_ok() {
+            days.entry(local_day(organizer, venue.id, organizer.localizer.now_ms()))
+                .or_default()
+                .push(number);
+        }
     }
-    let default_currency = own.last()?.sale.currency;
-    let mut venues: BTreeMap<VenueId, Vec<Arc<Performance>>> = BTreeMap::new();
-    for performance in own.iter().rev().take(PERFORMANCES_MAX) {
-        venues.entry(performance.venue).or_default().push(Arc::clone(performance));
+    Some((
+        currency,
+        days.into_iter().map(|(day, venues)| (day, Selection::new(selection.seller, venues))).collect(),
+    ))
+}
+
+pub(super) async fn sum_recent_sales(organizer: &OrganizerContext) -> (Option<RecentSales>, Gaps) {
+    let mut gaps = Gaps::default();
+    let Some((default_currency, selections)) = select_venues(organizer) else { return (None, gaps) };
+    let mut queries = Vec::new();
+    for (day, selection) in &selections {
+        let query = SalesReportQuery::days_only(DayRange { from: day.saturating_sub(6), until: *day });
+        queries.push(organizer.page_context.app.selling.sales_report(selection, query));
     }
-    let mut is_partial = own.len() > PERFORMANCES_MAX || venues.len() > VENUES_MAX;
-    let (mut days, mut queries) = (Vec::new(), Vec::new());
-    for (venue, performances) in venues.iter().take(VENUES_MAX) {
-        let day = local_day(organizer, *venue, organizer.localizer.now_ms());
-        let period = DayRange { from: day.saturating_sub(6), until: day };
-        days.push(day);
-        queries.push(if_prompt(organizer.page_context.app.selling.analyze_sales(performances, period)));
-    }
-    let analyses = join_all(queries).await;
-    let (mut today, mut week) = (BTreeMap::new(), BTreeMap::new());
-    for (day, analysis) in days.into_iter().zip(analyses) {
-        is_partial |= analysis.as_ref().is_none_or(|analysis| analysis.total.uncounted > 0);
-        let Some(analysis) = analysis else { continue };
+    let reports = join_all(queries).await;
+    let (mut today, mut week, mut has_uncounted) = (BTreeMap::new(), BTreeMap::new(), false);
+    for ((day, _selection), (analysis, report_gaps)) in selections.iter().zip(reports) {
+        gaps.merge(report_gaps);
+        has_uncounted |= analysis.total.uncounted > 0;
         for (currency, sales) in &analysis.total.sales {
-            add_daily_sales(today.entry(*currency).or_default(), sales.days.get(&day).into_iter());
+            add_daily_sales(today.entry(*currency).or_default(), sales.days.get(day).into_iter());
             add_daily_sales(week.entry(*currency).or_default(), sales.days.values());
         }
     }
-    Some(RecentSales {
+    let sales = RecentSales {
         today: PeriodSales::new(&organizer.localizer, &today, default_currency),
         week: PeriodSales::new(&organizer.localizer, &week, default_currency),
-        is_partial,
-    })
+        is_partial: has_uncounted || !gaps.is_empty(),
+    };
+    (Some(sales), gaps)
 }
 
 impl PeriodSales {

@@ -465,6 +465,8 @@ kinds! {
     NOT_HOME = 503 "not-home", "No leader is available for this request",
         "The request was not processed. A failover may be in progress; retry after the time in the \
          Retry-After header.";
+    RESULT_INCOMPLETE = 503 "result-incomplete", "The result would be incomplete",
+        "A venue is unreachable, or older sales are still being indexed. Try again in a few minutes.";
     CLOCK_UNCONFIRMED = 503 "clock-unconfirmed", "The node's clock may be wrong",
         "The request was not processed. An operator must correct the node's clock, or confirm it with \
          marquee clock confirm.";

@@ -79,7 +79,6 @@ use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
 use marquee_state::levels;
 use marquee_state::partition::Partition;
-use reports::revenue_cache::RevenueCache;
 use unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
 
 /// The sales service. Cheap to clone.
@@ -92,7 +91,6 @@ struct SalesServiceInner {
     halls: HallMapCache,
     keys: Arc<TicketKeys>,
     settings: ArcSwap<SalesSettings>,
-    counts: RevenueCache,
     unpaid: Arc<UnpaidSeatLimiter>,
     guesses: code_guesses::GuessLimiter,
     previews: early_refusal::Previews,
@@ -201,7 +199,6 @@ impl SalesService {
             halls: HallMapCache::new(),
             keys,
             settings: ArcSwap::from_pointee(SalesSettings::new(settings)),
-            counts: RevenueCache::default(),
             unpaid,
             guesses: code_guesses::GuessLimiter::default(),
             previews: early_refusal::Previews::default(),

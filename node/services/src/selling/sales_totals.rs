@@ -3,10 +3,10 @@
 //! A performance is counted from its creation. A performance created by an older version, or moved from a
 //! group at an older feature level, may already have uncounted orders. Those are backfilled in small batches,
 //! so that buyers are not delayed. If a venue's time zone changes, its daily totals are recounted.
-//! The same scan records the sellers of such performances.
+//! The same worker records the sellers of such performances.
 //!
-//! A new leader checks the unfinished performances at once, and all others once, at a fixed rate. After that, it reads
-//! only those that change.
+//! A new leader checks the unfinished performances, and asks the sales index which others need counting. After that, it
+//! reads only those that change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,6 +22,7 @@ use marquee_ledger::{Change, Command, Outcome, PerformanceId, Refusal, Request, 
 use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_state::partition::Partition;
+use marquee_state::sales_index::offset_table_start_ms;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -34,17 +35,14 @@ const ORDERS_PER_COMMAND: u32 = 200;
 const MAX_CONCURRENT_COUNTS: usize = 4;
 /// The batch size for scanning performances.
 const SCAN_BATCH_SIZE: usize = 200;
-/// The pause of a new leader's scan after a batch in which nothing was missing.
-const SCAN_PAUSE: Duration = Duration::from_secs(2);
 /// The interval for looking for corrected time zones, and for retrying postponed performances.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(600);
 /// The interval for checking whether the group has reached the feature level for counting.
 const FEATURE_LEVEL_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The retry delay when the ledger does not respond.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-const YEAR_MS: u64 = 366 * 24 * 3_600_000;
 /// The period covered by a venue's table of UTC offsets. Later times use its last offset.
-const OFFSET_TABLE_SPAN_MS: u64 = 10 * YEAR_MS;
+const OFFSET_TABLE_SPAN_MS: u64 = 10 * 366 * 24 * 3_600_000;
 
 /// Collects the performances that were created, changed or moved here with their venue.
 #[derive(Default)]
@@ -84,7 +82,7 @@ async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &ChangedPerfo
             continue;
         }
         let has_sellers = replica.group().level() >= levels::TRANSACTIONS;
-        // The scan covers the changes that this node saw as a follower.
+        // The new backlog covers the changes that this node saw as a follower.
         arrivals.named.lock().clear();
         let mut backlog = Backlog::new(replica);
         loop {
@@ -118,9 +116,8 @@ struct Backlog {
     /// The time zone with which each venue was checked.
     zones: BTreeMap<VenueId, TimeZone>,
     recheck_at: Instant,
-    /// The time of the scan's next batch, or `None` once it is complete.
-    scan_at: Option<Instant>,
-    scanned_to: Option<PerformanceId>,
+    /// The venues whose past performances are yet to be checked, or `None` until they are listed.
+    unchecked_venues: Option<Vec<VenueId>>,
 }
 
 impl Backlog {
@@ -135,13 +132,13 @@ impl Backlog {
             postponed: BTreeSet::new(),
             zones: BTreeMap::new(),
             recheck_at: Instant::now() + RECHECK_INTERVAL,
-            scan_at: Some(Instant::now()),
-            scanned_to: None,
+            unchecked_venues: None,
         }
     }
 
     fn due_at(&self) -> Instant {
-        if self.pending.is_empty() { self.scan_at.unwrap_or(self.recheck_at) } else { Instant::now() }
+        let is_idle = self.pending.is_empty() && self.unchecked_venues.as_ref().is_some_and(Vec::is_empty);
+        if is_idle { self.recheck_at } else { Instant::now() }
     }
 
     async fn count_next_batch(&mut self, replica: &Replica) -> Result<(), Failure> {
@@ -154,12 +151,19 @@ impl Backlog {
             for id in &batch {
                 self.pending.remove(id);
             }
-        } else if self.scan_at.is_some_and(|at| at <= Instant::now()) {
-            let batch = replica.snapshot()?.ledger()?.performances(self.scanned_to, SCAN_BATCH_SIZE)?;
-            let was_outdated = count_outdated(replica, self.select_countable(replica, &batch)?).await?;
-            let pause = if was_outdated { Duration::ZERO } else { SCAN_PAUSE };
-            self.scan_at = (batch.len() == SCAN_BATCH_SIZE).then(|| Instant::now() + pause);
-            self.scanned_to = batch.last().copied();
+        } else if let Some(venues) = &mut self.unchecked_venues {
+            if let Some(&venue) = venues.last() {
+                let zone = replica.catalog_cache().read().time_zone(venue);
+                self.pending.extend(outdated_performances(replica, venue, &zone)?);
+                self.zones.entry(venue).or_insert(zone);
+                venues.pop();
+            }
+        } else {
+            let numbers = replica.snapshot()?.catalog().venue_numbers()?;
+            let catalog = replica.catalog_cache().read();
+            let venues = catalog.venues_all().map(|venue| venue.id);
+            self.unchecked_venues =
+                Some(venues.filter(|venue| numbers.contains(&venue.partition())).collect());
         }
         Ok(())
     }
@@ -210,10 +214,41 @@ impl Backlog {
     }
 }
 
-/// Counts the performances whose totals are incomplete or use outdated UTC offsets. Returns whether any totals or
-/// sellers were missing.
-async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> Result<bool, Failure> {
-    let lacked_sellers = sellers::record_missing(replica, &performances).await?;
+/// Returns a venue's performances with uncounted orders, and one for each event without a recorded seller. Returns all
+/// if some have outdated UTC offsets, or if the index is incomplete.
+fn outdated_performances(
+    replica: &Replica,
+    venue: VenueId,
+    zone: &TimeZone,
+) -> Result<Vec<PerformanceId>, Failure> {
+    let (state, number) = (replica.snapshot()?, venue.partition());
+    let (ledger, index) = (state.ledger()?, state.sales_index()?);
+    let schedule: Vec<_> = {
+        let catalog = replica.catalog_cache().read();
+        catalog
+            .venue_schedule(venue, 0..u64::MAX)
+            .map(|performance| (performance.event, performance.id))
+            .collect()
+    };
+    if !index.covers(&[number])?
+        || !index.uses_offsets(number, &|start_ms| utc_offset_table(zone, start_ms))?
+    {
+        return Ok(schedule.into_iter().map(|(_event, id)| id).collect());
+    }
+    let uncounted = index.uncounted_performances(&[number], None)?;
+    let mut outdated: Vec<PerformanceId> = uncounted.into_iter().map(|(_event, id, _orders)| id).collect();
+    let mut events = BTreeSet::new();
+    for (event, id) in schedule {
+        if events.insert(event) && ledger.event_seller(number, event)?.organization.is_none() {
+            outdated.push(id);
+        }
+    }
+    Ok(outdated)
+}
+
+/// Records missing sellers, and counts the performances whose totals are incomplete or use outdated UTC offsets.
+async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> Result<(), Failure> {
+    sellers::record_missing(replica, &performances).await?;
     let wanted = {
         let state = replica.snapshot()?;
         let ledger = state.ledger()?;
@@ -222,11 +257,10 @@ async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> 
         let mut wanted = Vec::new();
         for id in performances {
             let Some(performance) = catalog.performance_or_draft(id) else { continue };
-            // A venue's performances created in the same year share one offset table.
-            let (venue, year) = (performance.venue, id.millis() / YEAR_MS);
+            let (venue, start_ms) = (performance.venue, offset_table_start_ms(id));
             let clock = clocks
-                .entry((venue, year))
-                .or_insert_with(|| utc_offset_table(&catalog.time_zone(venue), year * YEAR_MS));
+                .entry((venue, start_ms))
+                .or_insert_with(|| utc_offset_table(&catalog.time_zone(venue), start_ms));
             let counted = ledger.sales_totals(id)?;
             if !counted.is_some_and(|turnover| turnover.is_complete() && turnover.clock == *clock) {
                 wanted.push((id, clock.clone()));
@@ -234,13 +268,12 @@ async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> 
         }
         wanted
     };
-    let was_outdated = lacked_sellers || !wanted.is_empty();
     let counts = stream::iter(wanted).map(|(id, clock)| count_performance(replica, id, clock));
     let mut counts = counts.buffer_unordered(MAX_CONCURRENT_COUNTS);
     while let Some(counted) = counts.next().await {
         counted?;
     }
-    Ok(was_outdated)
+    Ok(())
 }
 
 async fn count_performance(

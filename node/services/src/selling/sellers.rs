@@ -30,20 +30,17 @@ impl SalesService {
     }
 }
 
-/// Records the sellers of those performances that were created below feature level 15. Returns whether there were any.
-pub(super) async fn record_missing(
-    replica: &Replica,
-    performances: &[PerformanceId],
-) -> Result<bool, Failure> {
+/// Records the sellers of those performances that were created below feature level 15.
+pub(super) async fn record_missing(replica: &Replica, performances: &[PerformanceId]) -> Result<(), Failure> {
     if replica.group().level() < levels::TRANSACTIONS {
-        return Ok(false);
+        return Ok(());
     }
     let mut submissions = Vec::new();
     for command in missing_records(replica, performances)? {
         submissions.push(replica.submit_extended(None, command));
     }
     // The ledger rejects the command only if the venue has moved, which is returned as a failure.
-    try_join_all(submissions).await.map(|results| !results.is_empty())
+    try_join_all(submissions).await.map(drop)
 }
 
 /// Returns one command for each venue. Skips the performances that the catalog copy lacks.

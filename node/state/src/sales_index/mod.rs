@@ -12,6 +12,7 @@
 //! |---|---|
 //! | 0 | format, the ledger's hash, and the position of the build |
 //! | 1, performance | event, seller |
+//! | 1, performance, 0 | the legend under which its ticket types are summed |
 //! | 2, performance, name of a source row | none; the row is not indexed, because its seller is not known yet |
 //! | [`View`], venue, seller, the view's own key | defined by the view |
 
@@ -24,6 +25,7 @@ use marquee_ledger::{EventId, FatalError, OrganizationId, PerformanceId};
 pub use reader::{Direction, IndexRow, IndexRows, KeyRange, SalesIndex};
 use redb::ReadableTable;
 pub use views::View;
+pub use views::totals::{AllTimeSales, offset_table_start_ms};
 pub(crate) use writer::IndexWriter;
 
 const STATUS_KEY: &[u8] = &[0];
@@ -115,6 +117,18 @@ impl Status {
 
 fn performance_key(prefix: u8, performance: PerformanceId, rest: &[u8]) -> Vec<u8> {
     [&[prefix], &performance.0.to_be_bytes()[..], rest].concat()
+}
+
+fn legend_key(performance: PerformanceId) -> Vec<u8> {
+    performance_key(SALE_PREFIX, performance, &[0])
+}
+
+/// A performance has a legend once totals with sales were indexed for it.
+fn stored_legend(
+    table: &impl ReadableTable<Bytes, Bytes>,
+    performance: PerformanceId,
+) -> Result<Option<Vec<u8>>, FatalError> {
+    Ok(table.get(legend_key(performance).as_slice())?.map(|legend| legend.value().to_vec()))
 }
 
 /// Returns the first row that waits for its seller, from the performance `from` on.

@@ -10,7 +10,8 @@ use redb::{AccessGuard, ReadOnlyTable, ReadTransaction};
 
 use super::entries::{Batch, Entries};
 use super::{
-    Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, table_name, views,
+    Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, stored_legend,
+    table_name, views,
 };
 use crate::tables::read_table;
 
@@ -245,7 +246,15 @@ impl SalesIndex {
             let row = SourceRow::decode(name, bytes)?;
             match row.performance().map(|(performance, _event)| Sale::read(table, performance)).transpose()? {
                 Some(None) => without_seller = Some(name.to_vec()),
-                sale => batch.replace(Entries::default(), views::entries(&row, sale.flatten())),
+                sale => {
+                    let mut entries = views::entries(&row, sale.flatten());
+                    if let (SourceRow::SalesTotals(performance, totals), Some(sale)) = (&row, sale.flatten())
+                    {
+                        let legend = stored_legend(table, *performance)?.unwrap_or_default();
+                        views::totals::add_all_time(&mut entries, totals, sale, &legend);
+                    }
+                    batch.replace(Entries::default(), entries);
+                }
             }
             Ok(())
         })?;

@@ -9,8 +9,8 @@ use redb::{Table, TableDefinition, WriteTransaction};
 
 use super::entries::{Batch, Entries};
 use super::{
-    Bytes, SALE_PREFIX, STATUS_KEY, Sale, Scope, Status, WAITING_PREFIX, next_waiting, performance_key,
-    table_name, views,
+    Bytes, SALE_PREFIX, STATUS_KEY, Sale, Scope, Status, WAITING_PREFIX, legend_key, next_waiting,
+    performance_key, stored_legend, table_name, views,
 };
 use crate::machine::ChangePublisher;
 
@@ -60,12 +60,17 @@ impl IndexWriter {
             return Ok(());
         }
         self.status.ledger_hash = ledger_hash;
+        let performances: Vec<_> =
+            changes.keys().filter_map(|name| SourceRow::performance_named(name)).collect();
         // The build will read the other rows as they are by then.
         let built = changes.split_off(&self.status.built_from);
         let sources = LazySources { state, ledger, tables: OnceCell::new() };
         let mut update = Update::begin(self, &sources)?;
         for (name, [old, new]) in built {
             update.replace(&name, old.as_deref(), new.as_deref())?;
+        }
+        for performance in performances {
+            update.refresh_legend(performance)?;
         }
         update.finish()
     }
@@ -118,12 +123,13 @@ struct Update<'u, 't> {
     batch: Batch,
     /// Saves the lookup during an on-sale.
     last_sale: Option<(PerformanceId, Sale)>,
+    last_legend: Option<(PerformanceId, Vec<u8>)>,
 }
 
 impl<'u, 't> Update<'u, 't> {
     fn begin(writer: &'u mut IndexWriter, sources: &'u LazySources<'t>) -> Result<Self, FatalError> {
         let table = sources.state.open_table(TableDefinition::new(&writer.table))?;
-        Ok(Self { writer, sources, table, batch: Batch::default(), last_sale: None })
+        Ok(Self { writer, sources, table, batch: Batch::default(), last_sale: None, last_legend: None })
     }
 
     fn finish(mut self) -> Result<(), FatalError> {
@@ -134,14 +140,20 @@ impl<'u, 't> Update<'u, 't> {
 
     fn replace(&mut self, name: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) -> Result<(), FatalError> {
         let (mut removed, mut added) = (Entries::default(), Entries::default());
+        let mut new = new.map(|bytes| SourceRow::decode(name, bytes)).transpose()?;
         if let Some(bytes) = old {
-            let row = SourceRow::decode(name, bytes)?;
+            let mut row = SourceRow::decode(name, bytes)?;
             if !self.stop_waiting(name, &row)? {
+                if let (SourceRow::SalesTotals(_, before), Some(SourceRow::SalesTotals(_, after))) =
+                    (&mut row, &mut new)
+                {
+                    views::totals::remove_unchanged_days(before, after);
+                }
                 removed = self.entries(name, &row)?;
             }
         }
-        if let Some(bytes) = new {
-            added = self.entries(name, &SourceRow::decode(name, bytes)?)?;
+        if let Some(row) = &new {
+            added = self.entries(name, row)?;
         }
         self.batch.replace(removed, added);
         Ok(())
@@ -151,11 +163,56 @@ impl<'u, 't> Update<'u, 't> {
     fn entries(&mut self, name: &[u8], row: &SourceRow) -> Result<Entries, FatalError> {
         let Some((performance, event)) = row.performance() else { return Ok(views::entries(row, None)) };
         if let Some(sale) = self.sale(performance, event)? {
-            return Ok(views::entries(row, Some(sale)));
+            return self.sale_entries(row, sale);
         }
         self.table.insert(performance_key(WAITING_PREFIX, performance, name).as_slice(), &[][..])?;
         self.writer.may_have_waiting = true;
         Ok(Entries::default())
+    }
+
+    fn sale_entries(&mut self, row: &SourceRow, sale: Sale) -> Result<Entries, FatalError> {
+        let mut entries = views::entries(row, Some(sale));
+        if let SourceRow::SalesTotals(performance, totals) = row {
+            let legend: &[u8] = if totals.sales.is_empty() { &[] } else { self.legend(*performance)? };
+            views::totals::add_all_time(&mut entries, totals, sale, legend);
+        }
+        Ok(entries)
+    }
+
+    /// Returns the stored legend, after storing the ledger's if there is none.
+    fn legend(&mut self, performance: PerformanceId) -> Result<&[u8], FatalError> {
+        let known = match self.last_legend.take() {
+            Some((last, legend)) if last == performance => Some(legend),
+            _ => stored_legend(&self.table, performance)?,
+        };
+        let legend = match known {
+            Some(legend) => legend,
+            None => self.store_legend(performance)?,
+        };
+        Ok(self.last_legend.insert((performance, legend)).1.as_slice())
+    }
+
+    fn store_legend(&mut self, performance: PerformanceId) -> Result<Vec<u8>, FatalError> {
+        let legend = self.sources.get()?.legend(performance)?;
+        self.table.insert(legend_key(performance).as_slice(), legend.as_slice())?;
+        self.last_legend = None;
+        Ok(legend)
+    }
+
+    /// Moves a performance's sums to its present legend. The entry's change to its totals must be in the batch already.
+    fn refresh_legend(&mut self, performance: PerformanceId) -> Result<(), FatalError> {
+        let Some(old) = stored_legend(&self.table, performance)? else { return Ok(()) };
+        let new = self.store_legend(performance)?;
+        if old != new
+            && let Some(sale) = Sale::read(&self.table, performance)?
+            && let Some(totals) = self.sources.get()?.sales_totals(performance)?
+        {
+            let (mut removed, mut added) = (Entries::default(), Entries::default());
+            views::totals::add_all_time(&mut removed, &totals, sale, &old);
+            views::totals::add_all_time(&mut added, &totals, sale, &new);
+            self.batch.replace(removed, added);
+        }
+        Ok(())
     }
 
     /// Returns whether the row was waiting.
@@ -183,7 +240,8 @@ impl<'u, 't> Update<'u, 't> {
                 continue;
             };
             self.table.remove(performance_key(WAITING_PREFIX, performance, &name).as_slice())?;
-            self.batch.replace(Entries::default(), views::entries(&row, Some(sale)));
+            let entries = self.sale_entries(&row, sale)?;
+            self.batch.replace(Entries::default(), entries);
             count += 1;
         }
         Ok(count)

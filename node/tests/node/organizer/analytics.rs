@@ -3,14 +3,22 @@
 use std::time::{Duration, Instant};
 
 use http_body_util::Full;
+use marquee_ledger::sales_totals::UtcOffsets;
+use marquee_ledger::{Command, Request};
 use marquee_node::accounts::Role;
+use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
 use serde_json::{Value, json};
 
 use super::{element_text, organizer_browser};
 use crate::pages::{Browser, assert_page, body_text};
-use crate::sales_fixture::{BUYER, ORGANIZER, STRANGER, SalesFixture};
+use crate::sales_fixture::{
+    BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, default_seat_map,
+    event_facts, venue_facts,
+};
 use crate::test_node::build_request;
 use crate::three_nodes::ThreeNodeCluster;
+
+const TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
 
 /// Polls until all performances are counted and the report shows `tickets` tickets.
 async fn wait_for_report<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) -> Value {
@@ -194,4 +202,103 @@ async fn all_nodes_report_the_same_sales_after_a_venue_move() {
     // The audits compare the totals with the orders.
     trio.audit_ledgers().await;
     trio.close().await;
+}
+
+async fn read_report(show: &SalesFixture) -> Value {
+    let token = show.bearer(ORGANIZER, &[Role::Organizer]);
+    show.get("/v1/analytics", &[("authorization", token.as_str())]).await.json()
+}
+
+#[tokio::test]
+async fn totals_cover_every_venue_and_event() {
+    let mut show = SalesFixture::open().await;
+    for number in 0..52 {
+        let mut facts = venue_facts(&format!("Cinema {number}"));
+        // These two zones never have the same date.
+        facts.time_zone = ["Pacific/Kiritimati", "Pacific/Pago_Pago"][number % 2].to_owned();
+        let action = Action::CreateVenue { number: None, key: None, facts };
+        let CreatedEntity::Venue(venue) = create_in_catalog(&show.house, action).await else { panic!() };
+        let action = Action::CreateHall {
+            venue,
+            key: None,
+            name: "Main".to_owned(),
+            seat_map: Box::new(default_seat_map()),
+        };
+        let CreatedEntity::Hall(hall) = create_in_catalog(&show.house, action).await else { panic!() };
+        let action = Action::CreateEvents { events: vec![(None, event_facts())] };
+        let CreatedEntity::Event(event) = create_in_catalog(&show.house, action).await else { panic!() };
+        let offer = default_offer(&TERMS, show.house.app.now_ms());
+        let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
+        let CreatedEntity::Performance(id) = create_in_catalog(&show.house, action).await else { panic!() };
+        show.performance = id;
+        if number >= 26 {
+            assert_eq!(show.book(&show.hold(&[0]).await, "card_ok").await.status, 201);
+        }
+    }
+    wait_for_report(|| read_report(&show), 26).await;
+    let mut browser = organizer_browser(&show.house);
+    let dashboard = browser.get("/organizer").await;
+    assert_eq!(element_text(&dashboard, "sales-week"), "$1,170.00");
+    assert!(!body_text(&dashboard).contains("sales-partial"));
+    for (query, rows, has_link) in [("", 25, true), ("?events=all", 26, false)] {
+        let page = browser.get(&format!("/organizer/analytics{query}")).await;
+        assert_eq!(body_text(&page).matches("/organizer/analytics?event=").count(), rows);
+        assert_eq!(body_text(&page).contains("data-testid=\"all-events\""), has_link);
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn ticket_types_follow_a_new_seat_map() {
+    let show = SalesFixture::open().await;
+    show.book(&show.hold(&[0, 1]).await, "card_ok").await;
+    wait_for_report(|| read_report(&show), 2).await;
+    let replica = &show.house.app.replica;
+    let before = replica.catalog_cache().read().performance(show.performance).cloned().unwrap();
+    let (mut seat_map, mut offer) = (Box::new(default_seat_map()), default_offer(&TERMS, 0));
+    seat_map.categories[0].name = "Premium".to_owned();
+    (offer.seat_map_version, offer.schedule) = (Some(2), before.schedule);
+    for action in [
+        Action::PutSeatMap { hall: before.hall, version: None, seat_map },
+        Action::UpdatePerformance { performance: before.id, version: None, offer },
+    ] {
+        let by = Actor { account: ORGANIZER, operator: false };
+        replica.submit_catalog(None, catalog::Command { by, action }).await.unwrap().unwrap();
+    }
+    show.book(&show.hold(&[2]).await, "card_ok").await;
+    assert_eq!(
+        read_report(&show).await["currencies"][0]["types"],
+        json!([{"category": "Premium", "concession": "adult", "tickets": 3, "amount": 13_500}])
+    );
+    show.close().await;
+}
+
+#[tokio::test]
+async fn uncounted_orders_are_included_or_reported_as_missing() {
+    let show = SalesFixture::open().await;
+    for seat in 0..2 {
+        show.book(&show.hold(&[seat]).await, "card_ok").await;
+    }
+    assert_eq!(wait_for_report(|| read_report(&show), 2).await["is_partial"], false);
+    // Other UTC offsets restart the count.
+    let count = async |limit: u32| {
+        let command =
+            Command::CountTurnover { performance: show.performance, clock: UtcOffsets::default(), limit };
+        show.house.app.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap();
+    };
+    count(1).await;
+    let report = read_report(&show).await;
+    assert_eq!((&report["is_partial"], &report["uncounted_performances"]), (&json!(true), &json!(1)));
+    let mut browser = organizer_browser(&show.house);
+    let dashboard = browser.get("/organizer").await;
+    assert_eq!(element_text(&dashboard, "revenue"), "$90.00");
+    assert!(body_text(&dashboard).contains("sales-partial"));
+    assert_eq!(browser.get("/organizer/analytics.csv").await.status, 503);
+
+    count(9).await;
+    let dashboard = browser.get("/organizer").await;
+    assert_eq!(element_text(&dashboard, "revenue"), "$90.00");
+    assert_eq!(read_report(&show).await["currencies"][0]["sold"], 9_000);
+    assert!(!body_text(&dashboard).contains("sales-partial"));
+    show.close().await;
 }

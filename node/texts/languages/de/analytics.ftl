@@ -48,6 +48,7 @@ sales-start = Beginn
 sales-this-date = Dieser Termin
 sales-earlier-dates = Frühere Termine im Schnitt
 
+sales-all-events = Alle Veranstaltungen anzeigen
 sales-by-event = Nach Veranstaltung
 sales-event = Veranstaltung
 sales-compared = Vergleich

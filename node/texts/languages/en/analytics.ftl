@@ -48,6 +48,7 @@ sales-start = Start
 sales-this-date = This performance
 sales-earlier-dates = Average of earlier performances
 
+sales-all-events = Show all events
 sales-by-event = By event
 sales-event = Event
 sales-compared = Comparison

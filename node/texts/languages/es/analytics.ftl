@@ -48,6 +48,7 @@ sales-start = Inicio
 sales-this-date = Esta fecha
 sales-earlier-dates = Fechas anteriores, de media
 
+sales-all-events = Mostrar todos los eventos
 sales-by-event = Por evento
 sales-event = Evento
 sales-compared = Comparación

@@ -10,6 +10,7 @@ use marquee_http::Problem;
 use marquee_http::extract::Query;
 use marquee_ledger::Currency;
 use marquee_ledger::sales_totals::{Day, DaySales};
+use marquee_services::kinds;
 use marquee_services::selling::reports::analysis::day_to_date;
 use marquee_texts::Language;
 
@@ -63,12 +64,14 @@ impl CsvDialect {
 /// Downloads the daily figures for all currencies.
 pub(in super::super) async fn export_sales_csv(
     page_context: PageContext,
-    Query(wish): Query<ReportQuery>,
+    Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let asked = ReportRequest::from_query(&organizer, &wish)?;
-    let analysis =
-        organizer.page_context.app.selling.analyze_sales(&asked.performances, asked.period).await?;
+    let request = ReportRequest::from_query(&organizer, &query)?;
+    let (analysis, gaps) = request.analyze(&organizer).await?;
+    if !gaps.is_empty() || analysis.total.uncounted > 0 {
+        return Err(Problem::new(kinds::RESULT_INCOMPLETE));
+    }
     let (localizer, habits) =
         (&organizer.localizer, CsvDialect::for_language(organizer.page_context.texts().language()));
     let columns = [

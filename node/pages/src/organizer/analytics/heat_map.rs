@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
+use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::reports::sales::SeatSalesCounts;
 use marquee_http::Problem;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_services::selling::hall::HallMap;
-use marquee_services::selling::reports::scope::reported_performances;
 use marquee_state::catalog::entity::Performance;
 
 use super::super::access::OrganizerContext;
@@ -55,46 +55,57 @@ pub(super) struct SectionOccupancy {
 /// Builds the heat map for the most recently used hall that has sales. Returns `None` if nothing was sold.
 pub(super) async fn build_heat_map(
     organizer: &OrganizerContext,
+    selection: &Selection,
     event: EventId,
     hall: Option<HallId>,
 ) -> Result<Option<HeatMap>, Problem> {
     let app = &organizer.page_context.app;
-    let visible = reported_performances(
-        &organizer.page_context.context(),
-        organizer.grant.organization,
-        None,
-        Some(event),
-    )?;
-    let dates: Vec<Arc<Performance>> = {
-        let all = visible.iter().filter(|date| date.status == PerformanceStatus::Scheduled);
-        // Performances that are not on sale yet have no data.
-        let begun = all.filter(|date| date.schedule.on_sale_from_ms <= organizer.localizer.now_ms());
-        begun.filter(|date| hall.is_none_or(|hall| hall == date.hall)).cloned().collect()
-    };
-    // Each seat map version counts as a separate hall, because its seats are numbered differently.
-    let mut halls: Vec<Vec<&Arc<Performance>>> = Vec::new();
-    // Past performances are the most informative, so they come first, most recent first.
-    let coming = dates.partition_point(|date| date.schedule.starts_at_ms <= organizer.localizer.now_ms());
-    for date in dates[..coming].iter().rev().chain(&dates[coming..]) {
-        let is_there = |hall: &&mut Vec<&Arc<Performance>>| {
-            (hall[0].hall, hall[0].seat_map_version) == (date.hall, date.seat_map_version)
-        };
-        match halls.iter_mut().find(is_there) {
-            Some(hall) => hall.push(date),
-            None => halls.push(vec![date]),
-        }
-    }
-    for dates in halls.into_iter().take(HALLS_MAX) {
-        let map = app.selling.seat_map(dates[0])?;
-        let read_max = (SEATS_READ_MAX / map.map.seats.len().max(1)).clamp(1, PERFORMANCES_MAX);
-        let sold =
-            app.selling.seat_sales_counts(dates.iter().take(read_max).map(|date| date.id).collect()).await?;
+    let mut tried: Vec<(HallId, u32)> = Vec::new();
+    while tried.len() < HALLS_MAX {
+        let performances = sample_performances(organizer, event, &|performance| {
+            hall.is_none_or(|hall| hall == performance.hall)
+                && selection.venues.contains(&performance.id.partition())
+                && !tried.contains(&(performance.hall, performance.seat_map_version))
+        });
+        let Some(first) = performances.first() else { break };
+        tried.push((first.hall, first.seat_map_version));
+        let map = app.selling.seat_map(first)?;
+        let read_max = (SEATS_READ_MAX / map.map.seats.len().max(1)).max(1);
+        let ids = performances.iter().take(read_max).map(|performance| performance.id).collect();
+        let sold = app.selling.seat_sales_counts(ids).await?;
         if sold.performances > 0 {
-            let name = app.replica.catalog_cache().read().hall(dates[0].hall).map(|hall| hall.name.clone());
+            let name = app.replica.catalog_cache().read().hall(first.hall).map(|hall| hall.name.clone());
             return Ok(Some(HeatMap::new(&organizer.localizer, name.unwrap_or_default(), &map, &sold)));
         }
     }
     Ok(None)
+}
+
+/// Returns the first wanted performance and others with the same version of its seat map. Past performances are the
+/// most informative, so they come first, most recent first.
+fn sample_performances(
+    organizer: &OrganizerContext,
+    event: EventId,
+    is_wanted: &dyn Fn(&Performance) -> bool,
+) -> Vec<Arc<Performance>> {
+    let (catalog, now_ms) =
+        (organizer.page_context.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let has_data = |performance: &Performance| {
+        performance.status == PerformanceStatus::Scheduled && performance.schedule.on_sale_from_ms <= now_ms
+    };
+    let mut all =
+        catalog.event_schedule(event, 0..now_ms).rev().chain(catalog.event_schedule(event, now_ms..u64::MAX));
+    let Some(first) = all.find(|performance| has_data(performance) && is_wanted(performance)) else {
+        return Vec::new();
+    };
+    let past = catalog.run_schedule(event, first.venue, 0..now_ms).rev();
+    past.chain(catalog.run_schedule(event, first.venue, now_ms..u64::MAX))
+        .filter(|other| {
+            has_data(other) && (other.hall, other.seat_map_version) == (first.hall, first.seat_map_version)
+        })
+        .take(PERFORMANCES_MAX)
+        .cloned()
+        .collect()
 }
 
 impl HeatMap {

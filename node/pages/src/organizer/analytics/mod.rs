@@ -18,6 +18,8 @@ use heat_map::HeatMap;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::totals::SalesReportQuery;
 use marquee_cluster::reports::sales::DayRange;
 use marquee_formats::datetime;
 use marquee_http::Problem;
@@ -26,8 +28,8 @@ use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, EventId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day};
-use marquee_services::selling::reports::scope::reported_performances;
-use marquee_state::catalog::entity::{Event, Performance};
+use marquee_services::selling::reports::scope::{latest_performances, reported_selection};
+use marquee_state::catalog::entity::Event;
 use sales_pace::PaceChart;
 use serde::Deserialize;
 
@@ -43,7 +45,7 @@ const DEFAULT_PERIOD_DAYS: u32 = 30;
 /// If a period began fewer than this many days ago, its chart starts on the period's first day. Otherwise the
 /// chart starts at the first sale.
 const CHART_SPAN_DAYS_MAX: u32 = 400;
-/// Maximum number of events listed.
+/// Number of events listed, unless the query asks for all.
 const EVENTS_MAX: usize = 25;
 
 #[derive(Template)]
@@ -64,9 +66,11 @@ struct AnalyticsPage {
     to: String,
     fault: Option<String>,
     uncounted: Option<String>,
+    gaps: Gaps,
     figures: Option<PeriodTotals>,
     chart: Option<SalesChart>,
     events: Vec<BreakdownRow>,
+    all_events_href: Option<String>,
     types: Vec<BreakdownRow>,
     pace: Option<PaceChart>,
     heat: Option<HeatMap>,
@@ -112,6 +116,8 @@ pub(super) struct ReportQuery {
     from: String,
     to: String,
     currency: String,
+    /// `all` lists every event.
+    events: String,
 }
 
 /// The subject of the report.
@@ -124,7 +130,9 @@ enum ReportScope {
 /// The parsed report request.
 struct ReportRequest {
     subject: ReportScope,
-    performances: Vec<Arc<Performance>>,
+    selection: Selection,
+    /// The currency of the last performance.
+    default_currency: Option<Currency>,
     /// One of [`PRESET_PERIOD_DAYS`], or `None` for a custom date range.
     days: Option<u32>,
     period: DayRange,
@@ -136,30 +144,37 @@ struct ReportRequest {
 /// Shows the sales report.
 pub(super) async fn show_sales_report(
     page_context: PageContext,
-    Query(wish): Query<ReportQuery>,
+    Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let request = ReportRequest::from_query(&organizer, &wish)?;
-    let analysis =
-        organizer.page_context.app.selling.analyze_sales(&request.performances, request.period).await?;
-    let currency = select_currency(&analysis, &wish.currency, &request.performances);
+    let request = ReportRequest::from_query(&organizer, &query)?;
+    let (analysis, gaps) = request.analyze(&organizer).await?;
+    let currency = select_currency(&analysis, &query.currency).or(request.default_currency);
     let (pace, heat) = match &request.subject {
         ReportScope::All => (None, None),
         // Omit the heat map if a hall's home node does not respond.
-        ReportScope::Event(event) => {
-            (None, heat_map::build_heat_map(&organizer, event.id, None).await.unwrap_or_default())
-        }
+        ReportScope::Event(event) => (
+            None,
+            heat_map::build_heat_map(&organizer, &request.selection, event.id, None)
+                .await
+                .unwrap_or_default(),
+        ),
         ReportScope::Performance(details) => {
             let hall = Some(details.hall.id);
             (
                 sales_pace::build_pace_chart(&organizer, details).await?,
-                heat_map::build_heat_map(&organizer, details.event.id, hall).await?,
+                heat_map::build_heat_map(&organizer, &request.selection, details.event.id, hall).await?,
             )
         }
     };
     let localizer = &organizer.localizer;
     let ReportHeader { here, title, about, trail } = ReportHeader::new(localizer, &request.subject);
     let currencies = analysis.total.sales.keys().filter(|_| analysis.total.sales.len() > 1);
+    let events_max = if query.events == "all" { usize::MAX } else { EVENTS_MAX };
+    let (events, has_more_events) = match (&request.subject, currency) {
+        (ReportScope::All, Some(currency)) => rows_by_event(&organizer, &analysis, currency, events_max),
+        _one => (Vec::new(), false),
+    };
     let page = AnalyticsPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         trail,
@@ -169,7 +184,7 @@ pub(super) async fn show_sales_report(
         subject: request.subject.query_parameter(),
         periods: PRESET_PERIOD_DAYS
             .map(|days| FilterLink {
-                href: wish.build_url("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
+                href: query.build_url("", &[("days", &days.to_string()), ("from", ""), ("to", "")]),
                 name: if days == 0 {
                     localizer.t("sales-always")
                 } else {
@@ -180,14 +195,14 @@ pub(super) async fn show_sales_report(
             .into(),
         currencies: currencies
             .map(|known| FilterLink {
-                href: wish.build_url("", &[("currency", known.code())]),
+                href: query.build_url("", &[("currency", known.code())]),
                 name: known.code().to_owned(),
                 is_chosen: Some(*known) == currency,
             })
             .collect(),
-        currency: wish.currency.clone(),
-        from: wish.from.clone(),
-        to: wish.to.clone(),
+        currency: query.currency.clone(),
+        from: query.from.clone(),
+        to: query.to.clone(),
         fault: request.fault,
         uncounted: (analysis.total.uncounted > 0)
             .then(|| localizer.count("sales-uncounted", analysis.total.uncounted)),
@@ -195,52 +210,66 @@ pub(super) async fn show_sales_report(
         chart: currency.and_then(|currency| {
             SalesChart::new(localizer, &analysis.total.sales.get(&currency)?.days, request.span, currency)
         }),
-        events: match (&request.subject, currency) {
-            (ReportScope::All, Some(currency)) => rows_by_event(&organizer, &analysis, currency),
-            _one => Vec::new(),
-        },
+        events,
+        all_events_href: has_more_events.then(|| query.build_url("", &[("events", "all")])),
+        gaps,
         types: currency
             .map(|currency| rows_by_ticket_type(localizer, &analysis, currency))
             .unwrap_or_default(),
         pace,
         heat,
-        table_href: wish.build_url(".csv", &[]),
+        table_href: query.build_url(".csv", &[]),
     };
     organizer.page_context.render(&page)
 }
 
 impl ReportRequest {
-    fn from_query(organizer: &OrganizerContext, wish: &ReportQuery) -> Result<Self, Problem> {
+    async fn analyze(&self, organizer: &OrganizerContext) -> Result<(SalesAnalysis, Gaps), Problem> {
+        let selling = &organizer.page_context.app.selling;
+        let event = match &self.subject {
+            ReportScope::All => None,
+            ReportScope::Event(event) => Some(event.id),
+            ReportScope::Performance(details) => {
+                let performance = std::slice::from_ref(&details.performance);
+                return Ok((selling.analyze_sales(performance, self.period).await?, Gaps::default()));
+            }
+        };
+        Ok(selling.sales_report(&self.selection, SalesReportQuery::new(event, self.period)).await)
+    }
+
+    fn from_query(organizer: &OrganizerContext, query: &ReportQuery) -> Result<Self, Problem> {
         let no_id = |_wrong| Problem::not_found("page");
         let catalog = || organizer.page_context.app.replica.catalog_cache().read();
-        let reported = |event| {
-            reported_performances(
+        let select = |event: Option<EventId>| {
+            let selection = reported_selection(
                 &organizer.page_context.context(),
                 organizer.grant.organization,
                 None,
                 event,
-            )
+            )?;
+            let last = latest_performances(&catalog(), &selection, event).next().cloned();
+            Ok::<_, Problem>((selection, last))
         };
-        let (subject, performances) = if !wish.performance.is_empty() {
-            let id = wish.performance.parse::<PerformanceId>().map_err(no_id)?;
+        let (subject, (selection, last)) = if !query.performance.is_empty() {
+            let id = query.performance.parse::<PerformanceId>().map_err(no_id)?;
             let details = organizer.load_performance(id)?;
-            let performances = vec![Arc::clone(&details.performance)];
-            (ReportScope::Performance(Box::new(details)), performances)
-        } else if !wish.event.is_empty() {
-            let id = wish.event.parse::<EventId>().map_err(no_id)?;
-            let performances = reported(Some(id))?;
+            let selected = (Selection::new(None, [id.partition()]), Some(Arc::clone(&details.performance)));
+            (ReportScope::Performance(Box::new(details)), selected)
+        } else if !query.event.is_empty() {
+            let id = query.event.parse::<EventId>().map_err(no_id)?;
+            let selected = select(Some(id))?;
             let event = catalog().event_or_draft(id).cloned().ok_or_else(|| Problem::not_found("event"))?;
-            (ReportScope::Event(event), performances)
+            (ReportScope::Event(event), selected)
         } else {
-            (ReportScope::All, reported(None)?)
+            (ReportScope::All, select(None)?)
         };
         let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
-        let zone = performances.last().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
+        let zone = last.as_ref().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
         let today = current_day(organizer.localizer.now_ms(), &zone);
         let (mut days, mut fault) = (None, None);
-        let period = match (parse_date_field("from", wish), parse_date_field("to", wish)) {
+        let period = match (parse_date_field("from", query), parse_date_field("to", query)) {
             (Ok(None), Ok(None)) => {
-                let known = PRESET_PERIOD_DAYS.into_iter().find(|days| days.to_string() == wish.days);
+                let known = PRESET_PERIOD_DAYS.into_iter().find(|days| days.to_string() == query.days);
                 let chosen = known.unwrap_or(usual);
                 days = Some(chosen);
                 match chosen {
@@ -265,7 +294,8 @@ impl ReportRequest {
         // A period that starts long ago would give a mostly empty chart.
         let is_short = period.from > 0 && today.saturating_sub(period.from) < CHART_SPAN_DAYS_MAX;
         let span = is_short.then(|| (period.from, period.until.min(today).max(period.from)));
-        Ok(Self { subject, performances, days, period, span, fault })
+        let default_currency = last.map(|last| last.sale.currency);
+        Ok(Self { subject, selection, default_currency, days, period, span, fault })
     }
 }
 
@@ -289,6 +319,7 @@ impl ReportQuery {
             ("from", &self.from),
             ("to", &self.to),
             ("currency", &self.currency),
+            ("events", &self.events),
         ];
         let mut query = form_urlencoded::Serializer::new(String::new());
         for (name, value) in own {
@@ -303,8 +334,8 @@ impl ReportQuery {
 }
 
 /// Parses the `from` or `to` date field.
-fn parse_date_field(name: &str, wish: &ReportQuery) -> Result<Option<Date>, ()> {
-    let text = if name == "from" { &wish.from } else { &wish.to };
+fn parse_date_field(name: &str, query: &ReportQuery) -> Result<Option<Date>, ()> {
+    let text = if name == "from" { &query.from } else { &query.to };
     match text.trim() {
         "" => Ok(None),
         text => datetime::parse_date(text, None).map(Some).map_err(|_no_date| ()),
@@ -317,18 +348,13 @@ pub(super) fn current_day(now_ms: u64, zone: &TimeZone) -> Day {
 }
 
 /// Returns the currency to show: the requested one, else the one with the most tickets sold.
-fn select_currency(
-    analysis: &SalesAnalysis,
-    wish: &str,
-    performances: &[Arc<Performance>],
-) -> Option<Currency> {
-    let wanted = wish.parse().ok().filter(|wanted| analysis.total.sales.contains_key(wanted));
+fn select_currency(analysis: &SalesAnalysis, query: &str) -> Option<Currency> {
+    let wanted = query.parse().ok().filter(|wanted| analysis.total.sales.contains_key(wanted));
     let tickets = |sales: &marquee_ledger::sales_totals::CurrencySales| {
         sales.types.values().map(|sold| sold.tickets).sum::<i64>()
     };
     let most = analysis.total.sales.iter().max_by_key(|(_currency, sales)| tickets(sales));
-    let usual = || performances.last().map(|last| last.sale.currency);
-    wanted.or_else(|| most.map(|(currency, _sales)| *currency)).or_else(usual)
+    wanted.or_else(|| most.map(|(currency, _sales)| *currency))
 }
 
 /// Page title and breadcrumbs.
@@ -406,23 +432,25 @@ impl PeriodTotals {
     }
 }
 
+/// Returns the rows of the best-selling events, and whether more follow.
 fn rows_by_event(
     organizer: &OrganizerContext,
     analysis: &SalesAnalysis,
     currency: Currency,
-) -> Vec<BreakdownRow> {
+    limit: usize,
+) -> (Vec<BreakdownRow>, bool) {
     let localizer = &organizer.localizer;
     let events = analysis.events.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = events.iter().map(|(_event, sold)| sold.sold).max().unwrap_or(0).max(1);
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
-    let lines = events.iter().take(EVENTS_MAX).map(|(event, sold)| BreakdownRow {
+    let lines = events.iter().take(limit).map(|(event, sold)| BreakdownRow {
         href: format!("/organizer/analytics?event={event}"),
         name: catalog.event_or_draft(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),
         tickets: localizer.format_signed(sold.tickets),
         amount: localizer.format_money(sold.sold, currency),
         permille: sold.sold.max(0) * 1_000 / most,
     });
-    lines.collect()
+    (lines.collect(), events.len() > limit)
 }
 
 fn rows_by_ticket_type(

@@ -10,12 +10,15 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use jiff::Span;
 use jiff::civil::Date;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::queries::sales::{SalesQuery, SeatSalesQuery};
+use marquee_cluster::queries::totals::{EventRevenueQuery, SalesReportQuery};
 use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::RevenueTotals;
 use marquee_cluster::reports::sales::{DayRange, SalesSummary, SeatSalesCounts};
 use marquee_compile_once::compile_once;
 use marquee_ledger::sales_totals::{Day, DaySales, TicketTypeSales};
-use marquee_ledger::{Currency, EventId, HallId, PerformanceId};
+use marquee_ledger::{Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
@@ -36,6 +39,29 @@ pub struct SalesAnalysis {
     pub events: BTreeMap<Currency, Vec<(EventId, DaySales)>>,
     /// Valid tickets per ticket type regardless of the period, by currency.
     pub types: BTreeMap<Currency, Vec<(TicketType, TicketTypeSales)>>,
+}
+
+impl SalesAnalysis {
+    fn ranked(
+        total: SalesSummary,
+        events: BTreeMap<(Currency, EventId), DaySales>,
+        types: BTreeMap<(Currency, TicketType), TicketTypeSales>,
+    ) -> Self {
+        let mut analysis = Self { total, ..Self::default() };
+        for ((currency, event), sold) in events {
+            analysis.events.entry(currency).or_default().push((event, sold));
+        }
+        for ((currency, kind), sold) in types {
+            analysis.types.entry(currency).or_default().push((kind, sold));
+        }
+        for events in analysis.events.values_mut() {
+            events.sort_by_key(|(_event, sold)| Reverse((sold.sold, sold.tickets)));
+        }
+        for types in analysis.types.values_mut() {
+            types.sort_by_key(|(_kind, sold)| Reverse((sold.amount, sold.tickets)));
+        }
+        analysis
+    }
 }
 
 /// A ticket type: a price category and a concession.
@@ -74,6 +100,61 @@ impl QueryBatch {
 }
 
 impl SalesService {
+    /// Returns the sales analytics of a selection. Its cost follows the period, not the number of performances.
+    #[compile_once]
+    pub async fn sales_report(
+        &self,
+        selection: &Selection,
+        query: SalesReportQuery,
+    ) -> (SalesAnalysis, Gaps) {
+        let (reports, gaps) = self.0.replica.query_index(selection, query).await;
+        let mut total = SalesSummary::default();
+        let mut events: BTreeMap<(Currency, EventId), DaySales> = BTreeMap::new();
+        let mut types: BTreeMap<(Currency, TicketType), TicketTypeSales> = BTreeMap::new();
+        let catalog = self.0.replica.catalog_cache().read();
+        for report in reports {
+            total.merge(&report.total);
+            for (key, sold) in report.events {
+                *events.entry(key).or_default() += sold;
+            }
+            for row in report.types {
+                let map = catalog.hall(row.hall).and_then(|hall| hall.map_summary(row.seat_map_version));
+                let category = map.and_then(|map| map.categories.get(usize::from(row.category)));
+                let category = category.map(|category| category.name.clone()).unwrap_or_default();
+                let sum = types
+                    .entry((row.currency, TicketType { category, concession: row.concession }))
+                    .or_default();
+                sum.tickets += row.sold.tickets;
+                sum.amount += row.sold.amount;
+            }
+        }
+        (SalesAnalysis::ranked(total, events, types), gaps)
+    }
+
+    /// Returns each event's booked orders, valid tickets and money, in the given order. An entry is `None` if any of the
+    /// event's sales would be missing from it.
+    #[compile_once]
+    pub async fn event_revenues(&self, events: Vec<EventId>) -> (Vec<Option<RevenueTotals>>, Gaps) {
+        let replica = &self.0.replica;
+        let mut event_venues: Vec<Vec<u32>> = Vec::new();
+        for event in &events {
+            event_venues
+                .push(replica.catalog_cache().read().event_venues(*event).map(VenueId::partition).collect());
+        }
+        let selection = Selection::new(None, event_venues.concat());
+        let (answers, gaps) = replica.query_index(&selection, EventRevenueQuery(events)).await;
+        let mut revenues = Vec::new();
+        for (position, venues) in event_venues.iter().enumerate() {
+            let revenue = answers.iter().try_fold(RevenueTotals::default(), |mut sum, answer| {
+                sum.merge(answer.get(position)?.as_ref()?);
+                Some(sum)
+            });
+            let has_gap = venues.iter().any(|venue| gaps.is_indexing || gaps.unreachable.contains(venue));
+            revenues.push(revenue.filter(|_revenue| !has_gap));
+        }
+        (revenues, gaps)
+    }
+
     /// Returns the sales analytics of `performances`. Performances whose group does not respond are reported
     /// as uncounted.
     ///
@@ -94,7 +175,7 @@ impl SalesService {
         let sums = self
             .fetch_sales_summaries(sets.iter().map(|((group, _set), all)| (*group, all.as_slice())), period)
             .await?;
-        let mut analysis = SalesAnalysis::default();
+        let mut total = SalesSummary::default();
         let mut events: BTreeMap<(Currency, EventId), DaySales> = BTreeMap::new();
         let mut types: BTreeMap<(Currency, TicketType), TicketTypeSales> = BTreeMap::new();
         for (((_group, (event, ..)), performances), sum) in sets.iter().zip(&sums) {
@@ -109,21 +190,9 @@ impl SalesService {
                     all.amount += sold.amount;
                 }
             }
-            analysis.total.merge(sum);
+            total.merge(sum);
         }
-        for ((currency, event), sold) in events {
-            analysis.events.entry(currency).or_default().push((event, sold));
-        }
-        for ((currency, kind), sold) in types {
-            analysis.types.entry(currency).or_default().push((kind, sold));
-        }
-        for events in analysis.events.values_mut() {
-            events.sort_by_key(|(_event, sold)| Reverse((sold.sold, sold.tickets)));
-        }
-        for types in analysis.types.values_mut() {
-            types.sort_by_key(|(_kind, sold)| Reverse((sold.amount, sold.tickets)));
-        }
-        Ok(analysis)
+        Ok(SalesAnalysis::ranked(total, events, types))
     }
 
     /// Returns each performance's sales to date, in the given order.
@@ -225,10 +294,7 @@ impl SalesService {
 /// Adds daily sales to the total `all`.
 pub fn add_daily_sales<'d>(all: &mut DaySales, days: impl Iterator<Item = &'d DaySales>) {
     for day in days {
-        all.tickets += day.tickets;
-        all.cancelled += day.cancelled;
-        all.sold += day.sold;
-        all.refunded += day.refunded;
+        *all += *day;
     }
 }
 

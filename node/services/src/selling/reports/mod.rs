@@ -2,8 +2,8 @@
 //!
 //! The data is [read](marquee_cluster::reports) on the leader of the group that sells each performance. The
 //! ledger counts sales as they happen ([`sales_totals`](crate::selling::sales_totals)), and [`analysis`] combines those
-//! counts. Revenue totals are cached briefly; for a performance that the ledger has not counted yet, they are
-//! computed from its orders in the background ([`revenue_cache`]). [`support_search`] lets support staff find orders
+//! counts. Totals over many performances come from the sums of the sales index.
+//! [`support_search`] lets support staff find orders
 //! without a booking number.
 
 pub mod analysis;

@@ -221,23 +221,21 @@ impl SalesService {
         Ok(found)
     }
 
-    /// Returns the revenue of a performance or event, if it is cached or can be computed within `wait`.
+    /// Returns the revenue of a performance or event, if it can be computed within `wait`. It reads each performance of an
+    /// event, unlike [`event_revenues`](Self::event_revenues).
     pub async fn revenue(&self, of: RevenueScope, wait: Duration) -> Option<Arc<RevenueTotals>> {
         let replica = self.0.replica.clone();
-        let count = async move {
-            let ids = match of {
-                RevenueScope::Performance(id) => vec![id],
-                RevenueScope::Event(event) => {
-                    let catalog = replica.catalog_cache().read();
-                    catalog.performances_of(event).map(|performance| performance.id).collect()
-                }
-            };
-            fetch_revenue(replica, ids).await
+        let ids = match of {
+            RevenueScope::Performance(id) => vec![id],
+            RevenueScope::Event(event) => {
+                let catalog = replica.catalog_cache().read();
+                catalog.performances_of(event).map(|performance| performance.id).collect()
+            }
         };
-        self.0.counts.get(of, wait, count).await
+        tokio::time::timeout(wait, fetch_revenue(replica, ids)).await.ok()?.ok().map(Arc::new)
     }
 
-    /// Computes a performance's revenue, bypassing the cache.
+    /// Returns a performance's revenue.
     ///
     /// # Errors
     /// If the performance's group does not respond.

@@ -1,7 +1,6 @@
-//! A cache of revenue totals, computed in the background.
+//! A cache of revenue totals for programs that compute their own. The node reads its totals from the sales index.
 //!
-//! If the ledger has not counted a performance's sales yet, computing its total reads every order, which
-//! takes seconds for a million orders. Only one computation per key therefore runs at a time. A caller waits
+//! Only one computation per key runs at a time. A caller waits
 //! briefly for it and otherwise gets the previous result, if any. A result is cached for a multiple of its
 //! computation time, so recomputing it takes only a small share of a core.
 

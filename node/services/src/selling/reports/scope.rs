@@ -68,17 +68,17 @@ impl OrganizerScope {
     }
 }
 
-/// Returns the performances that a sales report covers: those of `event`, or else of the `named` or the `acting`
+/// Returns the seller and venues that a sales report covers: those of `event`, or else of the `named` or the `acting`
 /// organization. An operator who names nothing gets all. A venue limit leaves out the other venues.
 ///
 /// # Errors
 /// `unknown-event`, or `forbidden` if the caller may not view these sales.
-pub fn reported_performances(
+pub fn reported_selection(
     context: &RequestContext,
     acting: OrganizationId,
     named: Option<OrganizationId>,
     event: Option<EventId>,
-) -> Result<Vec<Arc<Performance>>, Problem> {
+) -> Result<Selection, Problem> {
     let catalog = context.replica().catalog_cache();
     let seller =
         event.map(|id| Resource::Event(id).organization(&catalog.read()).ok_or(kinds::UNKNOWN_EVENT));
@@ -89,5 +89,26 @@ pub fn reported_performances(
     let grant = context.authorize(Permission::ViewSales, Resource::AnyVenueOf(chosen.unwrap_or(acting)))?;
     let is_all = chosen.is_none() && grant.is_operator();
     let scope = if is_all { OrganizerScope::All } else { OrganizerScope::Of(grant.organization.owner()) };
-    Ok(scope.performances_for(&grant, &catalog.read(), event))
+    let catalog = catalog.read();
+    let mut selection = scope.selection_for(&grant, &catalog);
+    if let Some(event) = event {
+        let played: Vec<u32> = catalog.event_venues(event).map(|venue| venue.partition()).collect();
+        selection.venues.retain(|venue| played.contains(venue));
+    }
+    Ok(selection)
+}
+
+/// Iterates over a selection's performances from the last to the first, optionally for one event only.
+pub fn latest_performances<'c>(
+    catalog: &'c CatalogIndex,
+    selection: &'c Selection,
+    event: Option<EventId>,
+) -> impl Iterator<Item = &'c Arc<Performance>> {
+    let starts_ms = if selection.venues.is_empty() { 0..0 } else { 0..u64::MAX };
+    let schedule: Box<dyn Iterator<Item = &'c Arc<Performance>> + 'c> = match (event, selection.seller) {
+        (Some(event), _) => Box::new(catalog.event_schedule(event, starts_ms).rev()),
+        (None, Some(seller)) => Box::new(catalog.organization_schedule(seller, starts_ms).rev()),
+        (None, None) => Box::new(catalog.schedule(starts_ms).rev()),
+    };
+    schedule.filter(move |performance| selection.venues.binary_search(&performance.id.partition()).is_ok())
 }

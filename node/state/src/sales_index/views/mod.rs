@@ -4,6 +4,7 @@ pub mod books;
 pub mod disputes;
 mod door_closings;
 mod schedule;
+pub(super) mod totals;
 
 pub mod orders;
 pub mod terms;
@@ -33,6 +34,18 @@ pub enum View {
     Disputes = 35,
     /// Sales totals by day.
     DailySales = 40,
+    /// Sales totals by event and day.
+    EventDailySales = 41,
+    /// Sales totals over all days.
+    AllTimeSales = 42,
+    /// Sales totals over all days, by event.
+    EventAllTimeSales = 43,
+    /// The performances whose orders are not in the sales totals yet.
+    Uncounted = 44,
+    /// The UTC offsets with which sales were assigned to days.
+    TimeZones = 45,
+    /// The number of orders with a failed refund.
+    FailedRefunds = 46,
     /// Sums of the accounting journal.
     Books = 50,
     /// Running sums of the money that sellers are owed.
@@ -53,8 +66,12 @@ pub enum View {
 pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
     let mut entries = Entries::default();
     match (row, sale) {
+        (SourceRow::SalesTotals(performance, sales), Some(sale)) => {
+            totals::add_totals(&mut entries, *performance, sales, sale);
+        }
         (SourceRow::Order(order), Some(sale)) => {
             disputes::add_order(&mut entries, order, sale.scope);
+            totals::add_order(&mut entries, order, sale);
             orders::add_order(&mut entries, order, sale.scope);
             terms::post_order(&mut entries, order, sale.scope);
         }

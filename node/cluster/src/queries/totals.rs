@@ -1,0 +1,190 @@
+//! Sales figures and balance alerts from the sums of the sales index.
+
+use std::collections::BTreeMap;
+
+use marquee_ledger::sales_totals::{DaySales, TicketTypeSales};
+use marquee_ledger::{Currency, EventId, HallId};
+use marquee_state::sales_index::{AllTimeSales, SalesIndex};
+use serde::{Deserialize, Serialize};
+
+use super::indexed::{IndexQuery, Indexed, Selection};
+use crate::replica::{Failure, Snapshot};
+use crate::reports::revenue::{RevenueTotals, compute_revenue};
+use crate::reports::sales::{DayRange, SalesSummary, add_sales};
+
+/// The number of uncounted orders that one query reads. An event with more has no figure until they are counted.
+const UNCOUNTED_ORDERS_MAX: u64 = 2_000;
+
+/// The wire form of [`SalesReportQuery`].
+pub type IndexedSalesReport = Indexed<SalesReportQuery>;
+/// The wire form of [`EventRevenueQuery`].
+pub type IndexedEventRevenue = Indexed<EventRevenueQuery>;
+/// The wire form of [`BalanceAlertsQuery`].
+pub type IndexedBalanceAlerts = Indexed<BalanceAlertsQuery>;
+
+/// Sums the sales of a period.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct SalesReportQuery {
+    event: Option<EventId>,
+    period: DayRange,
+    is_days_only: bool,
+}
+
+impl SalesReportQuery {
+    /// Asks for the full report on one event, or on all.
+    #[must_use]
+    pub const fn new(event: Option<EventId>, period: DayRange) -> Self {
+        Self { event, period, is_days_only: false }
+    }
+
+    /// Asks only for the daily totals of all events.
+    #[must_use]
+    pub const fn days_only(period: DayRange) -> Self {
+        Self { event: None, period, is_days_only: true }
+    }
+}
+
+/// One group's part of a sales report.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SalesReport {
+    /// The totals. Only their days are limited to the period.
+    pub total: SalesSummary,
+    /// Each event's sales in the period.
+    pub events: BTreeMap<(Currency, EventId), DaySales>,
+    /// The valid tickets. A type can occur several times.
+    pub types: Vec<HallTicketSales>,
+}
+
+/// Valid tickets of one type in one hall.
+#[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HallTicketSales {
+    /// The currency of their prices.
+    pub currency: Currency,
+    /// The hall whose seat map names the category.
+    pub hall: HallId,
+    /// The version of that seat map.
+    pub seat_map_version: u32,
+    /// The price category's index in the seat map.
+    pub category: u8,
+    /// The concession's key.
+    pub concession: String,
+    /// Their number and value.
+    pub sold: TicketTypeSales,
+}
+
+impl SalesReport {
+    fn add_all_time(&mut self, row: &AllTimeSales) {
+        self.total.views += row.views;
+        self.total.holds += row.holds;
+        self.total.holds_bought += row.holds_bought;
+        let Some((currency, sales)) = &row.sales else { return };
+        add_sales(self.total.sales.entry(*currency).or_default(), sales, DayRange::ALL_TIME);
+        self.types.extend(sales.types.iter().map(|(&(category, concession), &sold)| HallTicketSales {
+            currency: *currency,
+            hall: row.hall,
+            seat_map_version: row.seat_map_version,
+            category,
+            concession: row.concession(concession).to_owned(),
+            sold,
+        }));
+    }
+}
+
+impl IndexQuery for SalesReportQuery {
+    type Answer = SalesReport;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        _state: &Snapshot,
+    ) -> Result<SalesReport, Failure> {
+        let mut report = SalesReport::default();
+        for scope in index.sales_scopes(&selection.venues, selection.seller)? {
+            let days = self.period.from..=self.period.until;
+            index.for_each_sales_day(scope, self.event, days, &mut |event, day, currency, sold| {
+                *report.total.sales.entry(currency).or_default().days.entry(day).or_default() += sold;
+                if !self.is_days_only {
+                    *report.events.entry((currency, event)).or_default() += sold;
+                }
+            })?;
+            if !self.is_days_only {
+                index.all_time_sales(scope, self.event)?.iter().for_each(|row| report.add_all_time(row));
+            }
+        }
+        for (event, _performance, _orders) in
+            index.uncounted_performances(&selection.venues, selection.seller)?
+        {
+            report.total.uncounted += u64::from(self.event.is_none_or(|wanted| wanted == event));
+        }
+        Ok(report)
+    }
+}
+
+/// Sums the booked orders, valid tickets and money of each event. The other counts of the result are not meaningful.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct EventRevenueQuery(pub Vec<EventId>);
+
+impl IndexQuery for EventRevenueQuery {
+    /// `None` for an event whose orders are still being counted.
+    type Answer = Vec<Option<RevenueTotals>>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let (ledger, scopes) = (state.ledger()?, index.sales_scopes(&selection.venues, selection.seller)?);
+        let uncounted = index.uncounted_performances(&selection.venues, selection.seller)?;
+        let (mut revenues, mut orders_left) = (Vec::new(), UNCOUNTED_ORDERS_MAX);
+        for event in self.0 {
+            let (mut performances, mut orders) = (Vec::new(), 0_u64);
+            for (_event, performance, count) in uncounted.iter().filter(|(other, ..)| *other == event) {
+                performances.push(*performance);
+                orders = orders.saturating_add(*count);
+            }
+            if orders > orders_left {
+                revenues.push(None);
+                continue;
+            }
+            orders_left -= orders;
+            let mut revenue = compute_revenue(&ledger, &performances)?;
+            for scope in &scopes {
+                for row in index.all_time_sales(*scope, Some(event))? {
+                    revenue.booked += row.booked;
+                    if let Some((currency, sales)) = &row.sales {
+                        revenue.add_currency_sales(*currency, sales);
+                    }
+                }
+            }
+            revenues.push(Some(revenue));
+        }
+        Ok(revenues)
+    }
+}
+
+/// Finds the venues with open balances, and for each whether the seller owes a failed refund.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct BalanceAlertsQuery;
+
+impl IndexQuery for BalanceAlertsQuery {
+    type Answer = Vec<(u32, bool)>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let (ledger, mut alerts) = (state.ledger()?, Vec::new());
+        for &venue in &selection.venues {
+            if !ledger.open_balances(venue, None, 1)?.is_empty() {
+                alerts.push((venue, index.has_failed_refund(venue, selection.seller)?));
+            }
+        }
+        Ok(alerts)
+    }
+}
