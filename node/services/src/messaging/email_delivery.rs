@@ -34,7 +34,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 use crate::messaging::email_preferences;
-use crate::messaging::queueing::{is_broadcast, queue_messages, submit_message_command};
+use crate::messaging::queueing::{queue_messages, submit_message_command};
 use crate::office::member_notices;
 use crate::selling::waitlist::is_office_offline;
 
@@ -50,6 +50,8 @@ const COMMIT_INTERVAL_MS: u64 = 25;
 /// The number of e-mails that a group sends per [`TRICKLE_PAUSE`] while it yields to sales.
 const TRICKLE_BATCH_SIZE: usize = 4;
 const TRICKLE_PAUSE: Duration = Duration::from_millis(500);
+/// How long one round keeps starting bulk e-mails. The next round lets more urgent ones overtake the rest.
+const BULK_ROUND_MAX: Duration = Duration::from_millis(500);
 /// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const MAX_IDLE_SLEEP: Duration = Duration::from_secs(30);
 /// The delay before retrying when the group does not respond.
@@ -212,9 +214,7 @@ pub async fn run_email_worker(
 
 /// Returns the [pacing](marquee_cluster::pacing) cost of an e-mail that one action can cause by the thousand.
 fn bulk_cost(draft: &MessageDraft) -> Option<usize> {
-    let is_cancellation =
-        matches!(draft.about, MessageSubject::Order { notice: OrderNotice::Cancelled { .. }, .. });
-    (is_cancellation || is_broadcast(draft)).then_some(SLICE_COST / 2)
+    (draft.about.is_audience_notice() || draft.about.topic().is_some()).then_some(SLICE_COST / 2)
 }
 
 /// Returns whether e-mail must leave the CPU to sales.
@@ -261,6 +261,9 @@ async fn send_due(
             return;
         }
         if let Some(cost) = bulk_cost(&message.draft) {
+            if nth >= MAX_CONCURRENT_SENDS && begun.elapsed() > BULK_ROUND_MAX {
+                return;
+            }
             replica.context().pacer.admit(Lane::Email, cost).await;
         }
         let attempt = async {
@@ -354,7 +357,11 @@ async fn send_email(
     }
     let composed = match composer.compose(message).await {
         Ok(Some(letter)) => post.send(&letter).await,
-        Ok(None) => Err(SendError::Never { because: "the e-mail is no longer relevant".to_owned() }),
+        Ok(None) => {
+            let order = message.draft.about.order().map(tracing::field::display);
+            tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.draft.id, "skipped an obsolete e-mail");
+            return SendResult::GivenUp { because: "the e-mail is no longer relevant".to_owned() };
+        }
         Err(ComposeError(because)) => Err(SendError::Now { because }),
     };
     let result = match composed {

@@ -148,7 +148,7 @@ impl MessageFanout {
 }
 
 /// Returns whether a message is of a kind that goes to a whole audience at once.
-pub(super) const fn is_broadcast(draft: &MessageDraft) -> bool {
+const fn is_broadcast(draft: &MessageDraft) -> bool {
     draft.about.topic().is_some()
         || matches!(
             draft.about,

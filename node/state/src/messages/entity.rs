@@ -387,6 +387,22 @@ impl MessageSubject {
         }
     }
 
+    /// Returns whether this is a notice that one change to a performance or venue can send to all ticket holders.
+    #[must_use]
+    pub const fn is_audience_notice(&self) -> bool {
+        let Self::Order { notice, .. } = self else { return false };
+        if let OrderNotice::Ticket { what, .. } = notice {
+            return matches!(
+                what,
+                TicketNotice::Cancelled | TicketNotice::Moved { .. } | TicketNotice::VenueChanged(_)
+            );
+        }
+        matches!(
+            notice,
+            OrderNotice::Cancelled { .. } | OrderNotice::Moved { .. } | OrderNotice::VenueChanged(_)
+        )
+    }
+
     /// Returns whether the e-mail is about access to an account. Its recipient is usually waiting for its link.
     pub(super) const fn is_account_email(&self) -> bool {
         matches!(

@@ -54,7 +54,7 @@ impl Messages {
         let mut shards = self.names.choices.shards(state)?;
         shards.extend(self.names.wishes.shards(state)?);
         if self.names.tables_exist(state)? {
-            shards.extend(Tables::open(state, &self.names)?.shards()?);
+            shards.extend(Tables::open(state, &self.names, Level::FIRST)?.shards()?);
         }
         Ok(shards)
     }
@@ -81,7 +81,7 @@ impl Part for Messages {
         command: &Command,
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
-        let mut tables = Tables::open(entry.state, &self.names)?;
+        let mut tables = Tables::open(entry.state, &self.names, entry.level)?;
         let (state, now_ms) = (entry.state, entry.at.now_ms);
         let people = || RecipientTables::open(state, &self.names, entry.level);
         let short = || PhoneMessageTables::open(state, &self.names.short);

@@ -3,7 +3,7 @@
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_messages` | shard, message id | [`Message`] |
-//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with bulk e-mail offset by `BULK_QUEUE_OFFSET_MS` |
+//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with less urgent e-mail offset by `AUDIENCE_QUEUE_OFFSET_MS` or `BULK_QUEUE_OFFSET_MS` |
 //! | `messages_ages` | creation time, shard, message id | none; indexes messages by age |
 //! | `messages_orders` | shard, first message id of an e-mail address, order id, message id | account id or 0; indexes an address's orders and the messages about them |
 //!
@@ -51,6 +51,8 @@ type OrderIndexKey = (u32, u128, u128, u128);
 /// Added to the due time of bulk e-mail in the delivery queue, so that it cannot delay urgent messages such
 /// as password reset links. No real timestamp is this large.
 const BULK_QUEUE_OFFSET_MS: u64 = 1 << 62;
+/// The same for [audience notices](MessageSubject::is_audience_notice), which go before bulk e-mail.
+const AUDIENCE_QUEUE_OFFSET_MS: u64 = 1 << 61;
 /// The number of messages after which one search for account e-mails stops.
 const ACCOUNT_EMAIL_SCAN_MAX: usize = 4_096;
 /// The maximum number of messages scanned to find a recipient's language.
@@ -61,6 +63,12 @@ fn queue_sort_key(message: &Message) -> Option<u64> {
     let MessageStatus::Waiting { next_ms, .. } = message.state else { return None };
     let begins_ms = if message.draft.about.topic().is_some() { BULK_QUEUE_OFFSET_MS } else { 0 };
     Some(begins_ms + next_ms.min(BULK_QUEUE_OFFSET_MS - 1))
+}
+
+/// Returns the sort key of a pending audience notice from feature level 16 on.
+fn audience_sort_key(message: &Message) -> Option<u64> {
+    let due_ms = queue_sort_key(message).filter(|_due_ms| message.draft.about.is_audience_notice())?;
+    Some(AUDIENCE_QUEUE_OFFSET_MS + due_ms.min(AUDIENCE_QUEUE_OFFSET_MS - 1))
 }
 
 /// The table names for one group.
@@ -123,16 +131,22 @@ pub(super) struct Tables<'t> {
     waiting: Table<'t, TimeIndexKey, ()>,
     ages: Table<'t, TimeIndexKey, ()>,
     orders: Table<'t, OrderIndexKey, u128>,
+    level: Level,
 }
 
 impl<'t> Tables<'t> {
     /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
+    pub(super) fn open(
+        state: &'t WriteTransaction,
+        names: &TableNames,
+        level: Level,
+    ) -> Result<Self, FatalError> {
         Ok(Self {
             messages: state.open_table(TableDefinition::new(&names.messages))?,
             waiting: state.open_table(TableDefinition::new(&names.waiting))?,
             ages: state.open_table(TableDefinition::new(&names.ages))?,
             orders: state.open_table(TableDefinition::new(&names.orders))?,
+            level,
         })
     }
 
@@ -143,10 +157,11 @@ impl<'t> Tables<'t> {
     /// Stores a message. `before` is the currently stored version, if any.
     pub(super) fn put(&mut self, message: &Message, before: Option<&Message>) -> Result<(), FatalError> {
         let (shard, id) = (shard_of(&message.draft.to), message.draft.id.0);
-        if let Some(queued_ms) = before.and_then(queue_sort_key) {
-            self.waiting.remove((queued_ms, shard, id))?;
+        if let Some(before) = before {
+            self.dequeue(shard, before)?;
         }
-        if let Some(queued_ms) = queue_sort_key(message) {
+        let audience_key = audience_sort_key(message).filter(|_key| self.level >= levels::BOUNDED_WORK);
+        if let Some(queued_ms) = audience_key.or_else(|| queue_sort_key(message)) {
             self.waiting.insert((queued_ms, shard, id), ())?;
         }
         if before.is_none() {
@@ -160,11 +175,17 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
+    /// Removes a message from the delivery queue, whichever feature level it was queued at.
+    fn dequeue(&mut self, shard: u32, message: &Message) -> Result<(), FatalError> {
+        for queued_ms in queue_sort_key(message).into_iter().chain(audience_sort_key(message)) {
+            self.waiting.remove((queued_ms, shard, message.draft.id.0))?;
+        }
+        Ok(())
+    }
+
     fn remove(&mut self, shard: u32, message: &Message) -> Result<(), FatalError> {
         let id = message.draft.id.0;
-        if let Some(queued_ms) = queue_sort_key(message) {
-            self.waiting.remove((queued_ms, shard, id))?;
-        }
+        self.dequeue(shard, message)?;
         self.ages.remove((message.written_ms, shard, id))?;
         self.messages.remove((shard, id))?;
         Ok(())
@@ -323,7 +344,7 @@ impl<'t> Snapshot<'t> {
         Self { state, names: TableNames::new(namespace), namespace: namespace.to_owned() }
     }
 
-    /// Returns up to `limit` messages due at `now_ms`, with bulk e-mail last, and the due time of the next
+    /// Returns up to `limit` messages due at `now_ms`, most urgent kind first, and the due time of the next
     /// remaining message.
     ///
     /// # Errors
@@ -334,8 +355,8 @@ impl<'t> Snapshot<'t> {
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
         let (mut due, mut next) = (Vec::new(), None);
-        for begins_ms in [0, BULK_QUEUE_OFFSET_MS] {
-            for row in waiting.range((begins_ms, 0, 0)..(begins_ms + BULK_QUEUE_OFFSET_MS, 0, 0))? {
+        for begins_ms in [0, AUDIENCE_QUEUE_OFFSET_MS, BULK_QUEUE_OFFSET_MS] {
+            for row in waiting.range((begins_ms, 0, 0)..(begins_ms + AUDIENCE_QUEUE_OFFSET_MS, 0, 0))? {
                 let (queued_ms, shard, id) = row?.0.value();
                 let next_ms = queued_ms - begins_ms;
                 if next_ms <= now_ms && shards.is_paused(shard) {

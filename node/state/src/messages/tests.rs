@@ -679,6 +679,32 @@ fn booking_is_found_by_email_address_or_account() {
 }
 
 #[test]
+fn audience_notices_wait_for_confirmations_but_not_for_reminders() {
+    let mut fixture = Fixture::new();
+    let notice_draft = |order: u128, notice: OrderNotice| MessageDraft {
+        about: MessageSubject::Order { order: OrderId(order), notice },
+        ..booking_draft("ann", order)
+    };
+    let before_upgrade = notice_draft(1, OrderNotice::Cancelled { refund: None });
+    let canceled = notice_draft(2, OrderNotice::Cancelled { refund: None });
+    let moved = notice_draft(3, OrderNotice::Moved { from_ms: 0 });
+    let (reminder, tickets) = (reminder_draft("eve", 4), booking_draft("bob", 5));
+    fixture.level = levels::EXTENSIONS;
+    fixture.queue_message(&before_upgrade);
+    fixture.level = levels::BOUNDED_WORK;
+    for draft in [&reminder, &canceled, &moved, &tickets] {
+        fixture.now_ms += 1;
+        fixture.queue_message(draft);
+    }
+    let expected = [&before_upgrade, &tickets, &canceled, &moved, &reminder];
+    assert_eq!(fixture.due_messages().0, expected.map(|draft| draft.id));
+    for draft in expected {
+        fixture.record_send_result(draft, SendResult::Sent);
+    }
+    assert_eq!(fixture.due_messages(), (vec![], None));
+}
+
+#[test]
 fn bulk_email_is_queued_behind_other_messages() {
     let mut bench = Fixture::new();
     for order in 0..12 {
