@@ -29,6 +29,11 @@ impl Document {
         }
         Self { words: words.into_boxed_str() }
     }
+
+    /// Iterates over the folded words.
+    pub fn words(&self) -> impl Iterator<Item = &str> {
+        self.words.split(' ').filter(|word| !word.is_empty())
+    }
 }
 
 /// A parsed query.
@@ -57,6 +62,11 @@ impl Query {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.words.is_empty()
+    }
+
+    /// Iterates over the folded texts that must each begin a word of a matching document.
+    pub fn prefixes(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().flat_map(|word| word.split(' ')).filter(|prefix| !prefix.is_empty())
     }
 
     /// Returns whether `document` matches all words.

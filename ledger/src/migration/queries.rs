@@ -57,7 +57,7 @@ impl Reader<'_> {
     }
 
     /// Returns a venue's kills that were made after `after_ms` and are still in effect, each with its
-    /// performance. Scans the kills of all performances.
+    /// performance.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
@@ -67,7 +67,9 @@ impl Reader<'_> {
         after_ms: u64,
     ) -> Result<Vec<(PerformanceId, KilledSeats)>, FatalError> {
         let mut killed = Vec::new();
-        for row in self.state.open_table(self.names.kills())?.iter()? {
+        // A kill's id starts with the time at which it was made.
+        let first = tables::id_key(crate::ids::pack(after_ms, 0, 0, 0));
+        for row in self.state.open_table(self.names.kills())?.range::<&tables::IdKey>(&first..)? {
             let KillRecord { performance, reason, at_ms, seats } = record::decode(row?.1.value())?;
             if performance.partition() == venue && at_ms > after_ms {
                 killed.push((performance, KilledSeats { seats, reason, at_ms }));

@@ -52,6 +52,6 @@ pub use personal_data::{PersonName, ZipCode};
 pub use refresh_token::RefreshToken;
 pub use revocations::Revocations;
 pub use roles::{Role, Roles};
-pub use tables::{PendingDeletion, Snapshot};
+pub use tables::{OperatorCache, PendingDeletion, Snapshot};
 pub use tokens::{AccessTokens, Claims, SessionId};
 pub use user_agent::UserAgent;

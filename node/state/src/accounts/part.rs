@@ -201,7 +201,7 @@ impl ApplyContext<'_, '_> {
         };
         let credential = Credential { number: 1, password: create.password.clone(), second_factor: None };
         self.tables.put_email(&folded, id)?;
-        self.tables.put_account(&account)?;
+        self.tables.put_account(&account, self.level)?;
         self.tables.put_credential(id, &credential)?;
         self.changes.push(Change::Account(id));
         Ok(Outcome::Created(id))
@@ -356,7 +356,7 @@ impl ApplyContext<'_, '_> {
     fn save_account(&mut self, mut account: Account) -> Result<Outcome, ApplyError> {
         account.version += 1;
         account.updated_ms = self.now_ms;
-        self.tables.put_account(&account)?;
+        self.tables.put_account(&account, self.level)?;
         self.changes.push(Change::Account(account.id));
         Ok(Outcome::Updated { version: account.version })
     }

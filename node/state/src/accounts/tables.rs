@@ -11,6 +11,7 @@
 //! | `accounts_orders` | account id, order id | none; indexes an account's orders |
 //! | `accounts_deletions` | account id | deletion time, while orders still identify the person |
 //! | `accounts_meta` | `last_counter` | the last id counter issued |
+//! | `accounts_meta` | `operator_version` | rises with each write to an operator's account, from feature level 16 |
 //!
 //! See [`follows`](super::follows) for the follow and review tables. All table names are prefixed with the
 //! group's namespace. Values are checksummed records.
@@ -36,6 +37,7 @@ type RecordBytes = &'static [u8];
 type IdPairKey = (u128, u128);
 
 const LAST_COUNTER_KEY: &str = "last_counter";
+const OPERATOR_VERSION_KEY: &str = "operator_version";
 
 /// The table names for one group.
 #[derive(Debug, Clone)]
@@ -142,7 +144,11 @@ impl<'t> Tables<'t> {
         self.accounts.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn put_account(&mut self, account: &Account) -> Result<(), FatalError> {
+    pub(super) fn put_account(&mut self, account: &Account, level: Level) -> Result<(), FatalError> {
+        if level >= levels::BOUNDED_WORK && account.roles.contains(super::Role::Operator) {
+            let version = self.meta.get(OPERATOR_VERSION_KEY)?.map_or(0, |version| version.value());
+            self.meta.insert(OPERATOR_VERSION_KEY, version + 1)?;
+        }
         self.accounts.insert(account.id.0, encode(account).as_slice())?;
         Ok(())
     }
@@ -335,6 +341,14 @@ pub struct PendingDeletion {
     pub reviews: Vec<EventId>,
 }
 
+/// The last scan of [`Snapshot::cached_operators`] in one group.
+#[derive(Debug, Default)]
+pub struct OperatorCache {
+    /// Changes whenever the group may have gained an operator.
+    version: Option<(u64, ShardStates)>,
+    accounts: Vec<AccountId>,
+}
+
 /// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
@@ -367,6 +381,32 @@ impl<'t> Snapshot<'t> {
             for row in accounts.range::<u128>(..)? {
                 let account: Account = decode(row?.1.value())?;
                 operators.extend(account.roles.contains(super::Role::Operator).then_some(account.id));
+            }
+        }
+        Ok(operators)
+    }
+
+    /// Like [`operators`](Self::operators), but from feature level 16 on scans again only after an operator's account
+    /// has changed or a shard has moved. Read the group's `level` before taking the snapshot.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn cached_operators(
+        &self,
+        cache: &mut OperatorCache,
+        level: Level,
+    ) -> Result<Vec<AccountId>, FatalError> {
+        let meta = read_table::<&'static str, u64>(self.state, &self.names.meta)?;
+        let Some(meta) = meta.filter(|_meta| level >= levels::BOUNDED_WORK) else { return self.operators() };
+        let writes = meta.get(OPERATOR_VERSION_KEY)?.map_or(0, |writes| writes.value());
+        let version = Some((writes, ShardStates::read(self.state, &self.namespace)?));
+        if cache.version != version {
+            *cache = OperatorCache { version, accounts: self.operators()? };
+        }
+        let mut operators = Vec::new();
+        for id in &cache.accounts {
+            if self.account(*id)?.is_some_and(|account| account.roles.contains(super::Role::Operator)) {
+                operators.push(*id);
             }
         }
         Ok(operators)

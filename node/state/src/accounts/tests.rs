@@ -22,7 +22,7 @@ use super::passwords::{Password, PasswordHash};
 use super::refresh_token::RefreshHash;
 use super::revocations::Revocations;
 use super::roles::{Role, Roles};
-use super::tables::{PendingDeletion, Snapshot};
+use super::tables::{OperatorCache, PendingDeletion, Snapshot};
 use super::tokens::SessionId;
 use super::user_agent::UserAgent;
 use crate::levels;
@@ -736,4 +736,23 @@ fn refusal_codes_are_unique() {
     let mut codes: Vec<_> = all.iter().map(Refusal::code).collect();
     codes.dedup();
     assert_eq!(codes, [1, 2, 10, 11, 12, 13, 20, 21]);
+}
+
+#[test]
+fn cached_operators_follow_role_changes() {
+    for level in [levels::EXTENSIONS, levels::BOUNDED_WORK] {
+        let (mut fixture, mut cache) = (Fixture::new(), OperatorCache::default());
+        fixture.level = level;
+        let (ann, bob) =
+            (fixture.create_account("ann@example.org"), fixture.create_account("bob@example.org"));
+        let operator = Roles::default().with(Role::Operator);
+        for (account, roles, expected) in
+            [(ann, operator, vec![ann]), (ann, Roles::default(), vec![]), (bob, operator, vec![bob])]
+        {
+            fixture.apply_command(Command::SetRoles { account, version: None, roles }).unwrap();
+            let found =
+                fixture.with_snapshot(|accounts| accounts.cached_operators(&mut cache, level).unwrap());
+            assert_eq!(found, expected);
+        }
+    }
 }

@@ -21,6 +21,7 @@ mod listings;
 mod ranges;
 mod unfinished;
 mod usage;
+mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -170,6 +171,7 @@ pub struct CatalogIndex {
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: BTreeSet<(u64, PerformanceId)>,
     scopes: EventIndexes,
+    pub(super) words: words::WordIndex,
     drafts: drafts::Drafts,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,

@@ -2,8 +2,8 @@
 //!
 //! Events are ordered by their next matching performance. A query resumes from its cursor, so its cost
 //! depends on the page size, not the catalog size. A location filter first narrows the scan to the
-//! performances of matching venues. Only a rare search word scans all events; full-text search uses a
-//! separate index.
+//! performances of matching venues. A rare search word narrows it to the events that have the word. Full-text
+//! search uses a separate index.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -150,7 +150,7 @@ impl CatalogIndex {
             Some(CursorPosition::Event(id)) => Some(id),
             Some(CursorPosition::Performance(..)) | None => None,
         };
-        for event in self.events_in(EventScope::kind(filter.kind), older).rev() {
+        for event in search.events_before(older) {
             let Some(known) = self.events.get(&event.id) else { continue };
             if !search.matches_event(&known.event, &known.words)
                 || search.first_match(event.id).is_some()
@@ -348,6 +348,8 @@ struct EventSearch<'a> {
     to_ms: u64,
     // The matching venues, if the filter has a location or venue.
     venues: Option<BTreeSet<VenueId>>,
+    // The query's rarest word and the events that may have it, unless all words are common.
+    rare_word: Option<(&'a str, BTreeSet<EventId>)>,
     // For each venue and event, a bit mask of the query words it matches.
     venue_words: HashMap<VenueId, u32>,
     event_words: HashMap<EventId, u32>,
@@ -371,6 +373,7 @@ impl<'a> EventSearch<'a> {
             from_ms: filter.from.map_or(now_ms, TimeBound::earliest_ms),
             to_ms: filter.to.map_or(u64::MAX, TimeBound::latest_ms),
             venues,
+            rare_word: index.words.rarest(&filter.query),
             venue_words: HashMap::new(),
             event_words: HashMap::new(),
         }
@@ -417,9 +420,29 @@ impl<'a> EventSearch<'a> {
         matches
     }
 
+    /// Iterates over the events that may match without a performance, newest first.
+    fn events_before(&self, before: Option<EventId>) -> Box<dyn Iterator<Item = &'a Arc<Event>> + 'a> {
+        let index = self.index;
+        let Some((_prefix, events)) = self.rare_word.clone() else {
+            return Box::new(index.events_in(EventScope::kind(self.filter.kind), before).rev());
+        };
+        let older = events.into_iter().rev().filter(move |id| before.is_none_or(|before| *id < before));
+        Box::new(older.filter_map(move |id| index.event(id)))
+    }
+
     /// Iterates over the events that may have a matching performance. An event can occur several times.
     fn candidate_events(&self) -> Box<dyn Iterator<Item = &'a Arc<Event>> + 'a> {
         let (index, from_ms) = (self.index, self.from_ms);
+        if self.venues.is_none()
+            && let Some((prefix, _)) = self.rare_word
+        {
+            let venues = index
+                .venues
+                .values()
+                .filter(move |known| known.words.words().any(|word| word.starts_with(prefix)));
+            let at_venues = venues.flat_map(move |known| index.current_events_at(known.venue.id, from_ms));
+            return Box::new(self.events_before(None).chain(at_venues));
+        }
         match self.venues.clone() {
             Some(venues) => {
                 Box::new(venues.into_iter().flat_map(move |venue| index.current_events_at(venue, from_ms)))

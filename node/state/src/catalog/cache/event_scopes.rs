@@ -167,6 +167,9 @@ impl CatalogIndex {
     /// Adds an event to the indexes after it was stored, or removes it before it is replaced or deleted.
     pub(super) fn set_event_indexed(&mut self, id: EventId, is_present: bool) {
         let Some(event) = self.event_or_draft(id).cloned() else { return };
+        if let Some(published) = self.events.get(&id) {
+            self.words.set_indexed(id, &published.words, is_present);
+        }
         for scope in EventScope::containing(&event) {
             set_membership(&mut self.scopes.by_creation, (scope, id), is_present);
         }
