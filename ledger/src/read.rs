@@ -134,7 +134,7 @@ impl SeatCounts {
     }
 }
 
-/// Maximum number of orders scanned to find a hold's order. A full scan takes a few milliseconds.
+/// Maximum number of orders scanned from each end to find a hold's order. A full scan takes a few milliseconds.
 const HOLD_ORDER_SCAN_LIMIT: usize = 3_000;
 
 impl<'t> Reader<'t> {
@@ -276,15 +276,19 @@ impl<'t> Reader<'t> {
         Ok(None)
     }
 
-    /// Finds the order that was placed from a hold. Scans only a bounded number of orders placed after the
-    /// hold, so the lookup can miss during a sales rush.
+    /// Finds the order that was placed from a hold. Scans only the first orders placed after the hold and the
+    /// newest ones, so the lookup can miss an order from the middle of a sales rush.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn order_of_hold(&self, hold: HoldId) -> Result<Option<Order>, FatalError> {
         let table = self.state.open_table(self.names.orders())?;
         // Ids sort by creation time, so the order comes after the hold's id.
-        for row in table.range::<&IdKey>(&id_key(hold.0)..)?.take(HOLD_ORDER_SCAN_LIMIT) {
+        let first = id_key(hold.0);
+        let mut rows = table.range::<&IdKey>(&first..)?;
+        for is_newest in [false, true].into_iter().cycle().take(2 * HOLD_ORDER_SCAN_LIMIT) {
+            let row = if is_newest { rows.next_back() } else { rows.next() };
+            let Some(row) = row else { break };
             let order: Order = record::decode(row?.1.value())?;
             if order.hold == hold && order.claims_hold() {
                 return Ok(Some(order));

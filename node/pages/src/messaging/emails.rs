@@ -40,9 +40,6 @@ use crate::selling::downloads::render_calendar_entry;
 
 /// Maximum number of bookings listed in an e-mail.
 const LISTED_BOOKINGS_MAX: usize = 20;
-/// Maximum number of orders read to build a booking list. It exceeds the number listed, because some orders
-/// no longer belong to the recipient.
-const ORDER_SCAN_LIMIT: usize = 200;
 /// Number of times a booking list is retried when a venue's home node does not respond. After that, it is
 /// sent without that venue's bookings.
 const BOOKING_LIST_RETRIES: u16 = 3;
@@ -396,9 +393,11 @@ impl MessageComposer {
             return Err(Problem::not_found("order")
                 .detail("delaying the declined-payment e-mail in case the buyer pays another way"));
         }
-        let ids =
-            self.0.replica.snapshot()?.messages().orders(&to, LISTED_BOOKINGS_MAX).map_err(Failure::from)?;
-        let here = ids.into_iter().filter(|id| id.partition() == order.id.partition()).collect();
+        let ids = self.0.replica.snapshot()?.messages().orders(&to, usize::MAX).map_err(Failure::from)?;
+        // Another payment for the same seats cannot be older than their hold.
+        let is_candidate =
+            |id: &OrderId| id.partition() == order.id.partition() && id.millis() >= order.hold.millis();
+        let here = ids.into_iter().filter(is_candidate).collect();
         let has_place = |paid: &Order| {
             let mut places = paid.valid_tickets().map(|(_index, ticket)| ticket.place.place);
             places.any(|place| order.tickets.iter().any(|ticket| ticket.place.place == place))
@@ -472,7 +471,7 @@ impl MessageComposer {
         message: &Message,
     ) -> Result<Option<EmailContent>, Problem> {
         let state = self.0.replica.snapshot()?;
-        let ids = state.messages().orders(&message.draft.to, ORDER_SCAN_LIMIT).map_err(Failure::from)?;
+        let ids = state.messages().orders(&message.draft.to, usize::MAX).map_err(Failure::from)?;
         drop(state);
         let (mut orders, mut is_partial) = (Vec::new(), false);
         for id in ids {
@@ -488,15 +487,19 @@ impl MessageComposer {
                     || tickets_transferred_to(order, &message.draft.to).next().is_some()
             };
             orders.extend(found.into_iter().filter(has));
-            if orders.len() >= LISTED_BOOKINGS_MAX {
+            if orders.len() > LISTED_BOOKINGS_MAX {
                 break;
             }
         }
+        let has_older = orders.len() > LISTED_BOOKINGS_MAX;
         orders.truncate(LISTED_BOOKINGS_MAX);
         // A transfer recipient gets only the ticket's link. The order's link is for the buyer.
         let facts = orders.iter().flat_map(|order| self.booking_links(texts, order, &message.draft.to));
-        let facts: Vec<EmailListItem> = facts.take(BOOKING_LINKS_MAX).collect();
+        let mut facts: Vec<EmailListItem> = facts.collect();
+        let has_more = has_older || facts.len() > BOOKING_LINKS_MAX;
+        facts.truncate(BOOKING_LINKS_MAX);
         let mut paragraphs = vec![texts.t("letter-bookings-words").into_owned()];
+        paragraphs.extend(has_more.then(|| texts.t("letter-bookings-more").into_owned()));
         paragraphs.extend(is_partial.then(|| texts.t("bookings-unavailable").into_owned()));
         Ok((!facts.is_empty()).then(|| EmailContent {
             paragraphs,

@@ -2,9 +2,9 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::extract::{Id, Query};
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::{Problem, routes};
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, OrderId};
 use marquee_services::accounts::use_cases;
 use marquee_state::accounts::{Account, EmailAddress, Role};
 use serde::Deserialize;
@@ -12,8 +12,8 @@ use serde::Deserialize;
 use super::queue::OrderRow;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
 
-/// The number of recent bookings shown.
-const BOOKINGS_MAX: usize = 20;
+/// Bookings per page.
+const PAGE_SIZE: usize = 20;
 
 #[derive(Template)]
 #[template(path = "support/accounts.html")]
@@ -39,6 +39,8 @@ struct AccountView {
     organizations: Vec<(String, String)>,
     /// `None` if the bookings could not be loaded.
     bookings: Option<Vec<OrderRow>>,
+    /// The cursor of the next page of bookings.
+    next: Option<String>,
 }
 
 struct RoleChoice {
@@ -69,12 +71,14 @@ pub(super) struct RolesForm {
 pub(super) async fn find_account(
     page_context: PageContext,
     Query(AccountQuery { email }): Query<AccountQuery>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
+    let before = page.decode_cursor::<OrderId>()?;
     let by = page_context.caller.caller().account()?;
     let forms = EmailAddress::lookup_forms(email.trim()).unwrap_or_default();
     let account = page_context.app.accounts().find_by_email(by, &forms).await?;
     let found = match account {
-        Some(account) => Some(Box::pin(build_view(&page_context, &account)).await),
+        Some(account) => Some(Box::pin(build_view(&page_context, &account, before)).await),
         None => None,
     };
     let needs_code = by.roles.has_second_factor();
@@ -106,11 +110,16 @@ pub(super) async fn set_roles(
     Ok(redirect_to(&format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)))
 }
 
-async fn build_view(page_context: &PageContext, account: &Account) -> AccountView {
+async fn build_view(page_context: &PageContext, account: &Account, before: Option<OrderId>) -> AccountView {
     let (replica, texts) = (&page_context.app.replica, page_context.texts());
-    let orders =
-        ok_within_timeout(replica.context().account_orders(replica.id(), account.id, None, BOOKINGS_MAX))
-            .await;
+    let listing = async {
+        let mut ids =
+            replica.context().account_order_ids(replica.id(), account.id, before, PAGE_SIZE + 1).await?;
+        let next = (ids.len() > PAGE_SIZE).then(|| ids[PAGE_SIZE - 1]);
+        ids.truncate(PAGE_SIZE);
+        replica.context().orders(replica.id(), &ids).await.map(|orders| (orders, next))
+    };
+    let (orders, next) = ok_within_timeout(listing).await.unzip();
     let organizations = {
         let catalog = replica.catalog_cache().read();
         let joined = catalog.organizations().of_member(account.id);
@@ -134,6 +143,7 @@ async fn build_view(page_context: &PageContext, account: &Account) -> AccountVie
             })
             .collect(),
         organizations,
+        next: next.flatten().and_then(encode_cursor),
         bookings: orders.map(|orders| {
             orders
                 .iter()

@@ -20,8 +20,8 @@ use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_tok
 
 /// Conversations per page.
 const PAGE_SIZE: usize = 30;
-/// Maximum number of bookings offered in the form.
-const BOOKING_OPTIONS_MAX: usize = 20;
+/// Maximum number of bookings offered in the form. With more, it asks for a booking number.
+const BOOKING_OPTIONS_MAX: usize = 100;
 const HOUR_MS: u64 = 3_600_000;
 
 #[derive(Template)]
@@ -190,7 +190,7 @@ async fn build_new_conversation_page(
         // An incomplete list may lack the booking in question, so the form then asks for its number instead.
         let complete = listing.await.ok().filter(|page| !page.is_partial());
         is_partial = complete.is_none();
-        let orders = complete.unwrap_or_default().orders;
+        let orders = complete.filter(|page| page.next.is_none()).unwrap_or_default().orders;
         bookings.extend(orders.iter().filter_map(|booking| {
             let details = page_context.app.selling.performance_details(booking.order.performance)?;
             let starts_at_ms = details.performance.schedule.starts_at_ms;

@@ -22,7 +22,7 @@ use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm,
 
 /// Number of bookings an article shows, and number fetched to choose them from.
 const BOOKINGS_SHOWN: usize = 3;
-const BOOKINGS_FETCHED: usize = 20;
+const BOOKINGS_FETCHED: usize = 100;
 /// Timeout for loading the bookings, so that they cannot hold up the article.
 const BOOKINGS_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Timeout for each venue. It ends before [`BOOKINGS_TIMEOUT`], so that an offline venue hides only its own bookings.

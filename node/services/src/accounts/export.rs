@@ -19,8 +19,8 @@ use crate::{Problem, RequestContext};
 
 /// Number of orders read per batch.
 const ORDER_BATCH_SIZE: usize = 100;
-/// Maximum number of reviews exported. Exceeding it would take one review a day for years.
-const REVIEWS_MAX: usize = 2_000;
+/// The number of reviews fetched per query.
+const REVIEW_BATCH_SIZE: usize = 1_000;
 
 /// The part of an export whose size is bounded. The stored records contain secrets, which must not be rendered.
 #[non_exhaustive]
@@ -66,8 +66,11 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let mut orders = next_orders(context, OrderFilter::Bought, None).await?;
     let records = RemoteRecords::for_page(replica, &mut orders).await;
     let account = context.accounts().read(claims, id)?;
-    let reviewed = replica.snapshot()?.accounts().reviewed_events(id, REVIEWS_MAX).map_err(Failure::from)?;
-    let reviews = replica.context().reviews_by(replica.id(), id, reviewed).await?;
+    let reviewed = replica.snapshot()?.accounts().reviewed_events(id, usize::MAX).map_err(Failure::from)?;
+    let mut reviews = Vec::new();
+    for events in reviewed.chunks(REVIEW_BATCH_SIZE) {
+        reviews.extend(replica.context().reviews_by(replica.id(), id, events.to_vec()).await?);
+    }
     let opt_outs = preferences::load_email_opt_outs(context).await?;
     let (profile, phone_messages) = preferences::load_profile(context.node(), claims)?;
     let snapshot = replica.snapshot()?;

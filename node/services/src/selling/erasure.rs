@@ -18,8 +18,8 @@ use marquee_state::support;
 use super::reports::scope::OrganizerScope;
 use super::{SalesError, SalesService};
 
-/// The maximum number of orders taken from the index of one e-mail address per request, newest first.
-const ORDERS_PER_EMAIL_MAX: usize = 1_000;
+/// The number of erased orders after which a request stops. Deferred orders do not count, so a repeat gets past them.
+const ERASED_ORDERS_MAX: usize = 1_000;
 /// The number of orders per query.
 const READ_BATCH_SIZE: usize = 200;
 
@@ -78,16 +78,19 @@ impl SalesService {
     ) -> Result<GuestErasure, SalesError> {
         let (replica, context) = (&self.0.replica, self.0.replica.context());
         let shard = context.owning_group(Partition::Shard(shard_of(email)), replica.id());
-        let query = GuestOrdersQuery { of: email.clone(), limit: ORDERS_PER_EMAIL_MAX };
+        let query = GuestOrdersQuery { of: email.clone(), limit: usize::MAX };
         let mut ids = context.query(shard, query).await?;
-        let mut result =
-            GuestErasure { has_more: ids.len() == ORDERS_PER_EMAIL_MAX, ..GuestErasure::default() };
+        let mut result = GuestErasure::default();
         if scans_all || !self.0.settings.load().writes {
             ids.extend(Box::pin(self.search_for_email(email)).await?);
         }
         ids.sort_unstable();
         ids.dedup();
         for batch in ids.chunks(READ_BATCH_SIZE) {
+            if result.erased.len() >= ERASED_ORDERS_MAX {
+                result.has_more = true;
+                break;
+            }
             let orders = context.orders(replica.id(), batch).await?;
             for (order, _receipt) in orders {
                 let scopes = guest_scopes(&order, email);

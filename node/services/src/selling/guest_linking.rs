@@ -11,14 +11,14 @@ use marquee_cluster::queries::accounts::AccountOrdersQuery;
 use marquee_cluster::queries::messages::GuestOrdersQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::{AccountId, Command, OrderId, Request};
-use marquee_state::accounts::{self, shard_of};
+use marquee_state::accounts::{self, EmailAddress, shard_of};
 use marquee_state::messages::has_email;
 use marquee_state::partition::Partition;
 
 use super::SalesService;
 
-/// The maximum number of bookings checked per e-mail address, newest first. Only a business would have more.
-const GUEST_ORDERS_MAX: usize = 1_000;
+/// The number of bookings that are read and linked at a time, newest first.
+const ORDER_BATCH_SIZE: usize = 200;
 /// How long listing the bookings waits for linking.
 const LINKING_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -39,19 +39,32 @@ impl SalesService {
         let account = context.account(own, id).await?.filter(|account| account.address.is_proved);
         let Some(email) = account.map(|account| account.email) else { return Ok(()) };
         let group = |shard| context.owning_group(Partition::Shard(shard), own);
-        let asked = GuestOrdersQuery { of: email.clone(), limit: GUEST_ORDERS_MAX };
+        let asked = GuestOrdersQuery { of: email.clone(), limit: usize::MAX };
         let mut orders = context.query(group(shard_of(&email)), asked).await?;
         if orders.is_empty() {
             return Ok(());
         }
-        let asked = AccountOrdersQuery { account: id, before: None, limit: 2 * GUEST_ORDERS_MAX };
+        let asked = AccountOrdersQuery { account: id, before: None, limit: usize::MAX };
         let known: BTreeSet<OrderId> =
             context.query(group(id.partition()), asked).await?.into_iter().collect();
         orders.retain(|order| !known.contains(order));
+        for batch in orders.chunks(ORDER_BATCH_SIZE) {
+            self.link_order_batch(id, &email, batch).await?;
+        }
+        Ok(())
+    }
+
+    async fn link_order_batch(
+        &self,
+        id: AccountId,
+        email: &EmailAddress,
+        orders: &[OrderId],
+    ) -> Result<(), Failure> {
+        let (context, own) = (self.0.replica.context(), self.0.replica.id());
         let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
-        for (order, _receipt) in context.reachable_orders(own, &orders, LINKING_TIMEOUT / 2).await.orders {
+        for (order, _receipt) in context.reachable_orders(own, orders, LINKING_TIMEOUT / 2).await.orders {
             // Recipients of a transferred ticket also have messages about the order, so check the buyer.
-            if order.buyer.account.is_none() && has_email(&order.buyer, &email) {
+            if order.buyer.account.is_none() && has_email(&order.buyer, email) {
                 by_venue.entry(order.id.partition()).or_default().push(order.id);
             }
         }

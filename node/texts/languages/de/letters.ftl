@@ -56,6 +56,7 @@ letter-password-words = Für Ihr Konto wurde ein neues Passwort angefordert. Der
 letter-password-foot = Wenn Sie das nicht waren, müssen Sie nichts tun: Ihr Passwort bleibt, wie es ist.
 letter-bookings = Ihre Buchungen
 letter-bookings-words = Hier sind die Buchungen und Tickets zu Ihrer Adresse. Wer diese Links kennt, kann die Tickets nutzen.
+letter-bookings-more = Aufgeführt sind nur die neuesten. Um alle Ihre Buchungen zu sehen, melden Sie sich mit dieser E-Mail-Adresse an oder erstellen Sie damit ein Konto.
 letter-bookings-foot = Sie bekommen diese E-Mail, weil jemand nach Buchungen mit dieser Adresse gesucht hat.
 
 forgotten-password = Passwort vergessen?

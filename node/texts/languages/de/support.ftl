@@ -94,6 +94,7 @@ support-claimed-order = Nur eine unbestätigte E-Mail-Adresse verbindet diese Bu
 support-refund = Erstatten oder stornieren
 support-letters = Buchung und E-Mails
 support-other-orders = Weitere Buchungen
+support-all-orders = Alle Buchungen suchen
 support-orders-partial = Hier können Buchungen fehlen, etwa weil ihre Kasse offline ist.
 notification-asked = Der Kundendienst hat Ihre Frage
 notification-answered = Der Kundendienst hat Ihnen geantwortet

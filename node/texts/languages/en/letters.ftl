@@ -56,6 +56,7 @@ letter-password-words = We received a request to reset your password. The link w
 letter-password-foot = If this was not you, you can ignore this e-mail. Your password will not change.
 letter-bookings = Your bookings
 letter-bookings-words = Here are the bookings and tickets for your address. Anyone with these links can use the tickets.
+letter-bookings-more = Only the newest are listed. To see all your bookings, sign in or create an account with this e-mail address.
 letter-bookings-foot = You are receiving this e-mail because somebody looked up the bookings for this address.
 
 forgotten-password = Forgot your password?

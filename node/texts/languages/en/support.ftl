@@ -94,6 +94,7 @@ support-claimed-order = Only an unverified e-mail address links this booking to 
 support-refund = Refund or cancel
 support-letters = Booking and e-mails
 support-other-orders = Other bookings
+support-all-orders = Find all bookings
 support-orders-partial = Some bookings may be missing here, for example because their box office is offline.
 notification-asked = Support has received your question
 notification-answered = Support has answered you

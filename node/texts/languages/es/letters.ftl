@@ -56,6 +56,7 @@ letter-password-words = Hemos recibido una solicitud para restablecer su contras
 letter-password-foot = Si no fue usted, puede ignorar este correo: su contraseña no cambia.
 letter-bookings = Sus reservas
 letter-bookings-words = Estas son las reservas y entradas asociadas a su dirección. Cualquiera que tenga estos enlaces puede usar las entradas.
+letter-bookings-more = Solo se muestran las más recientes. Para ver todas sus reservas, inicie sesión o cree una cuenta con esta dirección de correo.
 letter-bookings-foot = Recibe este correo porque alguien buscó reservas con esta dirección.
 
 forgotten-password = ¿Olvidó su contraseña?

@@ -94,6 +94,7 @@ support-claimed-order = Solo un correo sin verificar vincula esta reserva con qu
 support-refund = Reembolsar o cancelar
 support-letters = Reserva y correos
 support-other-orders = Otras reservas
+support-all-orders = Buscar todas las reservas
 support-orders-partial = Puede que aquí falten reservas, por ejemplo porque su taquilla está sin conexión.
 notification-asked = Atención al cliente tiene su pregunta
 notification-answered = Atención al cliente le ha respondido
