@@ -11,7 +11,8 @@ use marquee_http::selling::debts::{LegacyFaultBody, OpenChargebackBody, UnpaidRe
 use marquee_http::selling::discarded::OPEN_CHANGES;
 use marquee_http::selling::lost_payments::LostPaymentBody;
 use marquee_http::selling::payments::{
-    DiscrepancyBody, PaymentListBody, PendingPaymentsBody, ReconciliationBody, WalletDomainBody,
+    DiscrepancyBody, LISTED_PAYMENTS_MAX, PaymentListBody, PendingPaymentsBody, ReconciliationBody,
+    WalletDomainBody,
 };
 use marquee_ledger::OrderId;
 use marquee_ledger::debts::UNCONFIRMED_REFUND;
@@ -57,7 +58,7 @@ pub(super) enum PaymentsCommand {
         #[command(flatten)]
         debt: DebtArgs,
     },
-    /// Send all failed refunds to the gateway again, up to 1,000 per run.
+    /// Send all failed refunds to the gateway again, up to 50,000 per run.
     ///
     /// Skips the refunds that may already have been paid. Exits with 1 if a refund or a group is skipped.
     #[command(after_help = "Examples:\n  marquee payments retry-all --email ops@example.com")]
@@ -165,7 +166,9 @@ pub(super) fn run(command: PaymentsCommand) -> Result<ExitCode, CliError> {
 async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, CliError> {
     let mut client = OperatorClient::new(asking)?;
     let minutes = if stuck { STUCK_AFTER_MINUTES } else { 0 };
-    let told = client.request_json("GET", &format!("/v1/payments?minutes={minutes}"), None).await;
+    let told = client
+        .request_json("GET", &format!("/v1/payments?minutes={minutes}&limit={LISTED_PAYMENTS_MAX}"), None)
+        .await;
     client.sign_out().await;
     let list: PaymentListBody = told?;
     let told = &list.pending;
@@ -204,6 +207,11 @@ async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, 
         });
         output::text(&format_debts(&told.debts));
         output::text(&format_chargebacks(&list.chargebacks));
+        if list.has_more {
+            output::line(&format!(
+                "Incomplete: only the first {LISTED_PAYMENTS_MAX} entries of each list are shown."
+            ));
+        }
         if !told.unheard.is_empty() {
             output::text(&format!(
                 "These groups were skipped because they currently have no leader: {}\n",
@@ -309,9 +317,14 @@ async fn retry_all(connection: &ConnectionArgs) -> Result<ExitCode, CliError> {
 
 /// Returns the number of queued refunds, and the reason for each skipped refund or group.
 async fn retry_failed_refunds(client: &mut OperatorClient) -> Result<(usize, Vec<String>), CliError> {
-    let pending: PendingPaymentsBody = client.request_json("GET", "/v1/payments?minutes=0", None).await?;
+    let list_path = format!("/v1/payments?minutes=0&limit={LISTED_PAYMENTS_MAX}");
+    let pending: PendingPaymentsBody = client.request_json("GET", &list_path, None).await?;
     let mut skipped: Vec<_> =
         pending.unheard.iter().map(|group| format!("group {group}: it has no leader")).collect();
+    if pending.debts.get(LISTED_PAYMENTS_MAX - 1).is_some_and(is_failed) {
+        skipped
+            .push(format!("the failed refunds after the first {LISTED_PAYMENTS_MAX}: run the command again"));
+    }
     let (form, mut queued) = (json!({"action": "retry"}), 0);
     for UnpaidRefundBody { order_id, refund_id, failure, .. } in pending.debts.into_iter().filter(is_failed) {
         let path = format!("/v1/bookings/{order_id}/refunds/{refund_id}/settlement");

@@ -179,6 +179,10 @@ async fn failed_refund_is_listed_and_counted_at_once() {
     assert_eq!((&debt["order_id"], &debt["kind"]), (&order["id"], &json!("failed")));
     assert_eq!(debt["amount"], order["total"]);
     assert_eq!(show.house.app.replica.count_failed_refunds().unwrap(), 1);
+    let full_page = show.get("/v1/payments?minutes=60&limit=1", &headers).await.json();
+    assert_eq!(full_page["debts"], listed["debts"]);
+    assert!(full_page["has_more"].is_null(), "{full_page}");
+    assert_eq!(show.get("/v1/payments?limit=0", &headers).await.json()["code"], "invalid-query");
     show.close().await;
 }
 

@@ -11,7 +11,7 @@ pub use crate::compat::queries::support::*;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::order_search::Keywords;
 
-/// Maximum number of conversations that one request scans.
+/// Maximum number of conversations that one request scans. Open ones have no limit, because alerts count them.
 const MAX_SCANNED_CONVERSATIONS: usize = 5_000;
 /// Number of conversations read at a time.
 const SCAN_BATCH_SIZE: usize = 250;
@@ -105,7 +105,9 @@ impl ReadQuery for ConversationSearchQuery {
             let chunk = support.conversations_by_status(self.state, after, SCAN_BATCH_SIZE)?;
             let is_end = chunk.len() < SCAN_BATCH_SIZE;
             for conversation in chunk {
-                if conversations.len() == self.limit || looked == MAX_SCANNED_CONVERSATIONS {
+                let is_exhausted =
+                    looked == MAX_SCANNED_CONVERSATIONS && self.state != ConversationStatus::Open;
+                if conversations.len() == self.limit || is_exhausted {
                     return Ok(ConversationSearchPage { conversations, next: after });
                 }
                 looked += 1;

@@ -34,8 +34,10 @@ use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
 
-/// Maximum number of payments listed.
-const LISTED_PAYMENTS_MAX: usize = 1_000;
+/// The default `limit` of the lists of payments, debts and chargebacks.
+const DEFAULT_LISTED_PAYMENTS: usize = 1_000;
+/// The highest `limit` of the lists of payments, debts and chargebacks.
+pub const LISTED_PAYMENTS_MAX: usize = 50_000;
 /// Default minimum age of listed payments.
 const DEFAULT_MIN_AGE_MINUTES: u64 = 0;
 /// Allowed reconciliation period, in days.
@@ -63,15 +65,17 @@ struct PendingPaymentsParams {
     /// Only this order's payments, together with all its gateway responses.
     #[param(value_type = Option<String>)]
     order_id: Option<OrderId>,
+    /// Maximum number of entries in each list. Defaults to 1,000.
+    limit: Option<usize>,
 }
 
 /// Payments and refunds that are pending at the gateway.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = OpenPaymentsBody)]
 pub struct PendingPaymentsBody {
-    /// The pending items, oldest first; at most 1,000.
+    /// The pending items, oldest first; at most `limit`.
     pub items: Vec<PendingPaymentBody>,
-    /// Refunds that are owed but not retried automatically: failed ones first, then oldest first; at most 1,000.
+    /// Refunds that are owed but not retried automatically: failed ones first, then oldest first; at most `limit`.
     /// Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub debts: Vec<UnpaidRefundBody>,
@@ -92,9 +96,12 @@ pub struct PaymentListBody {
     #[serde(flatten)]
     #[schema(inline)]
     pub pending: PendingPaymentsBody,
-    /// The open balances of lost disputes, of any age; at most 1,000. Omitted if there are none.
+    /// The open balances of lost disputes, of any age; at most `limit`. Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub chargebacks: Vec<OpenChargebackBody>,
+    /// Whether a list has more entries than `limit`. Omitted if none has.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_more: bool,
 }
 
 /// A gateway's response to a call, or one of its webhook events.
@@ -158,6 +165,11 @@ async fn list_pending_payments(
     Query(query): Query<PendingPaymentsParams>,
 ) -> Result<axum::Json<PaymentListBody>, Problem> {
     caller.require(Role::Operator)?;
+    let listed_max = query.limit.unwrap_or(DEFAULT_LISTED_PAYMENTS);
+    if !(1..=LISTED_PAYMENTS_MAX).contains(&listed_max) {
+        return Err(Problem::new(kinds::INVALID_QUERY)
+            .detail(format!("limit: {listed_max} is not a number from 1 to {LISTED_PAYMENTS_MAX}")));
+    }
     let minutes = query.minutes.unwrap_or(DEFAULT_MIN_AGE_MINUTES);
     // Look one minute ahead, so that a payment that has just started is listed despite clock skew.
     let now_ms = app.now_ms().saturating_add(60_000 * u64::from(minutes == 0));
@@ -174,7 +186,8 @@ async fn list_pending_payments(
     };
     let (replica, lists_debts) = (&app.replica, app.replica.can_query_debts());
     let asked = groups.into_iter().map(|group| async move {
-        let limit = LISTED_PAYMENTS_MAX;
+        // The group does not filter pending payments by order, so it must not cut them off either.
+        let limit = if query.order_id.is_some() { usize::MAX } else { listed_max + 1 };
         let owed = async {
             match lists_debts {
                 true => context.query(group, DebtsQuery { order: query.order_id, before_ms, limit }).await,
@@ -208,10 +221,11 @@ async fn list_pending_payments(
         chargebacks.extend(balances.unwrap_or_default().into_iter().map(OpenChargebackBody::from));
         said.extend(calls);
     }
-    chargebacks.truncate(LISTED_PAYMENTS_MAX);
     open.retain(|payment| query.order_id.is_none_or(|order| payment.order == order));
     open.sort_by_key(|payment| (payment.since_ms, payment.order));
-    open.truncate(LISTED_PAYMENTS_MAX);
+    let has_more = open.len().max(debts.len()).max(chargebacks.len()) > listed_max;
+    open.truncate(listed_max);
+    chargebacks.truncate(listed_max);
     let items = open.into_iter().map(|payment| PendingPaymentBody {
         last: last_gateway_response(&said, &payment),
         order_id: payment.order,
@@ -223,11 +237,11 @@ async fn list_pending_payments(
     });
     let items = items.collect();
     debts.sort_by_key(OpenDebt::priority);
-    let debts = debts.into_iter().take(LISTED_PAYMENTS_MAX).map(UnpaidRefundBody::from).collect();
+    let debts = debts.into_iter().take(listed_max).map(UnpaidRefundBody::from).collect();
     let calls =
         query.order_id.and_then(|order| said.get(&order)).into_iter().flatten().map(GatewayCallBody::new);
     let pending = PendingPaymentsBody { items, debts, unheard, calls: calls.collect() };
-    Ok(axum::Json(PaymentListBody { pending, chargebacks }))
+    Ok(axum::Json(PaymentListBody { pending, chargebacks, has_more }))
 }
 
 /// Returns the gateway's latest response for a pending payment or refund.

@@ -45,6 +45,8 @@ struct AuditLogPage {
     fields: Vec<FilterField>,
     /// The query string of the filters, without the cursor.
     filters: String,
+    /// Whether the search stopped before it had filled the page.
+    is_unfinished: bool,
     rows: Vec<EntryView>,
     next: Option<String>,
 }
@@ -110,6 +112,7 @@ pub(super) async fn show_audit_log(
         here: if is_platform { "/operator/audit" } else { "/organizer/audit" },
         fields: fields.into(),
         filters,
+        is_unfinished: next.is_some() && entries.len() < ENTRIES_PER_PAGE,
         rows: entries.into_iter().map(to_view).collect(),
         next: next.and_then(encode_cursor),
     })

@@ -35,6 +35,8 @@ struct QueuePage {
     states: Vec<StateFilterLink>,
     state: &'static str,
     rows: Vec<QueueRow>,
+    /// Whether the search stopped before it had filled the page.
+    is_unfinished: bool,
     next: Option<String>,
     /// Whether some conversations could not be loaded.
     is_partial: bool,
@@ -182,6 +184,7 @@ pub(super) async fn show_queue(
     let next = listed.next.and_then(encode_cursor);
     page_context.render(&QueuePage {
         frame: page_context.layout(NavItem::Support),
+        is_unfinished: listed.next.is_some() && listed.conversations.len() < PAGE_SIZE,
         finds_accounts: reach == AgentScope::All,
         account: account.map(|account| (account.name.as_str().to_owned(), account.email.to_string())),
         orders: found.orders.iter().filter_map(|order| OrderRow::new(&page_context, order, root)).collect(),

@@ -18,7 +18,6 @@ use super::status_types::{
 use crate::organizations::payment_blocks::blocked_sellers;
 use crate::timestamps::format_timestamp;
 
-const SELLER_FINDINGS_MAX: usize = 100;
 /// A group's change feed counts as stale if its leader has sent nothing for longer than this.
 const FEED_SILENCE_MS_MAX: u64 = 5_000;
 /// A replica that is behind by more entries than this is lagging.
@@ -135,7 +134,7 @@ pub(super) fn check_sellers(catalog: &CatalogIndex, now_ms: u64) -> Vec<HealthFi
     let mut sellers = blocked_sellers(catalog, now_ms);
     sellers.sort_by_key(|(_seller, block)| !block.is_shared());
     sellers.dedup_by(|one, other| one.1.is_shared() && other.1.is_shared());
-    let findings = sellers.into_iter().take(SELLER_FINDINGS_MAX).map(|(seller, block)| {
+    let findings = sellers.into_iter().map(|(seller, block)| {
         let seller = seller.to_string();
         let named = [("seller", seller.as_str()), ("reason", block.reason.name())];
         let finding = match block.is_shared() {

@@ -39,8 +39,6 @@ type ConflictCounts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
 
 /// Maximum number of leaders queried concurrently.
 pub(super) const MAX_CONCURRENT_QUERIES: usize = 64;
-/// Maximum number of findings about misplaced venues and account shards.
-const MAX_PLACEMENT_FINDINGS: usize = 100;
 
 /// Returns the cluster status as this node sees it, with at most `venues_max` venues.
 ///
@@ -93,7 +91,7 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
     }
     findings.extend(health_checks::check_sellers(&context.copy.read(), services.replica().clock_ms()));
     let problems = placement_problems(services, &cluster.groups).await;
-    findings.extend(problems.iter().take(MAX_PLACEMENT_FINDINGS).map(health_checks::placement_finding));
+    findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
     complete_findings(services, &cluster, &mut findings);
     (cluster.notices, cluster.findings) =

@@ -11,6 +11,7 @@ audit-target = Objekt
 audit-from = Von
 audit-to = Bis
 audit-empty = Keine passenden Einträge.
+audit-unfinished = Die Suche ist noch nicht abgeschlossen. Suchen Sie mit „Ältere Einträge“ weiter oder laden Sie alle Treffer herunter.
 audit-older = Ältere Einträge
 audit-csv = Als CSV herunterladen
 audit-xlsx = Für Excel herunterladen

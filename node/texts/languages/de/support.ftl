@@ -61,6 +61,7 @@ support-states = Stand
 support-partial = Einige Gespräche lassen sich gerade nicht lesen. Sehen Sie gleich noch einmal nach.
 support-nobody = Niemand wartet.
 support-none = Es gibt keine.
+support-unfinished = Ältere Gespräche wurden noch nicht durchsucht. Mit „Weitere“ suchen Sie weiter.
 support-is-mine = Ihres
 support-is-taken = Vergeben
 # $age: etwa „12 Minuten“.

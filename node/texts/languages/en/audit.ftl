@@ -11,6 +11,7 @@ audit-target = Target
 audit-from = From
 audit-to = To
 audit-empty = No matching entries.
+audit-unfinished = The search is not finished. Choose “Older entries” to continue, or download all matches.
 audit-older = Older entries
 audit-csv = Download as CSV
 audit-xlsx = Download for Excel

@@ -61,6 +61,7 @@ support-states = Status
 support-partial = Some conversations cannot be loaded right now. Try again in a moment.
 support-nobody = No open conversations.
 support-none = No conversations found.
+support-unfinished = Older conversations have not been searched yet. Choose “More” to continue.
 support-is-mine = Yours
 support-is-taken = Assigned
 # $age: such as "12 minutes".

@@ -11,6 +11,7 @@ audit-target = Objeto
 audit-from = Desde
 audit-to = Hasta
 audit-empty = No hay entradas que coincidan.
+audit-unfinished = La búsqueda no ha terminado. Elija «Entradas anteriores» para continuar o descargue todos los resultados.
 audit-older = Entradas anteriores
 audit-csv = Descargar como CSV
 audit-xlsx = Descargar para Excel

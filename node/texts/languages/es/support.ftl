@@ -61,6 +61,7 @@ support-states = Estado
 support-partial = Algunas conversaciones no se pueden leer en este momento. Vuelva a mirar dentro de un rato.
 support-nobody = Nadie está esperando.
 support-none = No hay ninguna.
+support-unfinished = Aún no se ha buscado en las conversaciones anteriores. Elija «Más» para continuar.
 support-is-mine = Suya
 support-is-taken = Asignada
 # $age: por ejemplo, «12 minutos».
