@@ -1,8 +1,9 @@
 //! `marquee export`: exports a stopped node's data in third-party formats.
 
-use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, Write};
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -12,15 +13,18 @@ use marquee_formats::drawing::to_drawing;
 use marquee_formats::jsonld::{DetailLevel, build_graph};
 use marquee_formats::pretix::{self, LostFeatures};
 use marquee_formats::{calendar, csv_table};
-use marquee_ledger::{HallId, PerformanceId};
+use marquee_ledger::HallId;
 use marquee_state::catalog::EntityKind;
-use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::quoted::QuotedText;
 
 use super::import::find_organizer;
 use super::{CliError, DataDirArgs, build_runtime, output};
 use crate::node::Node;
+
+const BATCH_SIZE: usize = 100;
+const CALENDAR_FOOTER: &str = "END:VCALENDAR\r\n";
+const GRAPH_HEADER: &str = "{\n  \"@context\": \"https://schema.org\",\n  \"@graph\": [";
 
 /// The data to export.
 #[derive(Debug, Subcommand)]
@@ -95,20 +99,16 @@ pub(super) fn run(command: &ExportCommand) -> Result<ExitCode, CliError> {
         ExportCommand::Performances { wanted, .. } | ExportCommand::Hall { wanted, .. } => wanted,
     };
     let settings: Settings = wanted.folder.settings()?;
-    let text = build_runtime()?.block_on(async {
+    build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
-        let text = render_export(&node, command).await;
+        let result = write_export(&node, command).await;
         node.close().await?;
-        text
+        result
     })?;
-    match &wanted.output {
-        Some(file) => std::fs::write(file, text)?,
-        None => output::raw(&text),
-    }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn render_export(node: &Node, command: &ExportCommand) -> Result<String, CliError> {
+async fn write_export(node: &Node, command: &ExportCommand) -> Result<(), CliError> {
     let replica = &node.app().replica;
     match command {
         ExportCommand::Performances { wanted, format, front, all } => {
@@ -126,12 +126,9 @@ async fn render_export(node: &Node, command: &ExportCommand) -> Result<String, C
             }
             shown.sort_by_key(|(_event, performance)| (performance.schedule.starts_at_ms, performance.id));
             drop(catalog);
-            let full = node
-                .app()
-                .selling
-                .sold_out_performances(shown.iter().map(|(_event, performance)| performance.id))?;
-            let catalog = replica.catalog_cache().read();
-            Ok(render_performances(&catalog, &shown, &full, *format, front, now_ms))
+            write_output(wanted.output.as_deref(), &|out| {
+                write_performances(out, node, &shown, *format, front)
+            })
         }
         ExportCommand::Hall { hall, wanted, format } => {
             let owner = find_organizer(node, &wanted.owner).await?;
@@ -158,36 +155,78 @@ async fn render_export(node: &Node, command: &ExportCommand) -> Result<String, C
                 }
                 HallFormat::Drawing => serde_json::to_string_pretty(&to_drawing(&map))?,
             };
-            Ok(format!("{written}\n"))
+            write_output(wanted.output.as_deref(), &|out| writeln!(out, "{written}"))
         }
     }
 }
 
-fn render_performances(
-    catalog: &CatalogIndex,
-    shown: &[(Arc<Event>, Arc<Performance>)],
-    full: &BTreeSet<PerformanceId>,
+/// Writes to a file or to standard output. A file that could not be completed is deleted.
+fn write_output(
+    path: Option<&Path>,
+    write: &dyn Fn(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), CliError> {
+    let Some(path) = path else {
+        return match write(&mut io::stdout()).and_then(|()| io::stdout().flush()) {
+            // The reader has enough, as in `marquee export … | head`.
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            result => Ok(result?),
+        };
+    };
+    let result = write(&mut File::create(path)?);
+    if result.is_err() && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
+        _ = fs::remove_file(path);
+    }
+    Ok(result?)
+}
+
+fn write_performances(
+    out: &mut dyn Write,
+    node: &Node,
+    performances: &[(Arc<Event>, Arc<Performance>)],
     format: PerformancesFormat,
     front: &str,
-    now_ms: u64,
-) -> String {
-    match format {
-        PerformancesFormat::Csv => {
-            let performances: Vec<_> =
-                shown.iter().map(|(_event, performance)| Arc::clone(performance)).collect();
-            csv_table::write(catalog, &performances)
-        }
-        PerformancesFormat::Ics => {
-            let mut document = calendar::new_calendar("Marquee");
-            for (event, performance) in shown {
-                document.push(calendar::to_calendar_entry(catalog, event, performance, front));
+) -> io::Result<()> {
+    let (app, new_calendar) = (node.app(), || calendar::new_calendar("Marquee"));
+    let (header, footer) = match format {
+        PerformancesFormat::Csv => (csv_table::format_header_row(), ""),
+        PerformancesFormat::Ics => (new_calendar().to_string().replace(CALENDAR_FOOTER, ""), CALENDAR_FOOTER),
+        PerformancesFormat::Jsonld => (GRAPH_HEADER.to_owned(), "\n  ]\n}\n"),
+    };
+    out.write_all(header.as_bytes())?;
+    let (now_ms, mut separator) = (app.replica.now_ms(), "");
+    for batch in performances.chunks(BATCH_SIZE) {
+        let ids = batch.iter().map(|(_event, performance)| performance.id);
+        let sold_out = app
+            .selling
+            .sold_out_performances(ids)
+            .map_err(|failure| io::Error::other(failure.to_string()))?;
+        let catalog = app.replica.catalog_cache().read();
+        let text = match format {
+            PerformancesFormat::Csv => {
+                let batch: Vec<_> =
+                    batch.iter().map(|(_event, performance)| Arc::clone(performance)).collect();
+                csv_table::format_rows(&catalog, &batch)
             }
-            document.to_string()
-        }
-        PerformancesFormat::Jsonld => {
-            let shown = shown.iter().map(|(event, performance)| (&**event, performance));
-            let document = build_graph(catalog, shown, full, now_ms, front, DetailLevel::Fully);
-            format!("{document:#}\n")
-        }
+            PerformancesFormat::Ics => {
+                let mut document = new_calendar();
+                for (event, performance) in batch {
+                    document.push(calendar::to_calendar_entry(&catalog, event, performance, front));
+                }
+                document.to_string().trim_start_matches(header.as_str()).trim_end_matches(footer).to_owned()
+            }
+            PerformancesFormat::Jsonld => {
+                let batch = batch.iter().map(|(event, performance)| (&**event, performance));
+                let document = build_graph(&catalog, batch, &sold_out, now_ms, front, DetailLevel::Fully);
+                let mut text = String::new();
+                for item in document["@graph"].as_array().into_iter().flatten() {
+                    text.push_str(&format!("{separator}\n{item:#}").replace('\n', "\n    "));
+                    separator = ",";
+                }
+                text
+            }
+        };
+        drop(catalog);
+        out.write_all(text.as_bytes())?;
     }
+    out.write_all(footer.as_bytes())
 }

@@ -238,9 +238,15 @@ impl SalesService {
         after: Option<DocumentNumber>,
         limit: usize,
     ) -> Result<Vec<Document>, Failure> {
-        let venue = venue.partition();
-        self.read_confirmed(venue, |ledger| ledger.venue_documents(venue, organization, year, after, limit))
-            .await
+        let (venue, selling) = (venue.partition(), self.clone());
+        let read = tokio::task::spawn_blocking(move || {
+            selling.read_with_index(venue, |ledger| {
+                ledger.venue_documents(venue, organization, year, after, limit)
+            })
+        });
+        let (documents, index) = read.await.map_err(|_stopped| Failure::Stopping)??;
+        self.wait_for_confirmation(venue, index).await?;
+        Ok(documents)
     }
 
     /// Reads the ledger, and returns once a majority of the voters has the same state. A diverged replica must not hand
@@ -250,18 +256,29 @@ impl SalesService {
         venue: u32,
         read: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>,
     ) -> Result<T, Failure> {
-        let (found, index) = {
-            let snapshot = self.venue_snapshot(venue)?;
-            let ledger = snapshot.ledger()?;
-            let index = ledger.chain_head()?.map_or(0, |head| head.index);
-            (read(&ledger)?, index)
-        };
+        let (found, index) = self.read_with_index(venue, read)?;
+        self.wait_for_confirmation(venue, index).await?;
+        Ok(found)
+    }
+
+    /// Also returns the log index of the ledger's last change.
+    fn read_with_index<T>(
+        &self,
+        venue: u32,
+        read: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>,
+    ) -> Result<(T, u64), Failure> {
+        let snapshot = self.venue_snapshot(venue)?;
+        let ledger = snapshot.ledger()?;
+        Ok((read(&ledger)?, ledger.chain_head()?.map_or(0, |head| head.index)))
+    }
+
+    async fn wait_for_confirmation(&self, venue: u32, index: u64) -> Result<(), Failure> {
         for _poll in 0..COMPARISON_POLLS {
             let status = self.0.replica.group().metrics().standing;
             let DivergenceStatus::Agrees { upto } = status else { break };
             // Only a sole voter serves without having compared anything.
             if upto == 0 || upto >= index {
-                return Ok(found);
+                return Ok(());
             }
             tokio::time::sleep(COMPARISON_POLL_INTERVAL).await;
         }

@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
+use futures_util::stream::{StreamExt, TryStreamExt};
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::promo_codes::reduction_fields;
+use marquee_http::web::streaming::stream_batches;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::pricing::Reduction;
 use marquee_ledger::promo_codes::{CodeChange, CodeUsage, MAX_CODE_CHARS, MAX_CODE_TEXT_CHARS, PromoCode};
@@ -21,7 +23,7 @@ use serde::Deserialize;
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
-use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use super::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 use super::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -172,8 +174,10 @@ pub(super) async fn export_codes(
     }
     let (choices, link) =
         (EventChoices::new(&organizer, id), organizer.page_context.absolute_url(&format!("/events/{id}")));
-    let rows = list.codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect();
-    Ok(EXPORT.respond(Format::from_uri(&uri), rows))
+    let batches = stream_batches(list.codes, ROW_BATCH_SIZE).map_ok(move |codes| -> Vec<Row> {
+        codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect()
+    });
+    Ok(EXPORT.stream(Format::from_uri(&uri), batches.boxed()))
 }
 
 fn page_path(id: EventId) -> String {
