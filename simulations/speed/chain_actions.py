@@ -63,10 +63,10 @@ class Buyers:
         return (time.monotonic() - due) * 1e3
 
 
-def export_for(node: ChainNode, seconds: float) -> None:
+def export_for(node: ChainNode, path: str, seconds: float) -> None:
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
-        for _chunk in node.owner.download(f"/organizer/accounting/journal.csv?{period(today(), 365)}"):
+        for _chunk in node.owner.download(f"{path}?{period(today(), 365)}"):
             if time.monotonic() > deadline:
                 return
 
@@ -113,7 +113,8 @@ def measure_actions(chains: Chains) -> Iterator[Figure]:
     node, run = chains.large, chains.run
     buyers, seconds = Buyers(node, run.scaled(PURCHASES_PER_SECOND, 10)), run.scaled(PHASE_SECONDS)
     buyers.run_beside("nothing", lambda: time.sleep(seconds / 2))
-    buyers.run_beside("an export", lambda: export_for(node, seconds))
+    buyers.run_beside("a journal export", lambda: export_for(node, "/organizer/accounting/journal.csv", seconds))
+    buyers.run_beside("an order export", lambda: export_for(node, "/organizer/orders.xlsx", seconds))
     for _ in range(run.scaled(ROUNDS)):
         import_and_delete(node, buyers, run.scaled(IMPORTED_PERFORMANCES))
     buyers.run_beside("nothing", lambda: time.sleep(seconds / 2))

@@ -2,7 +2,9 @@
 
 import random
 import re
+import tempfile
 import time
+import zipfile
 import unicodedata
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -131,12 +133,27 @@ def year_exports(node: ChainNode) -> dict[str, int]:
         # Free orders are not in the journal, but the others have several lines.
         f"/organizer/accounting/journal.csv?{year}": orders,
         f"/organizer/orders.csv?{year}": orders,
+        f"/organizer/accounting/journal.xlsx?{year}": orders,
+        f"/organizer/orders.xlsx?per=order&{year}": orders,
         "/organizer/customers.csv": len(seller["customers"]),
     }
 
 
 def count_lines(user: User, path: str) -> int:
-    return sum(chunk.count(b"\n") for chunk in user.download(path))
+    if ".xlsx" not in path:
+        return sum(chunk.count(b"\n") for chunk in user.download(path))
+    rows = 0
+    with tempfile.TemporaryFile() as file:
+        file.writelines(user.download(path))
+        with zipfile.ZipFile(file) as workbook:
+            for name in workbook.namelist():
+                with workbook.open(name) as part:
+                    text = b""
+                    while chunk := part.read(1 << 20):
+                        # A tag can span two chunks.
+                        text = text[-5:] + chunk
+                        rows += text.count(b"</row>")
+    return rows
 
 
 def measure_exports(chains: Chains) -> Iterator[Figure]:

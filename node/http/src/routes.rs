@@ -266,6 +266,7 @@ routes! {
     POST   "/v1/invitations/acceptance"                           FullNode SignedIn                    Usual Small Api  1 Never  NoStore Change("invitations.acceptance.create") => INVITATION_ACCEPTANCE;
 
     // The audit log.
+    GET    "/v1/organizations/{id}/orders"                        FullNode Organizer(View)             Usual Small Api  1 Report NoStore Export("organizations.bookings.view") => ORGANIZATION_ORDERS;
     GET    "/v1/organizations/{id}/audit-log"                     FullNode Organizer(ViewAuditLog)     Usual Small Api  1 Report NoStore Off    => ORGANIZATION_AUDIT_LOG;
     GET    "/v1/audit-log"                                        FullNode Operator                    Usual Small Api  1 Report NoStore Off    => PLATFORM_AUDIT_LOG;
     GET    "/organizer/audit"                                     FullNode Organizer(ViewAuditLog)     Usual Small Page 1 Report NoStore Off    => ORGANIZER_AUDIT;
@@ -572,6 +573,8 @@ routes! {
     GET    "/organizer/analytics"                                 Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_ANALYTICS;
     GET    "/organizer/analytics.csv"                             Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_ANALYTICS_TABLE;
     GET    "/organizer/orders"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("bookings.view") => ORGANIZER_ORDER_SEARCH;
+    GET    "/organizer/orders.csv"                                Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("bookings.export") => ORGANIZER_ORDERS_CSV;
+    GET    "/organizer/orders.xlsx"                               Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("bookings.export") +Xlsx => ORGANIZER_ORDERS_XLSX;
     GET    "/organizer/orders/{id}"                               Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("bookings.view") => ORGANIZER_ORDER;
     GET    "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Read("bookings.refund.view") => ORGANIZER_ORDER_REFUND;
     POST   "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("bookings.refund.submit") => ORGANIZER_ORDER_REFUND_POST;

@@ -28,7 +28,12 @@ async fn create_organization(app: &App, owner: AccountId, roles: &[Role]) -> Org
 }
 
 /// Adds a member and returns an access token.
-async fn add_member(app: &App, organization: OrganizationId, id: u8, membership: Membership) -> String {
+pub(crate) async fn add_member(
+    app: &App,
+    organization: OrganizationId,
+    id: u8,
+    membership: Membership,
+) -> String {
     let (account, hash) = (AccountId(id.into()), [id; 32]);
     let email: EmailAddress = format!("member{id}@example.com").parse().unwrap();
     let invite = Edit::Invite { id: id.into(), hash, email: email.clone(), membership };

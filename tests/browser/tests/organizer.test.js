@@ -258,7 +258,7 @@ test("no page of the organizer's is wider than a phone", async () => {
   paths.push(event, `${event}/edit`, `${event}/orders`, `${event}/series`, `${event}/performances/new`);
   await page.goto(`${event}?show=all`);
   const date = new URL(await page.getByTestId("date").getByRole("link").first().evaluate((link) => link.href)).pathname;
-  paths.push(date, `${date}/orders`);
+  paths.push(date, `${date}/orders`, "/organizer/orders", "/organizer/orders?title=e&status=booked");
   for (const path of paths) {
     await page.goto(path);
     const [width, shown] = await page.evaluate(() => [document.documentElement.scrollWidth, innerWidth]);

@@ -7,6 +7,7 @@ mod credentials;
 mod daily_summary;
 mod invoicing;
 mod logo;
+mod orders;
 pub mod payouts;
 mod shares;
 pub mod team;
@@ -54,6 +55,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(invoicing::router(app))
         .merge(daily_summary::router(app))
         .merge(logo::router(app))
+        .merge(orders::router(app))
         .merge(team::router(app))
         .merge(api_keys::router(app))
         .merge(payouts::router(app))

@@ -1,39 +1,33 @@
 //! Streamed exports: `/organizer/events/{id}/performances.csv`, which can be imported again, and the `orders.csv`
-//! and `orders.xlsx` of an event or performance, with one row per ticket or per order.
+//! and `orders.xlsx` of an organization, event or performance, with one row per ticket or per order.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::http::Uri;
 use axum::response::Response;
-use futures_util::stream::{self, Stream, StreamExt, TryStreamExt};
-use marquee_cluster::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery, UsedTicketsQuery};
-use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
+use futures_util::stream::{self, StreamExt};
 use marquee_formats::csv_table;
 use marquee_http::extract::{Id, Query};
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
-use marquee_ledger::commerce::{Payment, Purchase, Seller};
 use marquee_ledger::order::Ticket;
-use marquee_ledger::{BookingNumber, EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::order_view::OrderView;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::reports::order_list::OrderListParams;
 use marquee_state::catalog::entity::Performance;
-use marquee_state::partition::Partition;
 use serde::Deserialize;
 
 use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
+use super::order_filters::select_orders;
 use super::order_lines::{amount_cells, detail_cells, extra_cells};
 use super::order_payments::{channel_name, method_name, tender_cells};
-use super::spreadsheet::{Cell, Format, Row, Spreadsheet, csv_response, with_byte_order_mark};
+use super::order_reader::{ExportedOrder, OrderReader, OrderSource};
+use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch, csv_response, with_byte_order_mark};
 
-/// Batch sizes for performances and for orders.
 const PERFORMANCE_BATCH_SIZE: usize = 100;
-const ORDER_BATCH_SIZE: usize = 50;
 
 const TICKETS: Spreadsheet = Spreadsheet {
     name: "tickets",
@@ -144,17 +138,6 @@ enum RowUnit {
     Order,
 }
 
-/// Tickets that were used for entry, each with the time of its first entry from feature level 11 on.
-type UsedTickets = Vec<(TicketId, Option<u64>)>;
-
-/// An order to export, with its tickets that were used for entry. Those are unknown during a rolling upgrade to
-/// feature level 9.
-struct ExportedOrder {
-    order: Order,
-    used: Option<UsedTickets>,
-    payments: Vec<Payment>,
-}
-
 /// Exports the performances of an event.
 pub(super) async fn export_performances(
     page_context: PageContext,
@@ -186,8 +169,13 @@ pub(super) async fn export_event_tickets(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     organizer.load_event(id)?;
-    stream_orders(&organizer.page_context.app, RevenueScope::Event(id), query.per, Format::from_uri(&uri))
-        .await
+    stream_orders(
+        &organizer.page_context.app,
+        OrderSource::Event(id, None),
+        query.per,
+        Format::from_uri(&uri),
+    )
+    .await
 }
 
 /// Exports the tickets of a performance.
@@ -201,92 +189,49 @@ pub(super) async fn export_performance_tickets(
     organizer.load_performance(id)?;
     stream_orders(
         &organizer.page_context.app,
-        RevenueScope::Performance(id),
+        OrderSource::Performance(id, None),
         query.per,
         Format::from_uri(&uri),
     )
     .await
 }
 
+/// Exports the list of the Orders tab.
+pub(super) async fn export_orders(
+    page_context: PageContext,
+    uri: Uri,
+    Query(params): Query<OrderListParams>,
+    Query(query): Query<ExportQuery>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let source = OrderSource::Seller(Box::new(select_orders(&organizer, &params)?), None);
+    stream_orders(&organizer.page_context.app, source, query.per, Format::from_uri(&uri)).await
+}
+
 async fn stream_orders(
     app: &App,
-    of: RevenueScope,
+    source: OrderSource,
     per: RowUnit,
     format: Format,
 ) -> Result<Response, Problem> {
-    // Fetch the first page before streaming, so that an unreachable home node still produces an error
-    // response.
-    let (orders, next) = fetch_order_page(app, of, None).await?;
-    let batches = stream::iter([Ok(orders)]).chain(remaining_order_pages(app.clone(), of, next));
     let app = app.clone();
-    let rows = batches.and_then(move |orders| {
-        let app = app.clone();
-        let rows = tokio::task::spawn_blocking(move || build_rows(&app, &orders, per));
-        async move { rows.await.map_err(|panicked| Problem::internal(&panicked))? }
-    });
+    let batches =
+        stream::try_unfold(OrderReader::new(source), move |reader| next_rows(app.clone(), reader, per));
     let table = match per {
         RowUnit::Ticket => TICKETS,
         RowUnit::Order => ORDERS,
     };
-    Ok(table.stream(format, rows.boxed()))
+    table.start(format, batches.boxed()).await
 }
 
-async fn fetch_order_page(
-    app: &App,
-    of: RevenueScope,
-    cursor: Option<OrderCursor>,
-) -> Result<(Vec<ExportedOrder>, Option<OrderCursor>), Problem> {
-    let all = Keywords::default();
-    let OrderSearchPage { orders, next } = match of {
-        RevenueScope::Performance(id) => {
-            app.selling.orders_of_performance(id, cursor, all, ORDER_BATCH_SIZE).await?
-        }
-        RevenueScope::Event(id) => app.selling.orders_of_event(id, cursor, all, ORDER_BATCH_SIZE).await?,
-    };
-    let mut by_venue = BTreeMap::<u32, Vec<OrderId>>::new();
-    for order in &orders {
-        by_venue.entry(order.id.partition()).or_default().push(order.id);
-    }
-    let replica = &app.replica;
-    let mut used = BTreeMap::<u32, UsedTickets>::new();
-    let mut payments = BTreeMap::<u32, Vec<Payment>>::new();
-    for (venue, ids) in by_venue {
-        let level = office_level(replica, OfficeId::for_venue(venue));
-        if level >= levels::TRANSACTIONS {
-            let (partition, query) = (Partition::Venue(venue), OrderPaymentsQuery::new(ids.clone()));
-            payments.insert(venue, replica.context().query_extended(replica.id(), partition, query).await?);
-        }
-        if level >= levels::ORGANIZATIONS {
-            let query = FirstEntriesQuery(ids);
-            used.insert(venue, replica.context().query_venue(replica.id(), venue, &query).await?);
-        } else if level >= levels::AFTER_SALES {
-            let query = UsedTicketsQuery(ids);
-            let tickets = replica.context().query_venue(replica.id(), venue, &query).await?;
-            used.insert(venue, tickets.into_iter().map(|ticket| (ticket, None)).collect());
-        }
-    }
-    let exported = orders.into_iter().map(|order| {
-        let own = |(ticket, _at_ms): &(TicketId, Option<u64>)| ticket.order() == order.id;
-        let used = used.get(&order.id.partition()).map(|all| all.iter().copied().filter(own).collect());
-        let payments = match payments.get(&order.id.partition()) {
-            Some(all) => all.iter().copied().filter(|payment| payment.order == order.id).collect(),
-            None => Purchase::from_orders(Seller::default(), std::slice::from_ref(&order)).payments,
-        };
-        ExportedOrder { order, used, payments }
-    });
-    Ok((exported.collect(), next))
-}
-
-fn remaining_order_pages(
+async fn next_rows(
     app: App,
-    of: RevenueScope,
-    next: Option<OrderCursor>,
-) -> impl Stream<Item = Result<Vec<ExportedOrder>, Problem>> + Send + 'static {
-    stream::try_unfold((app, next), move |(app, next)| async move {
-        let Some(cursor) = next else { return Ok(None) };
-        let (orders, next) = fetch_order_page(&app, of, Some(cursor)).await?;
-        Ok(Some((orders, (app, next))))
-    })
+    mut reader: OrderReader,
+    per: RowUnit,
+) -> Result<Option<(Vec<Row>, OrderReader)>, Problem> {
+    let Some(orders) = reader.next_batch(&app).await? else { return Ok(None) };
+    let rows = build_batch(Box::new(move || build_rows(&app, &orders, per))).await?;
+    Ok(Some((rows, reader)))
 }
 
 fn build_rows(app: &App, orders: &[ExportedOrder], per: RowUnit) -> Result<Vec<Row>, Problem> {

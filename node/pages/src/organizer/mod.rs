@@ -25,11 +25,12 @@
 //! | [`live_sales`] | live sales of a performance |
 //! | [`waiting_room`] | a performance's waiting room |
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
+//! | [`order_filters`] | the filter form of the Orders tab |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
 //! | [`comps`] | complimentary tickets |
 //! | [`documents`] | receipts, invoices and credit notes, and their export |
-//! | [`csv_exports`] | exports of performances, orders and tickets |
+//! | [`csv_exports`], [`order_reader`] | exports of performances, orders and tickets |
 //! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
 //! | [`accounting`], [`journal_export`] | the settlement report, closing periods, and journal exports |
 //! | [`accounting_balances`] | deferred revenue, and the money that sellers are owed |
@@ -89,9 +90,11 @@ mod localizer;
 mod logo;
 pub(crate) mod navigation;
 mod order;
+mod order_filters;
 mod order_history;
 mod order_lines;
 mod order_payments;
+mod order_reader;
 mod orders;
 mod organization_forms;
 mod payouts;
@@ -236,7 +239,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PAYOUTS_POST, payouts::start_onboarding)
         .route(&routes::PAGE_INVITATION, invitation::show_invitation)
         .route(&routes::PAGE_INVITATION_POST, invitation::accept_invitation)
-        .route(&routes::ORGANIZER_ORDER_SEARCH, orders::search_orders)
+        .route(&routes::ORGANIZER_ORDER_SEARCH, orders::list_orders)
+        .route(&routes::ORGANIZER_ORDERS_CSV, csv_exports::export_orders)
+        .route(&routes::ORGANIZER_ORDERS_XLSX, csv_exports::export_orders)
         .route(&routes::ORGANIZER_ORDER, order::show_order)
         .route(&routes::ORGANIZER_ORDER_REFUND, refunds::show_refund_form)
         .route(&routes::ORGANIZER_ORDER_REFUND_POST, refunds::issue_refund)

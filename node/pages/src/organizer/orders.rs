@@ -1,13 +1,16 @@
-//! `/organizer/performances/{id}/orders` and `/organizer/events/{id}/orders`: order lists and order search.
+//! The order lists of an organization (the Orders tab), an event and a performance.
 
 use askama::Template;
+use axum::http::StatusCode;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
-use marquee_http::Problem;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
+use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{EventId, Order, OrderId, PerformanceId};
-use marquee_services::selling::order_view::OrderView;
+use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
+use marquee_services::selling::order_view::{OrderView, order_status_name};
+use marquee_services::selling::reports::order_list::OrderListParams;
 use marquee_services::support::parse_order_reference;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
@@ -15,6 +18,7 @@ use serde::Deserialize;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
+use super::order_filters::{OrderFilterForm, encode_param, encode_params, select_orders};
 use super::view_models::{Badge, Breadcrumb};
 
 /// Orders per page.
@@ -29,19 +33,28 @@ struct OrdersPage {
     lead: String,
     here: String,
     words: String,
+    /// The search text and filters, each followed by `&`.
+    query: String,
+    form: OrderFilterForm,
     rows: Vec<OrderListRow>,
+    /// The cursor of the next page.
     next: Option<String>,
     /// Whether each row shows its performance.
     with_dates: bool,
-    /// Whether exports are available.
-    has_table: bool,
-    /// Whether results may be incomplete, because only performances close to today were searched.
-    is_partial: bool,
+    /// Whether the page is the Orders tab, whose exports have its filters.
+    is_tab: bool,
+    is_first_page: bool,
+    has_invalid_filter: bool,
+    /// The event whose list this is.
+    event: Option<EventId>,
+    gaps: Gaps,
 }
 
 struct OrderListRow {
-    href: String,
-    number: String,
+    id: OrderId,
+    number: BookingNumber,
+    title: String,
+    venue: String,
     placed: FormattedTime,
     buyer: String,
     email: String,
@@ -58,39 +71,50 @@ pub(super) struct OrderSearchBoxQuery {
     q: String,
 }
 
-/// Finds any order by its number, or searches the organizer's events by name, e-mail address or seat.
-pub(super) async fn search_orders(
+/// The text in the tab's event field.
+#[derive(Debug, Deserialize)]
+pub(super) struct EventTitleQuery {
+    title: Option<String>,
+}
+
+/// Lists the organization's orders. A search for an order's number opens that order.
+pub(super) async fn list_orders(
     page_context: PageContext,
-    Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
+    Query(mut params): Query<OrderListParams>,
+    Query(EventTitleQuery { title }): Query<EventTitleQuery>,
+    pagination: Pagination,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    match resolve_order_number(&organizer, &q).await? {
-        Some(order) => Ok(redirect_to(&format!("/organizer/orders/{order}"))),
-        None => {
-            let owner = organizer.grant.organization.owner();
-            let mut found = organizer
-                .page_context
-                .app
-                .selling
-                .search_orders(&q, (!organizer.is_operator()).then_some(owner))
-                .await;
-            found.orders.retain(|order| organizer.grant.covers(owner, Some(order.performance.partition())));
-            let page = OrdersPage {
-                frame: organizer.page_context.layout(NavItem::Organize),
-                trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
-                heading: organizer.localizer.t("org-order-search"),
-                lead: organizer.localizer.t("org-order-search-words"),
-                here: "/organizer/orders".to_owned(),
-                words: q,
-                rows: found.orders.iter().map(|order| OrderListRow::new(&organizer, order, true)).collect(),
-                next: None,
-                with_dates: true,
-                has_table: false,
-                is_partial: found.is_partial,
-            };
-            organizer.page_context.render(&page)
-        }
+    let words = params.q.clone().unwrap_or_default();
+    // A name can resemble a booking number, so a failed lookup still searches. The list reports unreachable venues.
+    if let Ok(Some(order)) = resolve_order_number(&organizer, &words).await {
+        return Ok(redirect_to(&organizer.order_path(order)));
     }
+    let (localizer, cursor) = (&organizer.localizer, pagination.decode_cursor()?);
+    let form = OrderFilterForm::new(&organizer, &mut params, title.as_deref());
+    let (trail, here) = (vec![Breadcrumb::dashboard(localizer)], "/organizer/orders".to_owned());
+    let mut page = OrdersPage {
+        query: encode_params(&params),
+        form,
+        is_tab: true,
+        is_first_page: cursor.is_none(),
+        ..build_page(&organizer, &OrderSearchPage::default(), trail, String::new(), here, words, true)
+    };
+    match select_orders(&organizer, &params) {
+        Ok(_) if page.form.event_choices.is_some() => {}
+        Ok(orders) => {
+            let found = orders.page(cursor, PAGE_SIZE).await;
+            page.rows = found.orders.iter().map(|order| OrderListRow::new(&organizer, order)).collect();
+            (page.next, page.gaps) = (found.next.and_then(encode_cursor), found.gaps);
+        }
+        Err(problem) if problem.code() == kinds::INVALID_QUERY.code => page.has_invalid_filter = true,
+        Err(problem) => return Err(problem),
+    }
+    let mut response = organizer.page_context.render(&page)?;
+    if page.has_invalid_filter {
+        *response.status_mut() = StatusCode::BAD_REQUEST;
+    }
+    Ok(response)
 }
 
 /// Resolves a booking number, order id or ticket id to an order id.
@@ -146,7 +170,7 @@ pub(super) async fn list_event_orders(
     let trail =
         vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(here.clone(), title.clone())];
     let page = build_page(&organizer, &found, trail, title, format!("{here}/orders"), q, true);
-    organizer.page_context.render(&page)
+    organizer.page_context.render(&OrdersPage { event: Some(id), ..page })
 }
 
 fn build_page(
@@ -158,37 +182,37 @@ fn build_page(
     words: String,
     with_dates: bool,
 ) -> OrdersPage {
-    let next = found.next.and_then(encode_cursor);
     OrdersPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         trail,
         heading: organizer.localizer.t("org-orders"),
         lead,
-        next: next.map(|cursor| {
-            let mut query = form_urlencoded::Serializer::new(String::new());
-            format!("{here}?{}", query.append_pair("q", &words).append_pair("cursor", &cursor).finish())
-        }),
         here,
+        query: if words.is_empty() { String::new() } else { encode_param("q", &words) },
         words,
-        rows: found.orders.iter().map(|order| OrderListRow::new(organizer, order, with_dates)).collect(),
+        form: OrderFilterForm::default(),
+        rows: found.orders.iter().map(|order| OrderListRow::new(organizer, order)).collect(),
+        next: found.next.and_then(encode_cursor),
         with_dates,
-        has_table: true,
-        is_partial: false,
+        is_tab: false,
+        is_first_page: true,
+        has_invalid_filter: false,
+        event: None,
+        gaps: Gaps::default(),
     }
 }
 
 impl OrderListRow {
-    fn new(organizer: &OrganizerContext, order: &Order, with_date: bool) -> Self {
+    fn new(organizer: &OrganizerContext, order: &Order) -> Self {
         let localizer = &organizer.localizer;
-        let (zone, starts_at_ms) = {
-            let catalog = organizer.page_context.app.replica.catalog_cache().read();
-            let performance = catalog.performance(order.performance);
-            let zone = performance.map_or(jiff::tz::TimeZone::UTC, |known| catalog.time_zone(known.venue));
-            (zone, performance.map(|known| known.schedule.starts_at_ms))
-        };
+        let details = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
+        let details = details.as_ref();
+        let zone = details.map_or(jiff::tz::TimeZone::UTC, |details| details.zone.clone());
         Self {
-            href: format!("/organizer/orders/{}", order.id),
-            number: order.id.to_string(),
+            id: order.id,
+            number: BookingNumber::from(order.id),
+            title: details.map(|details| details.event.facts.title.clone()).unwrap_or_default(),
+            venue: details.map(|details| details.venue.facts.name.clone()).unwrap_or_default(),
             placed: localizer.format_time(order.placed_at_ms, &zone),
             buyer: if order.is_paid_at_counter() && order.buyer.name.is_empty() {
                 localizer.t("counter-customer")
@@ -199,30 +223,37 @@ impl OrderListRow {
             tickets: localizer.format_number(OrderView::new(order).ticket_count as u64),
             total: localizer.format_money(OrderView::new(order).current_total, order.currency),
             status: order_badge(localizer, order),
-            date: starts_at_ms.filter(|_at| with_date).map(|at_ms| localizer.format_time(at_ms, &zone)),
+            date: details
+                .map(|details| localizer.format_time(details.performance.schedule.starts_at_ms, &zone)),
         }
     }
 }
 
 /// Returns the status badge of an order for its seller.
 pub(super) fn order_badge(localizer: &Localizer, order: &Order) -> Badge {
-    let (key, name, kind) = match order.status {
-        OrderStatus::AwaitingPayment => ("awaiting_payment", localizer.t("org-order-awaiting"), "warn"),
-        OrderStatus::Lapsed => ("lapsed", localizer.t("org-order-lapsed"), "warn"),
-        OrderStatus::Booked if order.receivable() > 0 => {
-            ("unpaid_invoice", localizer.t("balances-invoice"), "warn")
-        }
-        OrderStatus::Booked if order.is_comp() => ("comp", localizer.t("comps-badge"), "good"),
-        OrderStatus::Declined if order.has_missed_transfer() => {
-            ("declined", localizer.t("bank-transfer-ended"), "bad")
-        }
-        OrderStatus::Booked => ("booked", localizer.t("org-order-booked"), "good"),
-        OrderStatus::Declined => ("declined", localizer.t("org-order-declined"), "bad"),
-        OrderStatus::Unfulfilled => ("unfulfilled", localizer.t("org-order-unfulfilled"), "bad"),
-        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => {
-            ("exchanged", localizer.t("exchange-status"), "")
-        }
-        OrderStatus::Cancelled => ("cancelled", localizer.t("org-order-cancelled"), "bad"),
+    let is_booked = order.status == OrderStatus::Booked;
+    let (key, name, kind) = if is_booked && order.receivable() > 0 {
+        ("unpaid_invoice", localizer.t("balances-invoice"), "warn")
+    } else if is_booked && order.is_comp() {
+        ("comp", localizer.t("comps-badge"), "good")
+    } else if order.status == OrderStatus::Declined && order.has_missed_transfer() {
+        ("declined", localizer.t("bank-transfer-ended"), "bad")
+    } else if OrderView::new(order).is_exchanged {
+        ("exchanged", localizer.t("exchange-status"), "")
+    } else {
+        return status_badge(localizer, order.status);
     };
     Badge { key, name, kind }
+}
+
+pub(super) fn status_badge(localizer: &Localizer, status: OrderStatus) -> Badge {
+    let (name, kind) = match status {
+        OrderStatus::AwaitingPayment => (localizer.t("org-order-awaiting"), "warn"),
+        OrderStatus::Lapsed => (localizer.t("org-order-lapsed"), "warn"),
+        OrderStatus::Booked => (localizer.t("org-order-booked"), "good"),
+        OrderStatus::Declined => (localizer.t("org-order-declined"), "bad"),
+        OrderStatus::Unfulfilled => (localizer.t("org-order-unfulfilled"), "bad"),
+        OrderStatus::Cancelled => (localizer.t("org-order-cancelled"), "bad"),
+    };
+    Badge { key: order_status_name(status), name, kind }
 }

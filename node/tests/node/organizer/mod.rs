@@ -5,6 +5,7 @@ mod analytics;
 mod bulk_edit;
 mod long_lists;
 mod orders;
+mod orders_tab;
 mod performance_forms;
 mod reschedule_and_cancel;
 mod sales;

@@ -9,6 +9,8 @@ use marquee_ledger::ids::{
 use marquee_search::document::Kind;
 use marquee_search::query::{PAGE_SIZE_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
 use marquee_search::text::TEXT_CHARS_MAX as SEARCH_CHARS_MAX;
+use marquee_services::selling::order_view::order_status_name;
+use marquee_services::selling::reports::order_list;
 use marquee_state::accounts::event_lists::LIST_NAME_CHARS_MAX;
 use marquee_state::accounts::follows::PERFORMER_CHARS_MAX;
 use marquee_state::catalog::EventKind;
@@ -32,6 +34,7 @@ use crate::{cluster, routes, selling::payments};
 pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
     let is = |route: &crate::routing::Route| route.path == path;
     let is_search = is(&routes::SEARCH);
+    let is_orders = is(&routes::ORGANIZATION_ORDERS);
     Some(match name {
         _ if is(&routes::IMPORTS) => return None,
         "id" => return path_id_constraint(path),
@@ -55,6 +58,12 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "after" | "order_id" => prefixed_id(OrderId::PREFIX),
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
         "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
+        "q" if is_orders => json!({"maxLength": order_list::SEARCH_CHARS_MAX}),
+        "event_id" if is_orders => prefixed_id(EventId::PREFIX),
+        "venue_id" if is_orders => prefixed_id(VenueId::PREFIX),
+        "status" if is_orders => one_of(order_list::STATUSES.map(order_status_name)),
+        "channel" if is_orders => one_of(order_list::CHANNELS.map(order_list::channel_name)),
+        "from" | "to" if is_orders => json!({"format": "date"}),
         "list" => non_blank_line(LIST_NAME_CHARS_MAX),
         "gate" => optional_line(NAME_CHARS_MAX),
         "event" => prefixed_id(EventId::PREFIX),
