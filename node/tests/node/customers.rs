@@ -1,11 +1,21 @@
 //! The customer list and marketing consent.
 
+use std::time::Duration;
+
+use http_body_util::Full;
+use marquee_cluster::queries::customers::CustomerOrdersQuery;
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::replica::Replica;
+use marquee_cluster::reports::customer_list::CustomerScan;
+use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::organizer::signed_in_browser;
 use crate::pages::{Browser, body_text};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::{build_request, send, with_json_body};
+use crate::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
 
 async fn buy(show: &SalesFixture, email: &str, seat: usize, consent: bool) -> Value {
     let hold = show.hold(&[seat]).await;
@@ -80,4 +90,118 @@ async fn customers_are_listed_with_their_latest_explicit_choice() {
     let page = buyer.get(&booking).await;
     buyer.submit(&page, &format!("{booking}/consent-withdrawal"), &[]).await;
     assert!(!body_text(&staff.get(export).await).contains("ada@example.com"));
+}
+
+/// Buys a seat as a guest. The e-mail address begins with the first name.
+async fn buy_at(
+    trio: &ThreeNodeCluster,
+    on_sale: &mut PerformanceOnSale,
+    name: &str,
+    consent: bool,
+) -> Value {
+    let event = trio.town.app(1).selling.performance(on_sale.performance).unwrap().event;
+    let body = json!({
+        "performance_id": on_sale.performance, "seats": [on_sale.seats.remove(0)], "payment": {"method": "card_ok"},
+        "email": format!("{}@example.com", name.split(' ').next().unwrap()), "name": name, "marketing_consent": consent,
+    });
+    let request = build_request("POST", &format!("/v1/events/{event}/bookings")).header("prefer", "wait=30");
+    let response = send(trio.town.address(1), with_json_body(request, &body.to_string())).await;
+    assert_eq!(response.status, 201, "{response:?}");
+    response.json()
+}
+
+/// Follows the cursors, and returns each customer's name and number of orders.
+async fn walk(
+    replica: &Replica,
+    selection: &Selection,
+    words: &str,
+    consent: Option<bool>,
+    limit: usize,
+) -> String {
+    let (mut rows, mut after) = (Vec::new(), None);
+    loop {
+        let page =
+            CustomerScan::new(replica.clone(), selection.clone(), words, consent).page(after, limit).await;
+        assert!(page.gaps.is_empty() && (page.next.is_none() || page.customers.len() == limit), "{page:?}");
+        rows.extend(page.customers.iter().map(|customer| format!("{} {}", customer.name, customer.orders)));
+        after = page.next;
+        if after.is_none() {
+            return rows.join(", ");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
+    let mut trio = ThreeNodeCluster::unreplicated().await;
+    let (mut venues, mut orders) = (Vec::<PerformanceOnSale>::new(), Vec::<Value>::new());
+    for group in [1, 1, 3] {
+        venues.push(trio.put_on_sale_in(group, 1).await);
+    }
+    // The e-mail addresses of Bob and B.ob have the same search term.
+    for (venue, name, consent) in [
+        (2, "Ada Byron", true),
+        (0, "Bob King", true),
+        (1, "ADA Byron", false),
+        (0, "Ada King", false),
+        (0, "B.ob Ray", false),
+        (1, "Cy Ray", false),
+        (2, "Di King", false),
+        (2, "Cy Ray", false),
+    ] {
+        orders.push(buy_at(&trio, &mut venues[venue], name, consent).await);
+    }
+    let (replica, seller) = (trio.town.app(1).replica.clone(), Some(OrganizationId::from_owner(ORGANIZER)));
+    let numbers: Vec<u32> = venues.iter().map(|on_sale| on_sale.venue.partition()).collect();
+    let [all, second, remote] =
+        [0_usize..3, 1..2, 2..3].map(|range| Selection::new(seller, numbers[range].iter().copied()));
+    let everybody = "Cy Ray 2, Di King 1, B.ob Ray 1, Ada King 3, Bob King 1";
+    for (selection, words, consent, expected) in [
+        (&all, "", None, everybody),
+        (&all, "@Example.com", None, everybody),
+        (&all, "@example.org", None, ""),
+        (&all, "", Some(true), "Ada King 3, Bob King 1"),
+        (&all, "", Some(false), "Cy Ray 2, Di King 1, B.ob Ray 1"),
+        (&all, "kin", None, "Di King 1, Ada King 3, Bob King 1"),
+        (&all, "king", Some(false), "Di King 1"),
+        (&all, "ada@example.com", None, "Ada King 3"),
+        (&all, "byron", None, ""),
+        (&second, "", None, "Cy Ray 1, ADA Byron 1"),
+        (&second, "bob@example.com", None, ""),
+        (&remote, "", Some(true), "Ada Byron 1"),
+    ] {
+        for limit in [1, 2, 50] {
+            let listed = walk(&replica, selection, words, consent, limit).await;
+            assert_eq!(listed, expected, "{words:?} with consent {consent:?} in pages of {limit}");
+        }
+    }
+
+    let mut after = None;
+    for expected in [3_usize, 2, 0] {
+        let query = CustomerOrdersQuery::purchases("Ada@example.com", after, 1);
+        let (page, _gaps) = replica.customer_orders(&all, query).await;
+        assert_eq!((page.orders.len(), &json!(page.orders[0].id)), (1, &orders[expected]["id"]));
+        after = page.next;
+    }
+    assert_eq!(after, None);
+
+    // A withdrawal reaches the order in the other group.
+    let path = format!("/v1/bookings/{}/consent-withdrawal", orders[3]["id"].as_str().unwrap());
+    let request = build_request("POST", &path).header("x-order-token", orders[3]["token"].as_str().unwrap());
+    assert_eq!(send(trio.town.address(1), request.body(Full::default()).unwrap()).await.status, 200);
+    assert_eq!(walk(&replica, &remote, "", Some(true), 50).await, "");
+
+    // A purchase during an export does not move its buyer.
+    let mut export = CustomerScan::new(replica.clone(), all.clone(), "", None);
+    tokio::time::sleep(Duration::from_millis(2)).await;
+    buy_at(&trio, &mut venues[0], "Bob King", false).await;
+    let last = export.next_batch().await.unwrap().pop().unwrap();
+    assert_eq!((last.name.as_str(), last.orders), ("Bob King", 1));
+    assert!(export.next_batch().await.is_none());
+    drop(export);
+
+    trio.town.stop(3).await;
+    let page = CustomerScan::new(replica, all, "", None).page(None, 50).await;
+    assert_eq!((page.customers.len(), Vec::from_iter(page.gaps.unreachable)), (4, vec![numbers[2]]));
+    trio.close().await;
 }

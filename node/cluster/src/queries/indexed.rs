@@ -78,6 +78,12 @@ pub trait IndexQuery: Clone {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure>;
+
+    /// Returns whether a group that was asked about `venues` may give this result, because a box office is trusted only
+    /// for its own orders. Otherwise the venues count as unreachable.
+    fn is_trusted(_answer: &Self::Answer, _venues: &[u32]) -> bool {
+        true
+    }
 }
 
 /// The form in which an [`IndexQuery`] is listed in [`ExtendedQuery`].
@@ -116,7 +122,8 @@ impl Replica {
         }
         let (mut answers, mut gaps) = (Vec::new(), Gaps::default());
         for (venues, encoded) in self.query_leaders(queries).await {
-            match encoded.as_ref().and_then(decode_message::<(Q::Answer, bool)>) {
+            let decoded = encoded.as_ref().and_then(decode_message::<(Q::Answer, bool)>);
+            match decoded.filter(|(answer, _is_complete)| Q::is_trusted(answer, &venues)) {
                 Some((answer, is_complete)) => {
                     answers.push(answer);
                     gaps.is_indexing |= !is_complete;

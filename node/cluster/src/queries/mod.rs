@@ -11,6 +11,7 @@ pub mod accounts;
 pub mod audit;
 pub mod books;
 pub mod branches;
+pub mod customers;
 pub mod dashboard;
 pub mod debts;
 pub mod demand;

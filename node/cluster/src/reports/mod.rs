@@ -4,6 +4,7 @@
 //! [`MAX_SCANNED_ORDERS`] orders and returns a cursor.
 
 pub mod book_sums;
+pub mod customer_list;
 mod keywords;
 mod name_search;
 pub(crate) mod order_listing;

@@ -6,8 +6,9 @@
 
 use marquee_ledger::FatalError;
 use marquee_search::fold::fold;
+use marquee_state::sales_index::views::orders::Recency;
 use marquee_state::sales_index::views::terms::{Person, Posting, term};
-use marquee_state::sales_index::{Direction, KeyRange, SalesIndex, Scope, View};
+use marquee_state::sales_index::{KeyRange, SalesIndex, Scope};
 
 use super::keywords::{Keywords, NAME_KEYWORDS_MAX};
 
@@ -66,7 +67,7 @@ impl NameSearch {
     ) -> Result<Option<&[u8]>, FatalError> {
         let mut scans = Vec::new();
         for word in &self.words {
-            scans.push(index.scan(View::Terms, scopes, &KeyRange::prefixed(word), Direction::Ascending)?);
+            scans.push(index.scan_terms(scopes, &KeyRange::prefixed(word))?);
         }
         for turn in (0..scans.len()).cycle() {
             if scans[turn].next().transpose()?.is_none() {
@@ -74,6 +75,33 @@ impl NameSearch {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the first `limit` matching orders behind the position `after`. It reads the keys of all postings that may
+    /// match, but no orders.
+    pub(super) fn newest_matches(
+        &self,
+        index: &SalesIndex,
+        scopes: &[Scope],
+        after: &Recency,
+        limit: usize,
+    ) -> Result<Vec<Recency>, FatalError> {
+        let mut newest = Vec::<Recency>::new();
+        for prefix in self.phrases.iter().map(Vec::as_slice).chain(self.rarest_word(index, scopes)?) {
+            for row in index.scan_terms(scopes, &KeyRange::prefixed(prefix))? {
+                let row = row?;
+                let order = Posting::order_of(&row)?;
+                if order > *after
+                    && let Err(rank) = newest.binary_search(&order)
+                    && rank < limit
+                    && self.check(&Posting::decode(&row)?.person).is_some()
+                {
+                    newest.insert(rank, order);
+                    newest.truncate(limit);
+                }
+            }
+        }
+        Ok(newest)
     }
 
     /// Visits the matching postings whose terms start with `prefix`. It reads no orders.
@@ -84,7 +112,7 @@ impl NameSearch {
         prefix: &[u8],
         on_match: &mut dyn FnMut(&Posting, NameMatch),
     ) -> Result<(), FatalError> {
-        for row in index.scan(View::Terms, scopes, &KeyRange::prefixed(prefix), Direction::Ascending)? {
+        for row in index.scan_terms(scopes, &KeyRange::prefixed(prefix))? {
             let posting = Posting::decode(&row?)?;
             if let Some(found) = self.check(&posting.person) {
                 on_match(&posting, found);

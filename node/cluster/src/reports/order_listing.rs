@@ -7,7 +7,7 @@ use marquee_ledger::Order;
 use marquee_ledger::read::Reader;
 use marquee_state::sales_index::views::orders::{OrderList, Recency, recency, split_recency};
 use marquee_state::sales_index::views::terms::{Person, Posting};
-use marquee_state::sales_index::{Direction, KeyRange, SalesIndex, Scope, View};
+use marquee_state::sales_index::{KeyRange, SalesIndex, Scope, View};
 
 use super::keywords::names_seat;
 use super::name_search::{NameMatch, NameSearch};
@@ -148,7 +148,7 @@ impl Listing<'_, '_> {
         for phrase in &search.phrases {
             let keys = KeyRange::prefixed(phrase)
                 .starting_at(self.position.strip_prefix(&[PHRASE]).unwrap_or_default());
-            for row in self.index.scan(View::Terms, &self.scopes, &keys, Direction::Ascending)? {
+            for row in self.index.scan_terms(&self.scopes, &keys)? {
                 if self.is_past(PHRASE) {
                     return Ok(());
                 }

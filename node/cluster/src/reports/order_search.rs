@@ -73,7 +73,7 @@ pub fn indexed_matches(
     if search.phrases.is_empty() || names_seat(text) || !index.covers(&[venue])? {
         return Ok(None);
     }
-    let (scopes, mut matches) = (index.scopes(View::Terms, &[venue], None)?, IndexedMatches::new());
+    let (scopes, mut matches) = (index.scopes(View::Orders, &[venue], None)?, IndexedMatches::new());
     for prefix in search.phrases.iter().map(Vec::as_slice).chain(search.rarest_word(index, &scopes)?) {
         search.for_each_match(index, &scopes, prefix, &mut |posting, _found| {
             matches.entry(posting.performance).or_default().insert(split_recency(&posting.order).1);

@@ -99,9 +99,9 @@ impl CustomerBody {
 struct CustomerListBody {
     /// The customers of this page.
     items: Vec<CustomerBody>,
-    /// The `cursor` of the next page; null on the last page.
+    /// The `cursor` of the next page; null on the last page. A page may be short or empty although others follow.
     next: Option<String>,
-    /// Whether orders are missing, because a venue could not be reached or a limit was exceeded. Totals and consent
+    /// Whether orders are missing, because a venue could not be reached or is still being indexed. Totals and consent
     /// may then be out of date.
     incomplete: bool,
 }
@@ -113,7 +113,7 @@ struct CustomerListBody {
 #[utoipa::path(
     get, operation_id = "list_customers", path = routes::CUSTOMERS.path, tag = "organizing",
     params(
-        ("q" = Option<String>, Query, description = "Words that the name or e-mail address must contain"),
+        ("q" = Option<String>, Query, description = "The start of the e-mail address or of words in the name, or a domain such as `@example.com`"),
         ("marketing_consent" = Option<bool>, Query, description = "Only customers with, or without, marketing consent"),
         Pagination,
     ),
@@ -126,11 +126,11 @@ async fn list_customers(
     page: Pagination,
 ) -> Result<axum::Json<CustomerListBody>, Problem> {
     let (after, search) = (page.decode_cursor()?, truncate_search(&query.q));
-    let list = Box::pin(app.selling.customers(&grant, &search, query.marketing_consent)).await;
-    let (customers, next) = list.page(after, page.limit);
+    let list =
+        app.selling.scan_customers(&grant, &search, query.marketing_consent).page(after, page.limit).await;
     Ok(axum::Json(CustomerListBody {
-        items: customers.iter().map(CustomerBody::new).collect(),
-        next: next.and_then(encode_cursor),
-        incomplete: list.is_partial,
+        items: list.customers.iter().map(CustomerBody::new).collect(),
+        next: list.next.and_then(encode_cursor),
+        incomplete: !list.gaps.is_empty(),
     }))
 }

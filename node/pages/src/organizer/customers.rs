@@ -5,13 +5,16 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
-use marquee_http::Problem;
+use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
-use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_http::{Problem, kinds};
+use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::order_view::OrderView;
-use marquee_services::selling::reports::customers::{Customer, CustomerHistory, CustomerList};
+use marquee_services::selling::reports::customers::Customer;
 use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
@@ -49,10 +52,11 @@ struct CustomersPage {
     consent: Option<bool>,
     /// The search and the filter as a query string.
     query: String,
-    count: String,
+    /// The number of customers if all are on this page, or else a description of the page.
+    lead: String,
     rows: Vec<CustomerRow>,
     next: Option<String>,
-    is_partial: bool,
+    gaps: Gaps,
 }
 
 #[derive(Template)]
@@ -65,7 +69,8 @@ struct CustomerPage {
     consent_at: Option<FormattedTime>,
     withdraw_href: Option<String>,
     purchases: Vec<PurchaseRow>,
-    is_partial: bool,
+    next_href: Option<String>,
+    gaps: Gaps,
 }
 
 struct CustomerRow {
@@ -108,14 +113,9 @@ impl CustomerQuery {
         matches!(self.consent.as_str(), "yes" | "no").then_some(self.consent == "yes")
     }
 
-    async fn run(&self, organizer: &OrganizerContext) -> CustomerList {
-        let search = truncate_search(&self.q);
-        Box::pin(organizer.page_context.app.selling.customers(
-            &organizer.grant,
-            &search,
-            self.consent_filter(),
-        ))
-        .await
+    fn scan(&self, organizer: &OrganizerContext) -> CustomerScan {
+        let selling = &organizer.page_context.app.selling;
+        selling.scan_customers(&organizer.grant, &truncate_search(&self.q), self.consent_filter())
     }
 }
 
@@ -127,8 +127,13 @@ pub(super) async fn list_customers(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let after = page.decode_cursor()?;
-    let list = query.run(&organizer).await;
-    let (customers, next) = list.page(after, PAGE_SIZE);
+    let list = query.scan(&organizer).page(after, PAGE_SIZE).await;
+    let lead = match (after, list.next) {
+        (None, None) => organizer.localizer.count("customers-count", list.customers.len() as u64),
+        (_, Some(_)) if list.customers.len() < PAGE_SIZE => organizer.localizer.t("customers-unfinished"),
+        (Some(_), None) if list.customers.is_empty() => organizer.localizer.t("customers-no-more"),
+        _ => organizer.localizer.t("customers-sorted"),
+    };
     let mut encoded = form_urlencoded::Serializer::new(String::new());
     let page = CustomersPage {
         frame: organizer.page_context.layout(NavItem::Organize),
@@ -137,26 +142,36 @@ pub(super) async fn list_customers(
         consent: query.consent_filter(),
         query: encoded.append_pair("q", &query.q).append_pair("consent", &query.consent).finish(),
         words: query.q,
-        count: organizer.localizer.count("customers-count", list.customers.len() as u64),
-        rows: customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect(),
-        next: next.and_then(encode_cursor),
-        is_partial: list.is_partial,
+        lead,
+        rows: list.customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect(),
+        next: list.next.and_then(encode_cursor),
+        gaps: list.gaps,
     };
     organizer.page_context.render(&page)
 }
 
-/// Exports the list. The file's name shows whether it is incomplete.
+/// Exports the list. It fails if sales are missing, because they may include a withdrawal of consent.
 pub(super) async fn export_customers(
     page_context: PageContext,
     uri: Uri,
     Query(query): Query<CustomerQuery>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let list = query.run(&organizer).await;
-    let name = if list.is_partial { "customers-incomplete" } else { "customers" };
-    let rows =
-        list.customers.into_iter().map(|customer| export_row(&organizer.localizer, customer)).collect();
-    Ok(Spreadsheet { name, columns: COLUMNS }.respond(Format::from_uri(&uri), rows))
+    let localizer = organizer.localizer;
+    let batches =
+        stream::try_unfold(query.scan(&organizer), move |scan| export_batch(localizer, scan)).boxed();
+    Spreadsheet { name: "customers", columns: COLUMNS }.start(Format::from_uri(&uri), batches).await
+}
+
+async fn export_batch(
+    localizer: Localizer,
+    mut scan: CustomerScan,
+) -> Result<Option<(Vec<Row>, CustomerScan)>, Problem> {
+    let Some(customers) = scan.next_batch().await else { return Ok(None) };
+    if !scan.gaps().is_empty() {
+        return Err(Problem::new(kinds::RESULT_INCOMPLETE));
+    }
+    Ok(Some((customers.into_iter().map(|customer| export_row(&localizer, customer)).collect(), scan)))
 }
 
 /// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
@@ -183,32 +198,43 @@ fn export_row(localizer: &Localizer, customer: Customer) -> Row {
 pub(super) async fn show_customer(
     page_context: PageContext,
     Id(id): Id<OrderId>,
+    page: Pagination,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let (proved, showing) = organizer.load_order(id)?;
-    let (app, order) = (&organizer.page_context.app, &proved.order);
+    let (loaded, details) = organizer.load_order(id)?;
+    let (app, order) = (&organizer.page_context.app, &loaded.order);
     if order.buyer.email.is_empty() {
         return Err(Problem::not_found("order"));
     }
     // The order's organization may not be the one that the caller has selected.
     let grant =
         app.authorize(organizer.page_context.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
-    let history = Box::pin(app.selling.customer_history(&grant, &order.buyer.email)).await;
-    let customer = &history.customer;
-    let can_withdraw = customer.has_consent()
+    let after = page.decode_cursor()?;
+    let (customer, purchases, gaps) =
+        app.selling.customer_purchases(&grant, &order.buyer.email, after, PAGE_SIZE).await;
+    // An incomplete result may lack the order that has the consent.
+    let can_withdraw = (customer.has_consent() || !gaps.is_empty())
         && grant.has(Permission::EditOrders)
         && app.replica.feature_level() >= levels::ORGANIZATIONS;
     let list = Breadcrumb::new("/organizer/customers", organizer.localizer.t("customers-title"));
     let page = CustomerPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer), list],
-        customer: CustomerRow::new(&organizer, customer),
+        customer: CustomerRow::new(&organizer, &customer),
         consent_at: customer
             .marketing
-            .map(|choice| organizer.localizer.format_time(choice.at_ms, &showing.zone)),
+            .map(|choice| organizer.localizer.format_time(choice.at_ms, &details.zone)),
         withdraw_href: can_withdraw.then(|| format!("/organizer/orders/{id}/consent-withdrawal")),
-        purchases: history.orders.iter().map(|order| PurchaseRow::new(&organizer, &history, order)).collect(),
-        is_partial: history.is_partial,
+        purchases: purchases
+            .orders
+            .iter()
+            .map(|order| PurchaseRow::new(&organizer, &purchases.used_tickets, order))
+            .collect(),
+        next_href: purchases
+            .next
+            .and_then(encode_cursor)
+            .map(|cursor| format!("/organizer/orders/{id}/customer?cursor={cursor}")),
+        gaps,
     };
     organizer.page_context.render(&page)
 }
@@ -253,9 +279,9 @@ impl CustomerRow {
             spend: format_spend(localizer, customer, 0),
             last_purchase: last.map(|(at_ms, _order)| {
                 let selling = &organizer.page_context.app.selling;
-                let showing =
+                let details =
                     customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
-                localizer.format_time(at_ms, &showing.map_or(TimeZone::UTC, |showing| showing.zone))
+                localizer.format_time(at_ms, &details.map_or(TimeZone::UTC, |details| details.zone))
             }),
             consent: Badge { key, name, kind },
         }
@@ -263,20 +289,20 @@ impl CustomerRow {
 }
 
 impl PurchaseRow {
-    fn new(organizer: &OrganizerContext, history: &CustomerHistory, order: &Order) -> Self {
+    fn new(organizer: &OrganizerContext, used_tickets: &[TicketId], order: &Order) -> Self {
         let localizer = &organizer.localizer;
-        let showing = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
-        let showing = showing.as_ref();
-        let zone = showing.map_or(TimeZone::UTC, |showing| showing.zone.clone());
+        let details = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
+        let details = details.as_ref();
+        let zone = details.map_or(TimeZone::UTC, |details| details.zone.clone());
         Self {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
-            title: showing.map(|showing| showing.event.facts.title.clone()).unwrap_or_default(),
-            when: showing
-                .map(|showing| localizer.format_time(showing.performance.schedule.starts_at_ms, &zone)),
+            title: details.map(|details| details.event.facts.title.clone()).unwrap_or_default(),
+            when: details
+                .map(|details| localizer.format_time(details.performance.schedule.starts_at_ms, &zone)),
             placed: localizer.format_time(order.placed_at_ms, &zone),
             tickets: order.valid_tickets().count(),
-            attended: history.used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
+            attended: used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
             total: localizer.format_money(order.total, order.currency),
             refunded: localizer.format_money(OrderView::new(order).refunded, order.currency),
             status: order_badge(localizer, order),

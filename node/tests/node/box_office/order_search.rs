@@ -9,7 +9,7 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rules::Channel;
 use marquee_ledger::{EventId, Order, OrderId, OrganizationId};
 use marquee_services::office::read_ledger;
-use marquee_state::sales_index::{Direction, KeyRange, View};
+use marquee_state::sales_index::{KeyRange, View};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, set_up_box_office, till_path};
@@ -208,8 +208,8 @@ async fn an_erased_order_leaves_no_term() {
     let show = SalesFixture::open().await;
     let count_terms = || {
         let index = show.house.app.replica.snapshot().unwrap().sales_index().unwrap();
-        let scopes = index.scopes(View::Terms, &[show.performance.partition()], None).unwrap();
-        index.scan(View::Terms, &scopes, &KeyRange::default(), Direction::Ascending).unwrap().count()
+        let scopes = index.scopes(View::Orders, &[show.performance.partition()], None).unwrap();
+        index.scan_terms(&scopes, &KeyRange::default()).unwrap().count()
     };
     show.book(&show.hold(&[0]).await, "card_ok").await;
     assert_eq!(count_terms(), 2);

@@ -1,6 +1,7 @@
 //! The views of the index. Each module defines what a source row contributes, and how to read it back.
 
 pub mod books;
+mod consents;
 pub mod disputes;
 mod door_closings;
 mod schedule;
@@ -28,8 +29,8 @@ pub enum View {
     BookingNumbers = 11,
     /// Orders by the names and e-mail addresses in them.
     Terms = 20,
-    /// Purchases by their buyers.
-    Customers = 30,
+    /// Orders with marketing consent.
+    Consents = 30,
     /// Orders with an open dispute.
     Disputes = 35,
     /// Sales totals by day.
@@ -70,6 +71,7 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
             totals::add_totals(&mut entries, *performance, sales, sale);
         }
         (SourceRow::Order(order), Some(sale)) => {
+            consents::add_order(&mut entries, order, sale.scope);
             disputes::add_order(&mut entries, order, sale.scope);
             totals::add_order(&mut entries, order, sale);
             orders::add_order(&mut entries, order, sale.scope);

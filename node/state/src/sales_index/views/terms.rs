@@ -3,6 +3,9 @@
 //! A *term* is an e-mail address, or a name from one of its words on, without separators: Anna Meyer-Schmidt has
 //! `annameyerschmidt`, `meyerschmidt` and `schmidt`. Hyphens and spaces in a query therefore make no difference.
 //!
+//! A name is posted under its venue. An e-mail address is posted under the seller alone, so that one lookup finds a
+//! customer's orders at all venues.
+//!
 //! | key | value |
 //! |---|---|
 //! | term, 0, [`Recency`], the person's number from 1, or 0 for the only one | performance, folded name, line feed, folded e-mail address |
@@ -13,12 +16,16 @@ use marquee_search::fold::fold;
 use super::View;
 use super::orders::{Recency, recency};
 use crate::sales_index::entries::Entries;
-use crate::sales_index::{IndexRow, Scope, bytes_at, id_at};
+use crate::sales_index::{Direction, IndexRow, IndexRows, KeyRange, SalesIndex, Scope, bytes_at, id_at};
 
 /// Longer terms share a key prefix, and the posting's value tells them apart.
 const TERM_BYTES_MAX: usize = 32;
+/// The length of a key after its term and the zero byte.
+const KEY_TAIL_BYTES: usize = size_of::<Recency>() + size_of::<u16>();
 /// Bounds the postings of an absurd name.
 const NAME_WORDS_MAX: usize = 64;
+/// Replaces the venue in the key of an e-mail address. No venue has this number.
+const ANY_VENUE: u32 = u32::MAX;
 
 /// A buyer, ticket holder, recipient of a transfer or addressee of a bill.
 #[derive(Debug, PartialEq, Eq)]
@@ -31,12 +38,18 @@ pub struct Person {
 }
 
 impl Person {
+    /// Folds a name and an e-mail address.
+    #[must_use]
+    pub fn new(name: &str, email: &str) -> Self {
+        Self { name: fold(name), email: fold(email) }
+    }
+
     /// Returns the people by whom staff find an order.
     #[must_use]
     pub fn all_of(order: &Order) -> Vec<Self> {
         let mut people = Vec::new();
         let mut add = |name: &str, email: &str| {
-            let person = Self { name: fold(name), email: fold(email) };
+            let person = Self::new(name, email);
             if !people.contains(&person) {
                 people.push(person);
             }
@@ -83,18 +96,26 @@ pub struct Posting {
 }
 
 impl Posting {
+    /// Decodes only the [`order`](Self::order) of a row.
+    ///
+    /// # Errors
+    /// Fails on a corrupt row.
+    pub fn order_of(row: &IndexRow) -> Result<Recency, FatalError> {
+        bytes_at(row.key(), row.key().len().saturating_sub(KEY_TAIL_BYTES))
+    }
+
     /// Decodes a row.
     ///
     /// # Errors
     /// Fails on a corrupt row.
     pub fn decode(row: &IndexRow) -> Result<Self, FatalError> {
-        let term_bytes = row.key().len().saturating_sub(size_of::<Recency>() + size_of::<u16>());
+        let term_bytes = row.key().len().saturating_sub(KEY_TAIL_BYTES);
         let performance = PerformanceId(id_at(row.value(), 0)?);
         let text = String::from_utf8_lossy(&row.value()[size_of::<u128>()..]);
         let (name, email) = text.split_once('\n').unwrap_or_default();
         Ok(Self {
             term: row.key()[..term_bytes].to_vec(),
-            order: bytes_at(row.key(), term_bytes)?,
+            order: Self::order_of(row)?,
             performance,
             person: Person { name: name.to_owned(), email: email.to_owned() },
             has_other_people: !row.key().ends_with(&[0, 0]),
@@ -102,13 +123,88 @@ impl Posting {
     }
 }
 
+/// The rows of [`View::Terms`] that belong to some scopes, in ascending order.
+pub struct TermRows<'s> {
+    rows: IndexRows,
+    scopes: &'s [Scope],
+}
+
+impl Iterator for TermRows<'_> {
+    type Item = Result<IndexRow, FatalError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let scopes = self.scopes;
+        let select = |row: IndexRow| -> Result<Option<IndexRow>, FatalError> {
+            let scope = Scope::new(PerformanceId(id_at(row.value(), 0)?).partition(), row.scope.seller);
+            Ok((scope == row.scope || scopes.contains(&scope)).then_some(row))
+        };
+        self.rows.find_map(|row| row.and_then(select).transpose())
+    }
+}
+
+impl SalesIndex {
+    /// Scans the names and e-mail addresses in the orders of `scopes`.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn scan_terms<'s>(&self, scopes: &'s [Scope], keys: &KeyRange) -> Result<TermRows<'s>, FatalError> {
+        let stored = [scopes, email_scopes(scopes).as_slice()].concat();
+        Ok(TermRows { rows: self.scan(View::Terms, &stored, keys, Direction::Ascending)?, scopes })
+    }
+
+    /// Passes the orders of a buyer that are behind the position `after` to `on_order`, until it returns `false`. They
+    /// include the orders of e-mail addresses that differ only in accents, umlaut spelling or punctuation.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row, or with the error of `on_order`.
+    pub fn for_each_order_of_buyer(
+        &self,
+        scopes: &[Scope],
+        email: &str,
+        after: &Recency,
+        on_order: &mut dyn FnMut(Recency) -> Result<bool, FatalError>,
+    ) -> Result<(), FatalError> {
+        let email = fold(email);
+        let (joined, prefix) = (join_words(&email), [term(&email), vec![0]].concat());
+        let keys = KeyRange::prefixed(&prefix).above(&[&prefix[..], &after[..], &[u8::MAX; 2][..]].concat());
+        let rows = TermRows {
+            rows: self.scan(View::Terms, &email_scopes(scopes), &keys, Direction::Ascending)?,
+            scopes,
+        };
+        for row in rows {
+            let row = row?;
+            // The buyer is the only person, or the first.
+            let is_buyer = matches!(row.key(), [.., 0, 0 | 1])
+                && (joined.len() < TERM_BYTES_MAX
+                    || join_words(&Posting::decode(&row)?.person.email) == joined);
+            if is_buyer && !on_order(bytes_at(row.key(), prefix.len())?)? {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the scopes under which the e-mail addresses of `scopes` are posted.
+fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
+    let mut sellers = Vec::new();
+    for scope in scopes.iter().map(|scope| Scope::new(ANY_VENUE, scope.seller)) {
+        if !sellers.contains(&scope) {
+            sellers.push(scope);
+        }
+    }
+    sellers
+}
+
 pub(super) fn post_order(entries: &mut Entries, order: &Order, scope: Scope) {
     let (position, performance) = (recency(order.placed_at_ms, order.id), order.performance.0.to_be_bytes());
     let people = Person::all_of(order);
     for (number, person) in (u16::from(people.len() > 1)..=u16::MAX).zip(&people) {
-        for term in person.terms() {
+        let names = word_suffixes(&person.name).map(|name| (name, scope));
+        let email = (person.email.as_str(), Scope::new(ANY_VENUE, scope.seller));
+        for (text, scope) in names.chain([email]).filter(|(text, _scope)| !text.is_empty()) {
             let value = [&performance[..], person.name.as_bytes(), b"\n", person.email.as_bytes()].concat();
-            entries.post(View::Terms, scope, &[&term, &[0], &position, &number.to_be_bytes()], value);
+            entries.post(View::Terms, scope, &[&term(text), &[0], &position, &number.to_be_bytes()], value);
         }
     }
 }

@@ -1,0 +1,281 @@
+//! Lists customers by their last purchase, newest first.
+//!
+//! A customer can have orders in several groups, so each batch takes two steps. First, each group returns *candidates*:
+//! the next purchases that are their buyers' latest in that group. Then all groups sum these buyers' orders. A customer
+//! is listed in the batch that spans their latest purchase of all.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::FatalError;
+use marquee_state::sales_index::SalesIndex;
+use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
+use marquee_state::sales_index::views::terms::Person;
+use serde::{Deserialize, Serialize};
+
+use super::keywords::Keywords;
+use super::name_search::NameSearch;
+use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position, is_purchase};
+use crate::queries::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use crate::queries::order_list::CHANNELS;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// The most candidates that a group returns at once.
+const GROUP_CANDIDATES_MAX: usize = 500;
+/// The most candidates of all groups in one batch.
+const BATCH_CANDIDATES_MAX: usize = 2_000;
+/// How many orders a group examines for each candidate that it may return.
+const ORDERS_PER_CANDIDATE: usize = 4;
+/// A page that is not full after this many batches is returned as it is, with a cursor.
+const PAGE_BATCHES_MAX: usize = 20;
+
+/// One page of the list.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct CustomerListPage {
+    /// Sorted by last purchase, newest first.
+    pub customers: Vec<Customer>,
+    /// Set if more customers may follow. A page is short, or even empty, if a filter has rejected thousands for it.
+    pub next: Option<CustomerCursor>,
+    /// The sales that the list and the totals do not cover.
+    pub gaps: Gaps,
+}
+
+/// Reads the list in batches of bounded size.
+pub struct CustomerScan {
+    replica: Replica,
+    selection: Selection,
+    /// The query of the next batch.
+    query: CandidatesQuery,
+    consent: Option<bool>,
+    batches: usize,
+    is_finished: bool,
+    gaps: Gaps,
+}
+
+/// Fetches a group's next candidates.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CandidatesQuery {
+    words: String,
+    after: Option<CustomerCursor>,
+    limit: usize,
+    as_of_ms: u64,
+    /// Requests all orders with consent instead. If they exceed the limit, the group stops without returning any.
+    selects_consents: bool,
+}
+
+/// A [`CandidatesQuery`] for one group.
+pub type IndexedCandidates = Indexed<CandidatesQuery>;
+
+/// The result of a [`CandidatesQuery`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Candidates {
+    /// The orders with their lowercase e-mail addresses, newest first.
+    orders: Vec<(CustomerCursor, String)>,
+    /// The last order that was examined, unless no other follows.
+    stopped_at: Option<CustomerCursor>,
+}
+
+impl CustomerScan {
+    /// `words` match the name on the last purchase and the e-mail address. `consent` keeps only the customers with, or
+    /// without, marketing consent.
+    #[must_use]
+    pub fn new(replica: Replica, selection: Selection, words: &str, consent: Option<bool>) -> Self {
+        let query = CandidatesQuery {
+            words: words.trim().to_owned(),
+            after: None,
+            limit: GROUP_CANDIDATES_MAX,
+            as_of_ms: replica.now_ms().max(replica.last_command_ms()),
+            selects_consents: false,
+        };
+        Self { replica, selection, query, consent, batches: 0, is_finished: false, gaps: Gaps::default() }
+    }
+
+    /// Returns up to `limit` customers behind the cursor `after`.
+    #[compile_once]
+    pub async fn page(&mut self, after: Option<CustomerCursor>, limit: usize) -> CustomerListPage {
+        (self.query.after, self.query.as_of_ms) = (after, u64::MAX);
+        // The surplus usually replaces the candidates who have bought again in another group.
+        let (mut customers, mut count) = (Vec::<Customer>::new(), limit + limit / 4 + 1);
+        while customers.len() <= limit && !self.is_finished && self.batches < PAGE_BATCHES_MAX {
+            customers.extend(self.read_batch(count).await);
+            count = BATCH_CANDIDATES_MAX.min(2 * count);
+        }
+        let mut next = self.query.after;
+        if customers.len() > limit {
+            customers.truncate(limit);
+            next = customers.last().and_then(|last| last.last_purchase);
+        }
+        CustomerListPage { customers, next, gaps: self.gaps.clone() }
+    }
+
+    /// Returns the next customers, possibly none, or `None` at the end. Purchases since the scan was created are left
+    /// out, because they would move their buyers to a part of the list that has been read.
+    pub async fn next_batch(&mut self) -> Option<Vec<Customer>> {
+        if self.is_finished { None } else { Some(self.read_batch(BATCH_CANDIDATES_MAX).await) }
+    }
+
+    /// Returns the sales that the batches so far do not cover.
+    #[must_use]
+    pub const fn gaps(&self) -> &Gaps {
+        &self.gaps
+    }
+
+    #[compile_once]
+    async fn read_batch(&mut self, count: usize) -> Vec<Customer> {
+        let Candidates { orders, stopped_at } = self.next_candidates(count).await;
+        let emails: Vec<String> = orders.into_iter().map(|(_position, email)| email).collect();
+        let (totals, gaps) = self.replica.customer_totals(&self.selection, emails, self.query.as_of_ms).await;
+        self.add_gaps(gaps);
+        let (search, mut customers) = (Search::new(&self.query.words), Vec::<Customer>::new());
+        for customer in totals {
+            let last = customer.last_purchase;
+            let is_in_batch = last.is_some()
+                && last >= stopped_at
+                && (self.query.after.is_none() || last < self.query.after);
+            if is_in_batch
+                && self.consent.is_none_or(|wanted| wanted == customer.has_consent())
+                && search.matches(&customer.name, &customer.email)
+            {
+                let index = customers.partition_point(|other| other.last_purchase > last);
+                customers.insert(index, customer);
+            }
+        }
+        (self.query.after, self.is_finished) = (stopped_at, stopped_at.is_none());
+        self.batches += 1;
+        customers
+    }
+
+    async fn next_candidates(&mut self, count: usize) -> Candidates {
+        // If consent is rare, the orders that have it name all remaining customers at once.
+        if self.consent == Some(true) && self.batches == 1 {
+            let consents = self.fetch_candidates(true, BATCH_CANDIDATES_MAX).await;
+            if consents.stopped_at.is_none() {
+                return consents;
+            }
+        }
+        self.fetch_candidates(false, count).await
+    }
+
+    /// Returns up to `count` candidates, from the span that every group has examined.
+    async fn fetch_candidates(&mut self, selects_consents: bool, count: usize) -> Candidates {
+        (self.query.selects_consents, self.query.limit) = (selects_consents, count.min(GROUP_CANDIDATES_MAX));
+        let (groups, gaps) = self.replica.query_index(&self.selection, self.query.clone()).await;
+        self.add_gaps(gaps);
+        let mut stopped_at = groups.iter().filter_map(|group| group.stopped_at).max();
+        let mut orders = Vec::<(CustomerCursor, String)>::new();
+        for order in groups.into_iter().flat_map(|group| group.orders) {
+            if Some(order.0) >= stopped_at {
+                let index = orders.partition_point(|other| other.0 > order.0);
+                orders.insert(index, order);
+            }
+            if orders.len() > count {
+                orders.pop();
+                stopped_at = orders.last().map(|last| last.0);
+            }
+        }
+        Candidates { orders, stopped_at }
+    }
+
+    /// Also drops the unreachable venues, so that the scan waits for each only once.
+    fn add_gaps(&mut self, gaps: Gaps) {
+        self.selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
+        self.gaps.merge(gaps);
+    }
+}
+
+impl IndexQuery for CandidatesQuery {
+    type Answer = Candidates;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Candidates, Failure> {
+        let (reader, after) = (CustomerReader::new(selection, index, state)?, cursor_position(self.after));
+        Ok(match self.selects_consents {
+            true => self.read_consents(&reader, &after)?,
+            false => self.read_purchases(&reader, &after)?,
+        })
+    }
+}
+
+impl CandidatesQuery {
+    fn read_consents(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
+        let positions = reader.index.orders_with_consent(&reader.scopes, after, self.limit + 1)?;
+        let (mut orders, stopped_at) = (Vec::new(), positions.get(self.limit).map(split_recency));
+        if stopped_at.is_none() {
+            for position in positions.iter().map(split_recency) {
+                orders.extend(
+                    reader
+                        .ledger
+                        .order(position.1)?
+                        .map(|order| (position, order.buyer.email.to_lowercase())),
+                );
+            }
+        }
+        Ok(Candidates { orders, stopped_at })
+    }
+
+    fn read_purchases(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
+        let (search, count) = (Search::new(&self.words), self.limit * ORDERS_PER_CANDIDATE);
+        let positions = match &search {
+            Search::Terms(terms) => terms.newest_matches(reader.index, &reader.scopes, after, count)?,
+            Search::All | Search::Domain(_) => {
+                let lists = CHANNELS.map(OrderList::Channel);
+                reader.index.newest_orders(&reader.scopes, &lists, &(0..u64::MAX), Some(*after), count)?
+            }
+        };
+        let mut orders = Vec::new();
+        for position in positions.iter().map(split_recency) {
+            let Some(order) = reader.ledger.order(position.1)? else { continue };
+            let (email, mut latest) = (order.buyer.email.to_lowercase(), None);
+            if email.is_empty()
+                || !is_purchase(&order, self.as_of_ms)
+                || !search.matches(&order.buyer.name, &email)
+            {
+                continue;
+            }
+            reader.for_each_order(&email, None, &mut |other| {
+                latest = is_purchase(&other, self.as_of_ms).then_some(other.id);
+                latest.is_none()
+            })?;
+            if latest == Some(order.id) {
+                orders.push((position, email));
+            }
+            if orders.len() == self.limit {
+                return Ok(Candidates { orders, stopped_at: Some(position) });
+            }
+        }
+        Ok(Candidates {
+            orders,
+            stopped_at: positions.last().filter(|_last| positions.len() == count).map(split_recency),
+        })
+    }
+}
+
+enum Search {
+    All,
+    Terms(NameSearch),
+    /// A text such as `@example.com`, in lowercase. No term starts with a domain, so all orders are examined.
+    Domain(String),
+}
+
+impl Search {
+    fn new(words: &str) -> Self {
+        if Keywords::new(words).is_empty() {
+            Self::All
+        } else if words.starts_with('@') {
+            Self::Domain(words.to_lowercase())
+        } else {
+            Self::Terms(NameSearch::new(words))
+        }
+    }
+
+    fn matches(&self, name: &str, email: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Terms(terms) => terms.check(&Person::new(name, email)).is_some(),
+            Self::Domain(domain) => email.contains(domain.as_str()),
+        }
+    }
+}
