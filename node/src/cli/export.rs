@@ -230,3 +230,21 @@ fn write_performances(
     }
     out.write_all(footer.as_bytes())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_export_leaves_no_partial_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("performances.csv");
+        assert!(write_output(Some(&path), &|out| out.write_all(b"all rows")).is_ok());
+        assert_eq!(fs::read(&path).unwrap(), b"all rows");
+        let result = write_output(Some(&path), &|out| {
+            out.write_all(b"first row")?;
+            Err(io::ErrorKind::StorageFull.into())
+        });
+        assert!(result.is_err() && !path.exists());
+    }
+}
