@@ -58,7 +58,7 @@ pub(crate) struct LedgerCache {
     pub(crate) journal_heads: BTreeMap<u32, JournalHead>,
     /// The sellers that were used since the last sweep or change of a migration state, by venue and event.
     pub(crate) sellers: BTreeMap<(u32, EventId), Seller>,
-    /// Hall schedules by venue, each loaded on first use.
+    /// Hall schedules by venue. A missing one is loaded on first use.
     halls: BTreeMap<u32, HallSchedule<HallId, PerformanceId>>,
     /// The progress of each venue whose rows are being deleted.
     pub(crate) cleanups: BTreeMap<u32, CleanupCursors>,
@@ -84,7 +84,7 @@ pub(crate) struct CleanupCursors {
 }
 
 impl LedgerCache {
-    /// Resets all caches, and loads the migration states, rollbacks, performance ids and open holds from the tables.
+    /// Resets all caches, and loads the migration states, rollbacks, performance ids, hall schedules and open holds.
     pub(crate) fn reload(&mut self, tables: &Tables<'_>) -> Result<(), FatalError> {
         *self = Self { standings: tables::read_migration_states(&tables.standings)?, ..Self::default() };
         for partition in rollback::office_partitions(&*tables.offices)? {
@@ -92,6 +92,11 @@ impl LedgerCache {
         }
         for row in tables.offers.iter()? {
             self.index_performance(PerformanceId(u128::from_be_bytes(*row?.0.value())));
+        }
+        let venues: Vec<u32> = self.performances.keys().copied().collect();
+        for venue in venues {
+            // An unreadable performance must not prevent the start. The venue's next overlap check reports it.
+            let _ = self.hall_schedule(tables, venue);
         }
         for row in tables.holds.iter()? {
             let (id, bytes) = row?;
@@ -273,9 +278,24 @@ impl LedgerCache {
         }
     }
 
-    /// Invalidates a venue's hall schedules after a migration imported performances.
-    pub(crate) fn invalidate_hall_schedule(&mut self, venue: u32) {
-        self.halls.remove(&venue);
+    /// Updates the indexes for a performance's row that a migration stores or deletes.
+    pub(crate) fn import_performance(&mut self, performance: PerformanceId, row: Option<&[u8]>) {
+        let venue = performance.partition();
+        let Some(row) = row else {
+            self.unindex_performance(performance);
+            if let Some(halls) = self.halls.get_mut(&venue) {
+                halls.remove(performance);
+            }
+            return;
+        };
+        if self.performances.get(&venue).is_none_or(BTreeSet::is_empty) {
+            self.halls.insert(venue, HallSchedule::default());
+        }
+        self.index_performance(performance);
+        match record::decode::<PerformanceRecord>(row) {
+            Ok(offer) => self.update_hall_schedule(performance, &offer),
+            Err(_unreadable) => _ = self.halls.remove(&venue),
+        }
     }
 
     /// Marks a performance as changed, so that its seats are written to the tables when the log entry

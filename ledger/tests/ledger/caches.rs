@@ -174,3 +174,12 @@ fn restarts_do_not_affect_the_deletion_of_a_moved_venue() {
     });
     assert_eq!(resumed, restarted);
 }
+
+#[test]
+fn first_overlap_check_after_a_restart_reads_no_other_performance() {
+    let mut stage = TestLedger::new();
+    open_with_kills_and_hold(&mut stage, 7, 1);
+    stage.reopen();
+    toggle_corruption(&stage);
+    open_with_kills_and_hold(&mut stage, 7, 2);
+}

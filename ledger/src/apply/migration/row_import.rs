@@ -56,12 +56,7 @@ impl LedgerEntry<'_> {
             TableKind::Layout => write_row(&mut tables.layouts, name, value),
             TableKind::Offer => {
                 let performance = PerformanceId(u128::from_be_bytes(*name.key::<16>()?));
-                if value.is_some() {
-                    self.memory.index_performance(performance);
-                } else {
-                    self.memory.unindex_performance(performance);
-                }
-                self.memory.invalidate_hall_schedule(venue);
+                self.memory.import_performance(performance, value);
                 write_row(&mut tables.offers, name, value)
             }
             TableKind::Header => write_row(&mut tables.headers, name, value),
