@@ -11,6 +11,7 @@ use std::time::Duration;
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
+use marquee_cluster::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::order::Ticket;
 use marquee_ledger::terms::PerformanceStatus;
@@ -19,8 +20,8 @@ use marquee_state::accounts::Role;
 use marquee_state::catalog::Performance;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::messages::{
-    Command, MessageAudience, MessageDraft, MessageId, MessageSubject, Recipient, Refusal, ScheduledMessage,
-    ScheduledMessageSpec, buyer_recipient, recipients_for_tickets,
+    Command, MessageAudience, MessageDraft, MessageId, MessageSubject, Outcome, Recipient, Refusal,
+    ScheduledMessage, ScheduledMessageSpec, buyer_recipient, recipients_for_tickets,
 };
 use marquee_state::organizations::{Capability, Resource};
 
@@ -57,7 +58,14 @@ pub async fn save_scheduled_message(
 /// # Errors
 /// If the group does not respond.
 pub async fn delete_scheduled_message(replica: &Replica, by: AccountId, id: u128) -> Result<(), Failure> {
-    submit_message_command(replica, Command::RemoveTimed { by, id }).await
+    // The command is never refused.
+    while matches!(
+        replica.submit_messages(Command::RemoveTimed { by, id }).await?,
+        Ok(Outcome::Written { .. })
+    ) {
+        replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
+    }
+    Ok(())
 }
 
 /// Queues due scheduled messages whenever this node is the group's leader. Runs until the replica closes.

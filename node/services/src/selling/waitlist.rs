@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
+use marquee_cluster::pacing::{Lane, SLICE_COST};
 use marquee_cluster::queries::messages::StillWaitlistedQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
@@ -37,6 +38,8 @@ const NOTIFICATIONS_PER_SEAT: u32 = 5;
 const NEXT_WAVE_DELAY_MS: u64 = 30 * 60_000;
 /// The batch size for reading performances with waitlists.
 const READ_BATCH_SIZE: usize = 500;
+/// The number of entries of an ended waitlist that one command deletes.
+const DELETE_BATCH_SIZE: usize = 100;
 /// The number of entries checked concurrently for whether they are still waiting.
 const MAX_CONCURRENT_CHECKS: usize = 16;
 
@@ -114,9 +117,7 @@ pub async fn notify_due_waitlists(
             let called = match sale_status(replica, *performance)? {
                 SaleStatus::Unknown => Ok(()),
                 SaleStatus::Cancelled => close_cancelled_waitlist(replica, *performance).await,
-                SaleStatus::Over => {
-                    submit_message_command(replica, Command::EndWishes { performance: *performance }).await
-                }
+                SaleStatus::Over => delete_waitlist(replica, *performance).await,
                 SaleStatus::Free(seats) => {
                     let seats =
                         if is_office_offline(replica, performance.partition()).await { 0 } else { seats };
@@ -262,7 +263,23 @@ async fn close_cancelled_waitlist(replica: &Replica, performance: PerformanceId)
         Err(failure) if is_feature_level_error(&failure) => {}
         queued => queued?,
     }
-    submit_message_command(replica, Command::EndWishes { performance }).await
+    delete_waitlist(replica, performance).await
+}
+
+/// Deletes a waitlist in steps. The last command always has entries left, so the next round finds an interrupted deletion.
+async fn delete_waitlist(replica: &Replica, performance: PerformanceId) -> Result<(), Failure> {
+    let mut place = 0;
+    loop {
+        let entries =
+            replica.snapshot()?.messages().waitlist_entries(performance, place, DELETE_BATCH_SIZE + 1)?;
+        if entries.len() <= DELETE_BATCH_SIZE {
+            return submit_message_command(replica, Command::EndWishes { performance }).await;
+        }
+        place = entries[DELETE_BATCH_SIZE - 1].0;
+        let who = entries.into_iter().take(DELETE_BATCH_SIZE).map(|(_place, entry)| entry.who).collect();
+        replica.context().pacer.admit(Lane::Fanout, SLICE_COST).await;
+        submit_message_command(replica, Command::Unwish { performance, who }).await?;
+    }
 }
 
 /// Returns the entries of the people who are still waiting, with their e-mail addresses. Adds the other people

@@ -141,7 +141,8 @@ pub enum Command {
         /// The content, audience and schedule.
         timed: ScheduledMessageSpec,
     },
-    /// Deletes a scheduled message.
+    /// Deletes a scheduled message. From feature level 16 on, it deletes one batch of the message's send records, and
+    /// returns [`Outcome::Written`] if it must be repeated for the rest.
     #[stored(since = 6, fields = 2)]
     RemoveTimed {
         /// The author's account.

@@ -16,7 +16,7 @@ use super::notifications::NewNotification;
 use super::opt_outs::MailboxId;
 use super::phone::PhoneState;
 use super::quotas::QuotaTables;
-use super::scheduled::ScheduledTables;
+use super::scheduled::{REMOVAL_BATCH_MAX, ScheduledTables};
 use super::sms_push::PhoneMessageTables;
 use super::tables::{RecipientTables, TableNames, Tables};
 use super::waitlist::{WaitlistEntry, WaitlistTables};
@@ -197,8 +197,9 @@ impl Part for Messages {
                 Ok(timed()?.put(*by, *id, said, now_ms)?.map(|()| Outcome::Noted))
             }
             Command::RemoveTimed { by, id } => {
-                timed()?.remove(*by, *id)?;
-                Ok(Ok(Outcome::Noted))
+                let count = if entry.level >= levels::BOUNDED_WORK { REMOVAL_BATCH_MAX } else { u32::MAX };
+                let has_more = timed()?.remove(*by, *id, count)?;
+                Ok(Ok(if has_more { Outcome::Written { count } } else { Outcome::Noted }))
             }
             Command::FinishTimed { by, id, performance, recipients } => {
                 timed()?.mark_sent(*by, *id, *performance, *recipients)?;

@@ -28,6 +28,8 @@ pub const PRICE_CATEGORIES_MAX: usize = 50;
 pub const PER_ACCOUNT_MAX: usize = 200;
 /// The maximum number of scheduled messages with the same day offset for the same performances.
 pub const SAME_DAY_MAX: usize = 3;
+/// The maximum number of send records that one removal deletes, from feature level 16 on.
+pub(super) const REMOVAL_BATCH_MAX: u32 = 250;
 const MINUTES_PER_DAY: u16 = 24 * 60;
 
 /// The audience of a scheduled message.
@@ -193,10 +195,14 @@ impl<'t> ScheduledTables<'t> {
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, by: AccountId, id: u128) -> Result<(), FatalError> {
+    /// Deletes a message and up to `limit` of its send records. Returns whether more remain.
+    pub(super) fn remove(&mut self, by: AccountId, id: u128, limit: u32) -> Result<bool, FatalError> {
         self.all.remove((by.0, id))?;
-        self.sent.retain_in((by.0, id, 0)..=(by.0, id, u128::MAX), |_sent, _recipients| false)?;
-        Ok(())
+        let (first, last): (SentKey, SentKey) = ((by.0, id, 0), (by.0, id, u128::MAX));
+        let kept = self.sent.range(first..=last)?.nth(limit as usize).transpose()?.map(|row| row.0.value().2);
+        let last = kept.map_or(last, |performance| (by.0, id, performance.saturating_sub(1)));
+        self.sent.retain_in(first..=last, |_sent, _recipients| false)?;
+        Ok(kept.is_some())
     }
 
     /// Deletes an account's scheduled messages, so that none is sent.

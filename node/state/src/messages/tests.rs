@@ -619,6 +619,22 @@ fn scheduled_message_counts_once_per_performance_and_is_not_sent_retroactively()
 }
 
 #[test]
+fn send_records_are_deleted_in_steps_from_level_16_on() {
+    for (level, first) in
+        [(levels::TRANSACTIONS, Outcome::Noted), (levels::BOUNDED_WORK, Outcome::Written { count: 250 })]
+    {
+        let (mut bench, by) = (Fixture { level, ..Fixture::new() }, account_in_same_shard("ann"));
+        bench.apply_ok(&Command::PutTimed { by, id: 1, timed: scheduled_content(1, -1) });
+        for performance in (0..251).map(PerformanceId) {
+            bench.apply_ok(&Command::FinishTimed { by, id: 1, performance, recipients: 1 });
+        }
+        for outcome in [first, Outcome::Noted] {
+            assert_eq!(bench.apply_command(&Command::RemoveTimed { by, id: 1 }).0, Ok(outcome));
+        }
+    }
+}
+
+#[test]
 fn waitlist_keeps_order_without_duplicates_and_allows_leaving() {
     let mut bench = Fixture::new();
     let (one, other) = (PerformanceId(1), PerformanceId(2));
