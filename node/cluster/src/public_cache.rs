@@ -89,7 +89,7 @@ pub struct PublicCache {
     views: Arc<SharedDirectoryView>,
     revocations: Arc<Revocations>,
     taken: Mutex<BTreeMap<FeedKey, CachedVersion>>,
-    /// Counts the updates of `taken`. Unlike `changed`, it increases before an update becomes visible.
+    /// Counts the updates of `taken` that can affect the offline copy. It increases before an update becomes visible.
     updates: AtomicU64,
     free: RwLock<BTreeMap<PerformanceId, SeatAvailability>>,
     feed: OnceLock<Feed>,
@@ -349,11 +349,13 @@ impl PublicCache {
             if self.views.current().is_written_off(group) {
                 return;
             }
-            self.updates.fetch_add(1, Ordering::Release);
             for (key, version, change) in changes {
                 let known = taken.get(&key).map(|known| known.version);
                 if known.is_some_and(|known| known > version || (known == version && !or_equal)) {
                     continue;
+                }
+                if self.offline.get().is_some_and(|copy| copy.track_change(&key)) {
+                    self.updates.fetch_add(1, Ordering::Release);
                 }
                 taken.insert(key, CachedVersion { version, group, is_gone: is_deletion(&change) });
                 match change {

@@ -46,6 +46,8 @@ pub(super) struct OfflineCopy {
     cluster: [u8; 32],
     /// The content of the records. It stays locked while they are written.
     saved: Mutex<SavedObjects>,
+    /// The venues of the last save, and the cached keys that are [in their scope](is_in_scope).
+    scope: Mutex<Option<(BTreeSet<u32>, BTreeSet<FeedKey>)>>,
     /// The revoked sessions and changed roles.
     sessions: Mutex<BTreeMap<FeedKey, EphemeralObject>>,
     session_changed: Notify,
@@ -82,6 +84,7 @@ pub fn open(cache: &PublicCache, feed: &Feed, records: LocalRecords, cluster: Fi
         group,
         cluster: cluster.0,
         saved: Mutex::new(SavedObjects { objects, sessions: sessions.clone(), inputs: None }),
+        scope: Mutex::default(),
         sessions: Mutex::default(),
         session_changed: Notify::new(),
     });
@@ -206,12 +209,13 @@ fn served_venues(replica: &Replica) -> Result<BTreeSet<u32>, Failure> {
     Ok(venues)
 }
 
-/// Returns the keys of the directory, of the venues' objects, and of their events and organizations.
-fn needed_keys(cache: &PublicCache, venues: &BTreeSet<u32>) -> BTreeSet<FeedKey> {
-    let is_needed = |key: &&FeedKey| {
-        !(kind::VENUE..=kind::ORGANIZATION).contains(&key.kind) || belongs_to_venues(key, venues)
-    };
-    let mut keys: BTreeSet<FeedKey> = cache.taken.lock().keys().filter(is_needed).cloned().collect();
+/// Returns whether an object belongs to the directory or to one of `venues`.
+fn is_in_scope(key: &FeedKey, venues: &BTreeSet<u32>) -> bool {
+    !(kind::VENUE..=kind::ORGANIZATION).contains(&key.kind) || belongs_to_venues(key, venues)
+}
+
+/// Adds the events and organizations of the venues and performances among `keys`.
+fn needed_keys(cache: &PublicCache, mut keys: BTreeSet<FeedKey>) -> BTreeSet<FeedKey> {
     let catalog = cache.copy.read();
     let (mut events, mut owners) = (BTreeSet::new(), BTreeSet::new());
     for key in &keys {
@@ -242,6 +246,31 @@ impl OfflineCopy {
         self.saved.lock().objects.get(key).cloned()
     }
 
+    /// Records a changed object, and returns whether it can affect the copy. The caller holds the cache's lock.
+    pub(super) fn track_change(&self, key: &FeedKey) -> bool {
+        if let Some((venues, keys)) = self.scope.lock().as_mut()
+            && is_in_scope(key, venues)
+        {
+            keys.insert(key.clone());
+            return true;
+        }
+        matches!(key.kind, kind::EVENT | kind::ORGANIZATION)
+    }
+
+    /// Scans the cache only if the venues have changed.
+    fn keys_in_scope(&self, cache: &PublicCache, venues: &BTreeSet<u32>) -> BTreeSet<FeedKey> {
+        let cached = cache.taken.lock();
+        let mut scope = self.scope.lock();
+        if let Some((known, keys)) = scope.as_ref()
+            && known == venues
+        {
+            return keys.clone();
+        }
+        let keys: BTreeSet<FeedKey> = cached.keys().filter(|key| is_in_scope(key, venues)).cloned().collect();
+        *scope = Some((venues.clone(), keys.clone()));
+        keys
+    }
+
     /// Adds the objects about sessions to the next save.
     pub(super) fn record_sessions(&self, objects: &[EphemeralObject]) {
         let mut sessions = self.sessions.lock();
@@ -268,8 +297,9 @@ impl OfflineCopy {
         if inputs == saved.inputs {
             return Ok(());
         }
+        saved.inputs = None;
         let mut objects = if may_prune { BTreeMap::new() } else { saved.objects.clone() };
-        for key in needed_keys(cache, venues) {
+        for key in needed_keys(cache, self.keys_in_scope(cache, venues)) {
             let cached = cache.taken.lock().get(&key).copied();
             let Some(cached) = cached.filter(|cached| cached.group != self.group) else { continue };
             let previous = saved.objects.get(&key).cloned();
