@@ -31,7 +31,7 @@ use marquee_state::accounts::{Revocations, Roles, SessionId};
 use marquee_state::catalog::{self, CatalogCache, SeatMap};
 use marquee_state::directory::{self, SharedDirectoryView};
 use marquee_state::machine::{ChangePublisher, PublicChange, PublicExtensions, PublicSnapshot};
-use marquee_state::organizations::Organization;
+use marquee_state::organizations::{self, Organization, OrganizationExtension};
 use marquee_state::reviews::RatingSummary;
 use parking_lot::{Mutex, RwLock};
 use serde::Serialize;
@@ -640,15 +640,16 @@ pub(crate) fn erases_personal_data(old: &FeedObject, new: &FeedObject) -> bool {
     if old.key.kind != kind::ORGANIZATION {
         return matches!(old.key.kind, kind::VENUE | kind::EVENT);
     }
-    let [Some(old), Some(new)] =
-        [old, new].map(|object| object.body.as_ref().and_then(decode::<Organization>))
-    else {
-        return true;
-    };
-    // Each edit increments the version, so a recorded use of an API key is the only change of its version.
-    let mut keys = old.api_keys.iter().zip(&new.api_keys);
-    let is_key_use = keys.any(|(old, new)| old.id == new.id && old.last_used_ms != new.last_used_ms);
-    !is_key_use || new.version.checked_sub(old.version) != Some(1)
+    let [Some(old), Some(new)] = [old, new].map(decode_organization) else { return true };
+    organizations::erases_data((&old.0, &old.1), (&new.0, &new.1))
+}
+
+fn decode_organization(object: &FeedObject) -> Option<(Organization, OrganizationExtension)> {
+    let mut rest = object.body.as_deref()?;
+    rmp_serde::from_read::<_, IgnoredAny>(&mut rest).ok()?;
+    let extension =
+        if rest.is_empty() { OrganizationExtension::default() } else { rmp_serde::from_slice(rest).ok()? };
+    Some((decode(object.body.as_ref()?)?, extension))
 }
 
 fn feed_key(kind: u8, id: u128) -> FeedKey {

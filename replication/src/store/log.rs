@@ -22,7 +22,7 @@ use std::collections::btree_map::Entry;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use redb::{
@@ -82,6 +82,12 @@ pub(crate) enum LogChange {
     },
     /// Empties the log, and keeps the vote.
     Delete,
+}
+
+impl LogChange {
+    const fn removes_entries(&self) -> bool {
+        matches!(self, Self::Truncate { .. } | Self::Purge { .. } | Self::Delete)
+    }
 }
 
 /// A group's stored vote, last purged entry and last entry, as read from the log file.
@@ -161,6 +167,8 @@ impl LogSummary {
 #[derive(Debug, Default)]
 pub(super) struct LogCounters {
     pub(super) commits: AtomicU64,
+    /// Whether no entry was removed since the last overwrite began. It is false after a start.
+    pub(super) is_overwritten: AtomicBool,
 }
 
 /// The worker that writes `log.redb`.
@@ -186,6 +194,9 @@ impl LogWriter {
             match self.write(&changes) {
                 Ok(()) => {
                     self.counts.commits.fetch_add(1, Ordering::Relaxed);
+                    if changes.iter().any(|(_group, change)| change.removes_entries()) {
+                        self.counts.is_overwritten.store(false, Ordering::SeqCst);
+                    }
                     self.drive.pause_at(PipelineStep::LogWritten).await;
                     for done in answers {
                         done(Ok(()));

@@ -15,6 +15,7 @@ mod rewrite;
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
@@ -54,16 +55,23 @@ pub(crate) fn unless_interrupted<T, E>(
 }
 
 impl Store {
-    /// Removes the bytes of purged and truncated entries from `log.redb`. Blocks.
+    /// Removes the bytes of purged and truncated entries from `log.redb`, if it can have any. Blocks.
     ///
     /// # Errors
     /// Fails if the store is closed, or if the file cannot be read or written.
     pub fn overwrite_purged_entries(&self, pause: Pause<'_>) -> Result<(), StoreError> {
         let Some([overwriter, _state]) = &self.inner.overwriters else { return Ok(()) };
         let database = self.with_databases(|open| Arc::clone(&open.log))?;
-        rewrite_table(&database, log::ENTRIES_TABLE, pause)
-            .and_then(|()| overwriter.overwrite_free_pages(&database, pause).map(drop))
-            .map_err(|error| self.database_error(DatabaseFile::Log, error))
+        let is_overwritten = &self.inner.log_counts.is_overwritten;
+        if is_overwritten.swap(true, Ordering::SeqCst) {
+            return Ok(());
+        }
+        let result = unless_interrupted(pause, |pause| {
+            rewrite_table(&database, log::ENTRIES_TABLE, pause)
+                .and_then(|()| overwriter.overwrite_free_pages(&database, pause))
+        });
+        is_overwritten.fetch_and(matches!(result, Ok(Some(true))), Ordering::SeqCst);
+        result.map(drop).map_err(|error| self.database_error(DatabaseFile::Log, error))
     }
 
     /// Overwrites the free pages of `state.redb`, except those that an open snapshot still needs. Call

@@ -150,3 +150,24 @@ fn erasure_during_a_rewrite_stays_marked() {
     assert!(overwrite(&store, &group) && !has_text(folder.path(), "Elisabeth"));
     runtime.block_on(close(store, group));
 }
+
+#[tokio::test]
+async fn log_is_overwritten_only_after_a_start_or_a_removal() {
+    let folder = tempfile::tempdir().unwrap();
+    let (store, group) = open(folder.path(), Level::FIRST).await;
+    group.propose("Elisabeth".into()).await.unwrap();
+    group.close().await;
+    let has_work = |may_finish: bool| {
+        let has_paused = Cell::new(false);
+        let overwritten = store.overwrite_purged_entries(&|_step| {
+            has_paused.set(true);
+            may_finish
+        });
+        overwritten.unwrap();
+        has_paused.get()
+    };
+    assert_eq!([has_work(false), has_work(true), has_work(true)], [true, true, false]);
+    delete_group(&store, GroupId(1)).await.unwrap();
+    assert!(has_work(true));
+    store.close().await.unwrap();
+}

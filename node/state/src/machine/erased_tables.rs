@@ -1,5 +1,5 @@
 //! Decides from which tables a log entry has erased personal data or secrets, so that the node overwrites the old
-//! bytes. This affects no result. The ledger reports its own tables.
+//! bytes. This affects no result. The ledger, organizations and reviews report their own erasures.
 //!
 //! Sessions, quotas and notifications come and go with every sale, and name nobody. Their tables are rewritten with
 //! the rest of their part when a person is erased.
@@ -8,10 +8,7 @@ use std::mem::take;
 
 use super::{Answer, Command, ExtendedCommand, GroupStateMachine, LogCommand};
 use crate::accounts::second_factor::SecondFactorAction;
-use crate::{
-    accounts, catalog, directory, messages, organizations, reviews, sales_index, shards, support, wallets,
-    webhooks,
-};
+use crate::{accounts, catalog, directory, messages, sales_index, shards, support, wallets, webhooks};
 
 /// Prefixes of table names, without the group's namespace.
 type Prefixes = &'static [&'static str];
@@ -25,7 +22,8 @@ impl GroupStateMachine {
         erased.extend(self.ledger.take_erased_tables());
         erased.extend(take(&mut parts.audit.part.has_expired_rows).then_some("audit_entries"));
         erased.extend(take(&mut parts.messages.part.has_expired_rows).then_some("messages_messages"));
-        erased.extend(take(&mut parts.organizations.part.has_expired_rows).then_some("organizations_"));
+        erased.extend(take(&mut parts.organizations.part.has_erased).then_some("organizations_"));
+        erased.extend(take(&mut parts.reviews.part.has_erased).then_some("reviews_"));
         erased.extend(take(&mut parts.support.part.has_expired_rows).then_some("support_"));
         if take(&mut parts.accounts.part.has_replaced_email) {
             erased.extend(ACCOUNT_TABLES);
@@ -46,7 +44,11 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
         LogCommand::Extended(_key, command) => return erased_by_extended(command),
     };
     let (has_erased, prefixes): (bool, Prefixes) = match command {
-        Command::Ledger(_) | Command::Directory { .. } | Command::Audit(_) => return &[],
+        Command::Ledger(_)
+        | Command::Directory { .. }
+        | Command::Audit(_)
+        | Command::Organizations { .. }
+        | Command::Reviews(_) => return &[],
         Command::Accounts { command, .. } => {
             (matches!(answer, Answer::Accounts(Ok(_))), erased_from_accounts(command))
         }
@@ -56,27 +58,18 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
         Command::Catalog { command, .. } => {
             (matches!(answer, Answer::Catalog(Ok(_))), erased_from_catalog(&command.action))
         }
-        Command::Organizations { command, .. } => {
-            use organizations::{Command, Edit};
-            let only_adds = matches!(command, Command::Create { .. })
-                || matches!(command, Command::Change { edit, .. } if matches!(**edit, Edit::RecordKeyUse(_)));
-            (!only_adds && matches!(answer, Answer::Organizations(Ok(_))), &["organizations_"])
-        }
-        Command::Reviews(command) => {
-            let keeps_text = matches!(command, reviews::Command::Hide { .. });
-            (!keeps_text && matches!(answer, Answer::Reviews(Ok(_))), &["reviews_"])
-        }
         Command::Support { command, .. } => {
             use support::Command::{Forget, ForgetGuest, Remove};
             (matches!(command, Forget { .. } | ForgetGuest { .. } | Remove { .. }), &["support_"])
         }
         Command::Wallets(command) => (matches!(command, wallets::Command::Unregister(_)), &["wallets_"]),
+        // The delivery log has the endpoint's responses, which can quote a buyer's details.
+        Command::Webhooks(webhooks::Command::Remove { .. } | webhooks::Command::Forget { .. }) => {
+            (true, &["webhooks_"])
+        }
         Command::Webhooks(command) => {
-            use webhooks::Command::{Change, Forget, Remove, Roll};
-            (
-                matches!(command, Change { .. } | Roll { .. } | Remove { .. } | Forget { .. }),
-                &["webhooks_endpoints"],
-            )
+            use webhooks::Command::{Change, Roll};
+            (matches!(command, Change { .. } | Roll { .. }), &["webhooks_endpoints"])
         }
         Command::Shards(command) => (
             matches!(command.step, shards::Step::Delete { .. }),
@@ -89,7 +82,6 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
 fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
     use directory::ExtendedCommand::{PutRecord, RecoverRecords};
     match command {
-        ExtendedCommand::Organizations(_) => &["organizations_"],
         ExtendedCommand::Webhooks(_) => &["webhooks_endpoints"],
         ExtendedCommand::Directory(PutRecord { name, expected_version, .. })
             if name == directory::SETTINGS_RECORD && *expected_version > 0 =>
@@ -97,7 +89,7 @@ fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
             &["directory_"]
         }
         ExtendedCommand::Directory(RecoverRecords { .. }) => &["directory_"],
-        ExtendedCommand::Directory(_) | ExtendedCommand::Ledger(_) => &[],
+        ExtendedCommand::Directory(_) | ExtendedCommand::Ledger(_) | ExtendedCommand::Organizations(_) => &[],
     }
 }
 

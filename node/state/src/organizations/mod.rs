@@ -10,6 +10,7 @@ mod capabilities;
 pub mod command;
 mod credentials;
 mod entity;
+mod erasure;
 mod extended;
 mod extension;
 mod index;
@@ -34,6 +35,7 @@ pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
 };
+pub use erasure::erases_data;
 pub use extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use extension::{OperatorControls, OrganizationExtension};
 pub use index::OrganizationIndex;

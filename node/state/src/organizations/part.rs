@@ -29,8 +29,8 @@ use crate::partition::Partition;
 /// The organizations of the cluster.
 pub struct Organizations {
     names: TableNames,
-    /// Set when a command deletes expired invitations. The state machine resets it.
-    pub(crate) has_expired_rows: bool,
+    /// Set when a command deletes or replaces personal data or a secret. The state machine resets it.
+    pub(crate) has_erased: bool,
     /// The extensions of the records that were reported as changes, until they are published.
     extensions: PublicExtensions,
 }
@@ -42,11 +42,7 @@ impl Organizations {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self {
-            names: TableNames::new(namespace),
-            has_expired_rows: false,
-            extensions: PublicExtensions::default(),
-        }
+        Self { names: TableNames::new(namespace), has_erased: false, extensions: PublicExtensions::default() }
     }
 
     pub(crate) fn take_extensions(&mut self) -> PublicExtensions {
@@ -77,7 +73,7 @@ impl Organizations {
             level: entry.level,
             changes,
             extensions: &mut self.extensions,
-            has_expired_rows: &mut self.has_expired_rows,
+            has_erased: &mut self.has_erased,
             outcome: Outcome { versions: Vec::new(), api_key: None },
         })
     }
@@ -156,7 +152,7 @@ struct ApplyContext<'t, 'c> {
     level: Level,
     changes: &'c mut Vec<Arc<Organization>>,
     extensions: &'c mut PublicExtensions,
-    has_expired_rows: &'c mut bool,
+    has_erased: &'c mut bool,
     outcome: Outcome,
 }
 
@@ -199,6 +195,7 @@ impl ApplyContext<'_, '_> {
                 if let Some(record) = self.tables.get(*id)? {
                     ensure(record.status.is_deletable(), Refusal::AlreadyApproved)?;
                     self.tables.delete(&record)?;
+                    *self.has_erased = true;
                     self.changes.push(Arc::new(Organization { version: 0, ..record }));
                 }
             }
@@ -304,7 +301,7 @@ impl ApplyContext<'_, '_> {
                 invitations.retain(|open| open.email.folded() != email.folded());
                 ensure(record.members.len() < MEMBERS_MAX, Refusal::TooManyMembers)?;
                 ensure(invitations.len() < INVITATIONS_MAX, Refusal::TooManyInvitations)?;
-                self.tables.delete_expired_invitations(now_ms)?;
+                *self.has_erased |= self.tables.delete_expired_invitations(now_ms)?;
                 let (email, membership) = (email.clone(), membership.clone());
                 let expires_ms = now_ms + INVITATION_LIFETIME_MS;
                 invitations.push(Invitation { id: *id, hash: *hash, email, membership, by, expires_ms });
@@ -453,7 +450,8 @@ impl ApplyContext<'_, '_> {
                 extension.revoke_sign_ins(before, &record);
             }
         }
-        *self.has_expired_rows |= self.tables.invitations(record.id, 0)?.len() > invitations.len();
+        let stored = self.tables.invitations(record.id, 0)?;
+        *self.has_erased |= stored.iter().any(|old| invitations.iter().all(|open| open.hash != old.hash));
         self.tables.put_invitations(record.id, &invitations)?;
         extension.prune(&record);
         if self.level >= levels::EXTENSIONS {
@@ -461,7 +459,11 @@ impl ApplyContext<'_, '_> {
             extension.application_changed_ms =
                 (!record.status.is_approved()).then_some(earlier_ms.unwrap_or(self.now_ms));
         }
-        let is_changed = before.as_ref() != Some(&record) || self.tables.extension(record.id)? != extension;
+        let old_extension = self.tables.extension(record.id)?;
+        *self.has_erased |= before
+            .as_ref()
+            .is_some_and(|old| super::erases_data((old, &old_extension), (&record, &extension)));
+        let is_changed = before.as_ref() != Some(&record) || old_extension != extension;
         record.version += u64::from(is_changed);
         self.outcome.versions.push((record.id, record.version));
         if is_changed {

@@ -220,7 +220,8 @@ impl<'t> Tables<'t> {
     }
 
     /// Deletes the expired invitations of all organizations, with their e-mail addresses.
-    pub(super) fn delete_expired_invitations(&mut self, now_ms: u64) -> Result<(), FatalError> {
+    /// Returns whether there were any.
+    pub(super) fn delete_expired_invitations(&mut self, now_ms: u64) -> Result<bool, FatalError> {
         let mut outdated = Vec::new();
         for row in self.invitations.iter()? {
             let (id, record) = row?;
@@ -229,11 +230,11 @@ impl<'t> Tables<'t> {
                 outdated.push(OrganizationId(id.value()));
             }
         }
-        for id in outdated {
+        for &id in &outdated {
             let open = self.invitations(id, now_ms)?;
             self.put_invitations(id, &open)?;
         }
-        Ok(())
+        Ok(!outdated.is_empty())
     }
 
     /// Returns an id for an organization or an API key that no account has.

@@ -15,13 +15,15 @@ use crate::partition::Partition;
 /// The reviews of one group.
 pub struct Reviews {
     names: TableNames,
+    /// Set when a command deletes or replaces a name or text. The state machine resets it.
+    pub(crate) has_erased: bool,
 }
 
 impl Reviews {
     /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
-        Self { names: TableNames::new(namespace) }
+        Self { names: TableNames::new(namespace), has_erased: false }
     }
 }
 
@@ -50,6 +52,7 @@ impl Part for Reviews {
             tables: Tables::open(entry.state, &self.names)?,
             now_ms: entry.at.now_ms,
             changes,
+            has_erased: &mut self.has_erased,
         };
         match command {
             Command::Write { event, account, author, stars, text } => {
@@ -96,6 +99,7 @@ struct ApplyContext<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
     changes: &'s mut Vec<Change>,
+    has_erased: &'s mut bool,
 }
 
 impl ApplyContext<'_, '_> {
@@ -155,6 +159,7 @@ impl ApplyContext<'_, '_> {
         let Some(mut review) = self.tables.review(event, number)? else {
             return Ok(Err(Refusal::UnknownReview));
         };
+        *self.has_erased |= review.answer.as_ref().is_some_and(|reply| Some(reply.text.as_str()) != text);
         review.answer = text.map(|text| OrganizerReply { text: text.to_owned(), at_ms: self.now_ms });
         self.tables.put(&review)?;
         Ok(Ok(Outcome::Written { number }))
@@ -173,6 +178,7 @@ impl ApplyContext<'_, '_> {
         let Some(before) = self.tables.review(event, number)? else {
             return Ok(Err(Refusal::UnknownReview));
         };
+        *self.has_erased |= before.hidden.is_some();
         let hidden =
             because.map(|because| ModerationRecord { by, because: because.to_owned(), at_ms: self.now_ms });
         let review = Review { hidden, ..before.clone() };
@@ -189,6 +195,8 @@ impl ApplyContext<'_, '_> {
     ) -> Result<(), FatalError> {
         let mut kept = self.tables.summary_record(event)?;
         let was = kept.summary;
+        *self.has_erased |= before
+            .is_some_and(|old| after.is_none_or(|new| old.author != new.author || old.text != new.text));
         if let Some(before) = before.filter(|review| review.hidden.is_none()) {
             kept.summary.remove(before.stars);
         }
