@@ -375,7 +375,7 @@ pub enum DeliveryFeedback {
 /// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// Messages were stored.
+    /// Messages were stored, or [`Command::RemoveTimed`] deleted this many send records and more remain.
     #[stored(since = 4, fields = 1)]
     Written {
         /// The number of messages that were new.
