@@ -23,7 +23,7 @@ pub(crate) const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Ch
 #[non_exhaustive]
 pub struct OrderFilter {
     /// A name, e-mail address, booking number, invoice number or transfer reference, as typed. With a `performance`,
-    /// seats and parts of words match too. A blank text is no condition.
+    /// sections match too, and in a small one also parts of words. A blank text is no condition.
     pub words: String,
     /// The order's event.
     pub event: Option<EventId>,

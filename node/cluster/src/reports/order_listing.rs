@@ -11,7 +11,7 @@ use marquee_state::sales_index::{KeyRange, SalesIndex, Scope, View};
 
 use super::keywords::names_seat;
 use super::name_search::{NameMatch, NameSearch};
-use super::order_search::{Keywords, SeatLabelCache, referenced_orders};
+use super::order_search::{Keywords, SeatLabelCache, needs_scan, referenced_orders};
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::queries::indexed::Selection;
 use crate::queries::order_list::{CHANNELS, GroupOrders, OrderListCursor, OrderListQuery};
@@ -46,7 +46,10 @@ pub(crate) fn read_page(
         listing.add_newest(&mut |_order| Ok(true))?;
     } else if !words.is_empty() {
         listing.add_referenced(selection)?;
-        if query.filter.performance.is_some() {
+        // A search that began as a scan stays one, even if the performance has grown since.
+        if let Some(performance) = query.filter.performance
+            && (query.after.0.starts_with(&[SCANNED]) || needs_scan(index, ledger, performance, text)?)
+        {
             listing.add_newest(&mut |order| seats.matches(ledger, order, &words))?;
         } else {
             let search = NameSearch::new(text);
@@ -144,19 +147,30 @@ impl Listing<'_, '_> {
         Ok(())
     }
 
+    fn allows_performance(&self, posting: &Posting) -> bool {
+        self.query.filter.performance.is_none_or(|performance| performance == posting.performance)
+    }
+
     fn add_phrases(&mut self, search: &NameSearch) -> Result<(), Failure> {
+        let scopes = self.scopes.clone();
         for phrase in &search.phrases {
             let keys = KeyRange::prefixed(phrase)
                 .starting_at(self.position.strip_prefix(&[PHRASE]).unwrap_or_default());
-            for row in self.index.scan_terms(&self.scopes, &keys)? {
+            let mut rows = self.index.scan_terms(&scopes, &keys)?.peekable();
+            while let Some(row) = rows.next() {
                 if self.is_past(PHRASE) {
                     return Ok(());
                 }
                 let posting = Posting::decode(&row?)?;
                 let prefix = [&[PHRASE], &posting.term[..]].concat();
+                let key = [&posting.term[..], &posting.order[..]].concat();
+                let is_wanted = self.allows_performance(&posting);
                 let here = Some(NameMatch::Phrase(posting.term));
+                let may_match = is_wanted && search.check(&posting.person) == here;
                 // Two people in an order can share a term, and then also a position.
-                let may_match = posting.has_other_people || search.check(&posting.person) == here;
+                if !may_match && matches!(rows.peek(), Some(Ok(next)) if next.key().starts_with(&key)) {
+                    continue;
+                }
                 let check: Check<'_> = &mut |order| Ok(best_match(search, order) == here);
                 self.offer(&prefix, &posting.order, may_match.then_some(check))?;
             }
@@ -171,7 +185,9 @@ impl Listing<'_, '_> {
         let Some(word) = search.rarest_word(self.index, &self.scopes)? else { return Ok(()) };
         let mut candidates = Vec::new();
         search.for_each_match(self.index, &self.scopes, word, &mut |posting, found| {
-            candidates.extend((found == NameMatch::Scattered).then_some(posting.order));
+            candidates.extend(
+                (found == NameMatch::Scattered && self.allows_performance(posting)).then_some(posting.order),
+            );
         })?;
         candidates.sort_unstable();
         for candidate in &candidates {

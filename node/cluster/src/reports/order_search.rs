@@ -8,7 +8,7 @@ use marquee_ledger::layout::Layout;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{BookingNumber, HallId, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
-use marquee_state::sales_index::views::orders::split_recency;
+use marquee_state::sales_index::views::orders::{OrderList, split_recency};
 use marquee_state::sales_index::views::terms::Person;
 use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,9 @@ use super::name_search::NameSearch;
 pub use super::references::referenced_orders;
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::replica::Failure;
+
+/// The most orders of one performance that a search for a name scans.
+const SCANNED_PERFORMANCE_ORDERS_MAX: usize = 1_000;
 
 /// Pagination cursor: a performance and the last order scanned in it.
 pub type OrderCursor = (PerformanceId, OrderId);
@@ -54,6 +57,33 @@ pub struct OrderSearchPage {
 /// If reading the state fails.
 pub fn search_orders(ledger: &Reader<'_>, query: &OrderSearchQuery) -> Result<OrderSearchPage, Failure> {
     search_orders_with(ledger, query, &IndexedMatches::new())
+}
+
+/// Returns whether a search in one performance reads its orders. Only a scan finds seats and sections. It also finds
+/// the middle of a word, which is worth the cost in a small performance.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn needs_scan(
+    index: &SalesIndex,
+    ledger: &Reader<'_>,
+    performance: PerformanceId,
+    text: &str,
+) -> Result<bool, Failure> {
+    let (scope, lists) = (index.scope_of(performance)?, [OrderList::Performance(performance)]);
+    let limit = SCANNED_PERFORMANCE_ORDERS_MAX + 1;
+    if names_seat(text)
+        || index.newest_orders(scope.as_slice(), &lists, &(0..u64::MAX), None, limit)?.len() < limit
+    {
+        return Ok(true);
+    }
+    let Some(sold) = ledger.performance(performance)? else { return Ok(false) };
+    let Some(layout) = ledger.layout(sold.terms.hall, sold.terms.layout_version)? else { return Ok(false) };
+    let keywords = Keywords::new(text);
+    let mut labels = layout.sections.iter().chain(layout.areas.iter().map(|area| &area.name));
+    // An initial, as in `A Smith`, does not name `Block A`.
+    let is_keyword = |word: &String| word.len() > 2 && keywords.words().contains(word);
+    Ok(!text.contains('@') && labels.any(|label| Keywords::new(label).words().iter().any(is_keyword)))
 }
 
 /// All matching orders of some performances.

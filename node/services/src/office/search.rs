@@ -3,8 +3,8 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{
-    IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, referenced_orders,
-    search_orders, search_orders_with,
+    IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, referenced_orders,
+    search_orders_with,
 };
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
@@ -69,8 +69,14 @@ pub fn in_performance(
         limit,
     };
     let snapshot = replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let page = search_orders(&ledger, &query)?;
+    let (ledger, index, mut indexed) = (snapshot.ledger()?, snapshot.sales_index()?, IndexedMatches::new());
+    if !query.words.is_empty()
+        && !needs_scan(&index, &ledger, performance, text)?
+        && let Some(mut matches) = indexed_matches(&index, performance.partition(), text)?
+    {
+        indexed.insert(performance, matches.remove(&performance).unwrap_or_default());
+    }
+    let page = search_orders_with(&ledger, &query, &indexed)?;
     let mut reservations = if after.is_none() { ledger.reservations(performance)? } else { Vec::new() };
     reservations.retain(|open| is_match(&query.words, open));
     Ok((Matches::new(page.orders, reservations), page.next.map(|next| next.1)))
@@ -98,8 +104,13 @@ pub fn in_venue(
                 indexed.entry(performance).or_default();
             }
         }
-        // The preferred performance is scanned, so that sections and parts of words match there too.
-        indexed.retain(|performance, _orders| Some(*performance) != preferred);
+        if let Some(performance) = preferred {
+            if needs_scan(&index, &ledger, performance, text)? {
+                indexed.remove(&performance);
+            } else {
+                indexed.entry(performance).or_default();
+            }
+        }
         let catalog = replica.catalog_cache().read();
         let performances =
             indexed.keys().copied().chain(preferred).filter_map(|id| catalog.performance_or_draft(id));
@@ -112,6 +123,7 @@ pub fn in_venue(
         positions = search_positions(replica, office, preferred, now_ms, ends_from_ms);
     }
     positions.sort_unstable();
+    positions.dedup();
     positions.retain(|position| *position >= first);
     // The cursor's performance may have been rescheduled since.
     let after = after.filter(|_order| positions.first() == Some(&first));

@@ -21,9 +21,9 @@ use crate::selling::SalesService;
 
 /// The maximum number of orders returned.
 pub const MAX_RESULTS: usize = 30;
-/// The maximum number of orders read per e-mail address. Some may belong to other buyers who transferred a
-/// ticket to it.
-const MAX_ORDERS_PER_EMAIL: usize = 200;
+/// The number of an e-mail address's orders that are read at a time. Some may belong to other buyers who
+/// transferred a ticket to it.
+const READ_BATCH_SIZE: usize = 200;
 /// The timeout for a group's response.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -84,8 +84,7 @@ impl SalesService {
         let (replica, to) = (&self.0.replica, address.clone());
         let context = replica.context();
         let shard = context.owning_group(Partition::Shard(shard_of(address)), replica.id());
-        let asked =
-            with_timeout(context.query(shard, OrdersByEmailQuery { to, limit: MAX_ORDERS_PER_EMAIL })).await;
+        let asked = with_timeout(context.query(shard, OrdersByEmailQuery { to, limit: usize::MAX })).await;
         let ids = match asked {
             Ok(ids) => ids,
             Err(failure) => {
@@ -93,22 +92,29 @@ impl SalesService {
                 return OrderMatches { is_partial: true, ..OrderMatches::default() };
             }
         };
-        let mut by_group: BTreeMap<GroupId, Vec<OrderId>> = BTreeMap::new();
-        for id in ids {
-            let group = context.owning_group(Partition::Venue(id.partition()), replica.id());
-            by_group.entry(group).or_default().push(id);
-        }
         let mut found = OrderMatches::default();
-        for answer in join_all(
-            by_group.into_iter().map(|(group, ids)| with_timeout(context.query(group, OrdersByIdQuery(ids)))),
-        )
-        .await
-        {
-            let orders = found.ok_or_mark_partial(answer);
-            let own = orders.into_iter().flatten().map(|(order, _receipt)| order);
-            found.orders.extend(
-                own.filter(|order| has_email(&order.buyer, address) && self.belongs_to_seller(order, seller)),
-            );
+        for batch in ids.chunks(READ_BATCH_SIZE) {
+            let mut by_group: BTreeMap<GroupId, Vec<OrderId>> = BTreeMap::new();
+            for &id in batch {
+                let group = context.owning_group(Partition::Venue(id.partition()), replica.id());
+                by_group.entry(group).or_default().push(id);
+            }
+            for answer in join_all(
+                by_group
+                    .into_iter()
+                    .map(|(group, ids)| with_timeout(context.query(group, OrdersByIdQuery(ids)))),
+            )
+            .await
+            {
+                let orders = found.ok_or_mark_partial(answer);
+                let own = orders.into_iter().flatten().map(|(order, _receipt)| order);
+                found.orders.extend(own.filter(|order| {
+                    has_email(&order.buyer, address) && self.belongs_to_seller(order, seller)
+                }));
+            }
+            if found.is_partial || found.orders.len() > MAX_RESULTS {
+                break;
+            }
         }
         found.sort_and_truncate()
     }

@@ -8,7 +8,7 @@
 //!
 //! | key | value |
 //! |---|---|
-//! | term, 0, [`Recency`], the person's number from 1, or 0 for the only one | performance, folded name, line feed, folded e-mail address |
+//! | term, 0, [`Recency`], the person's number | performance, folded name, line feed, folded e-mail address |
 
 use marquee_ledger::{FatalError, Order, PerformanceId};
 use marquee_search::fold::fold;
@@ -91,8 +91,6 @@ pub struct Posting {
     pub performance: PerformanceId,
     /// Lets a search reject the row without reading the order.
     pub person: Person,
-    /// Whether the order has more than this person.
-    pub has_other_people: bool,
 }
 
 impl Posting {
@@ -118,7 +116,6 @@ impl Posting {
             order: Self::order_of(row)?,
             performance,
             person: Person { name: name.to_owned(), email: email.to_owned() },
-            has_other_people: !row.key().ends_with(&[0, 0]),
         })
     }
 }
@@ -173,8 +170,8 @@ impl SalesIndex {
         };
         for row in rows {
             let row = row?;
-            // The buyer is the only person, or the first.
-            let is_buyer = matches!(row.key(), [.., 0, 0 | 1])
+            // The buyer is the first person.
+            let is_buyer = matches!(row.key(), [.., 0, 0])
                 && (joined.len() < TERM_BYTES_MAX
                     || join_words(&Posting::decode(&row)?.person.email) == joined);
             if is_buyer && !on_order(bytes_at(row.key(), prefix.len())?)? {
@@ -199,7 +196,7 @@ fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
 pub(super) fn post_order(entries: &mut Entries, order: &Order, scope: Scope) {
     let (position, performance) = (recency(order.placed_at_ms, order.id), order.performance.0.to_be_bytes());
     let people = Person::all_of(order);
-    for (number, person) in (u16::from(people.len() > 1)..=u16::MAX).zip(&people) {
+    for (number, person) in (0..=u16::MAX).zip(&people) {
         let names = word_suffixes(&person.name).map(|name| (name, scope));
         let email = (person.email.as_str(), Scope::new(ANY_VENUE, scope.seller));
         for (text, scope) in names.chain([email]).filter(|(text, _scope)| !text.is_empty()) {
