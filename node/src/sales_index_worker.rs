@@ -1,25 +1,36 @@
 //! Builds the [sales indexes](marquee_state::sales_index) that lack older rows, while sales go on.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use marquee_cluster::replica::Replica;
 use marquee_http::App;
+use marquee_replication::GroupId;
 use tokio::time::{Instant, sleep};
 
 /// How often to look for an incomplete index, which a new replica or an installed snapshot leaves.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// The most checks between two attempts at rows whose seller stays unknown. Each attempt writes a transaction.
+const BACKOFF_CHECKS_MAX: u64 = 32;
 
 /// Runs until dropped.
 pub(crate) async fn run_sales_index_worker(app: App) {
     let context = app.replica.context();
     let worker = context.workers.register(None, "sales-index");
     let rounds = || async {
+        let mut incomplete_checks = BTreeMap::<GroupId, u64>::new();
         loop {
             let mut replicas = context.replicas();
             // Leaders answer the queries.
             replicas.sort_by_key(|replica| !replica.is_leader());
-            for replica in replicas.into_iter().filter(is_incomplete) {
-                build(&replica).await;
+            replicas.retain(is_incomplete);
+            incomplete_checks.retain(|group, _checks| replicas.iter().any(|replica| replica.id() == *group));
+            for replica in replicas {
+                let checks = incomplete_checks.entry(replica.id()).or_default();
+                *checks += 1;
+                if checks.is_power_of_two() || checks.is_multiple_of(BACKOFF_CHECKS_MAX) {
+                    build(&replica).await;
+                }
             }
             sleep(CHECK_INTERVAL).await;
         }

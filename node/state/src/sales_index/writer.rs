@@ -26,11 +26,19 @@ pub(crate) struct IndexWriter {
     catalog: Arc<dyn ChangePublisher>,
     status: Status,
     may_have_waiting: bool,
+    /// Whether a corrupt record has already caused a rebuild since the node started.
+    has_met_corruption: bool,
 }
 
 impl IndexWriter {
     pub(crate) fn new(namespace: &str, catalog: Arc<dyn ChangePublisher>) -> Self {
-        Self { table: table_name(namespace), catalog, status: Status::default(), may_have_waiting: false }
+        Self {
+            table: table_name(namespace),
+            catalog,
+            status: Status::default(),
+            may_have_waiting: false,
+            has_met_corruption: false,
+        }
     }
 
     /// Starts over, unless the stored index belongs to exactly this ledger. An installed snapshot, or a version without
@@ -40,16 +48,47 @@ impl IndexWriter {
             (TableDefinition::<Bytes, Bytes>::new(&self.table), ledger.chain_head().hash);
         let stored =
             Status::read(&state.open_table(definition)?)?.filter(|status| status.ledger_hash == ledger_hash);
-        if stored.is_none() {
-            state.delete_table(definition)?;
+        match stored {
+            Some(status) => self.status = status,
+            None => self.start_over(state, ledger)?,
         }
+        self.build(state, ledger, OPENING_ROWS).map(drop).or_else(|error| self.recover(state, ledger, error))
+    }
+
+    fn start_over(&mut self, state: &WriteTransaction, ledger: &Ledger) -> Result<(), FatalError> {
+        state.delete_table(TableDefinition::<Bytes, Bytes>::new(&self.table))?;
         self.status =
-            stored.unwrap_or_else(|| Status { ledger_hash, built_from: SourceTables::END.to_vec() });
-        self.build(state, ledger, OPENING_ROWS).map(drop)
+            Status { ledger_hash: ledger.chain_head().hash, built_from: SourceTables::END.to_vec() };
+        Ok(())
+    }
+
+    /// Starts over after the first corrupt record. A second one is probably the ledger's, so it stays fatal.
+    fn recover(
+        &mut self,
+        state: &WriteTransaction,
+        ledger: &Ledger,
+        error: FatalError,
+    ) -> Result<(), FatalError> {
+        if self.has_met_corruption || !matches!(error, FatalError::Damaged { .. }) {
+            return Err(error);
+        }
+        tracing::warn!(table = %self.table, %error, "failed to update the sales index; rebuilding it");
+        self.has_met_corruption = true;
+        self.start_over(state, ledger)?;
+        self.build(state, ledger, STEP_ROWS).map(drop)
     }
 
     /// Applies the changes of a finished log entry.
     pub(crate) fn update(
+        &mut self,
+        state: &WriteTransaction,
+        ledger: &Ledger,
+        changes: &SourceChanges,
+    ) -> Result<(), FatalError> {
+        self.apply_changes(state, ledger, changes).or_else(|error| self.recover(state, ledger, error))
+    }
+
+    fn apply_changes(
         &mut self,
         state: &WriteTransaction,
         ledger: &Ledger,
@@ -82,6 +121,7 @@ impl IndexWriter {
         ledger: &Ledger,
     ) -> Result<bool, FatalError> {
         self.build(state, ledger, STEP_ROWS)
+            .or_else(|error| self.recover(state, ledger, error).map(|()| true))
     }
 
     fn build(&mut self, state: &WriteTransaction, ledger: &Ledger, rows: usize) -> Result<bool, FatalError> {
