@@ -461,8 +461,10 @@ async fn venue_of_an_office_sells_and_moves_after_a_restore() {
     assert_eq!(reopened.json()["groups"][2]["venues"], 1, "{reopened:?}");
     assert!(!fair.app(1).is_box_office_only(fair.on_sale.venue.partition()));
     assert_eq!(fair.ticket_code(&order).await, code);
+    assert_eq!(fair.trio.count_matches(1, "Guest").await, 1);
     fair.buy(1, 1).await;
     fair.trio.move_venue(&fair.on_sale, 1).await;
     fair.buy(1, 2).await;
+    assert_eq!(fair.trio.count_matches(1, "Guest").await, 3);
     fair.trio.close().await;
 }

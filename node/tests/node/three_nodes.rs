@@ -209,6 +209,20 @@ impl ThreeNodeCluster {
         self.wait_until("the venue has moved", has_moved).await;
     }
 
+    /// Searches all orders through a node, and counts the matches once the result is complete.
+    pub(crate) async fn count_matches(&self, node: u64, text: &str) -> usize {
+        let complete = async {
+            loop {
+                let found = self.town.app(node).selling.search_orders(text, None).await;
+                if !found.is_partial {
+                    return found.orders.len();
+                }
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        with_timeout("a complete search", complete).await
+    }
+
     /// Audits each group's ledger at its leader. Asserts that all are consistent and that no two groups sell
     /// the same venue.
     pub(crate) async fn audit_ledgers(&self) -> Vec<(u64, Report)> {

@@ -76,6 +76,7 @@ pub(super) fn converge_and_check(world: &mut World) {
     }
     compare_states(world);
     run_final_audit(world);
+    check_sales_indexes(world);
 }
 
 fn wait_for(world: &mut World, what: &str, is_so: fn(&World) -> bool) -> bool {
@@ -293,6 +294,23 @@ fn run_final_audit(world: &mut World) {
     world.auditor.check_money(&world.gateway.totals_by_order(), &orders);
     world.auditor.check_histories();
     note!(world.trace, "{:?}", world.auditor.counts());
+}
+
+/// Checks that each replica's sales index has exactly the rows that its ledger yields.
+fn check_sales_indexes(world: &World) {
+    for (node, replica) in voters_by_group(world).into_values().flatten() {
+        let difference = replica
+            .snapshot()
+            .and_then(|state| Ok(state.sales_index()?.first_difference(&state.ledger()?)?));
+        let flaw = match difference {
+            Ok(None) => continue,
+            Ok(Some(key)) => format!("differs from the ledger at key {}", hex(&key)),
+            Err(failure) => format!("cannot be read: {failure}"),
+        };
+        world
+            .auditor
+            .record_violation(format!("the sales index of group {} on node {node} {flaw}", replica.id()));
+    }
 }
 
 /// Compares the gateway with the journal, for the orders that were sold at feature level 15 or later.

@@ -18,6 +18,8 @@
 
 mod entries;
 mod reader;
+#[cfg(test)]
+mod tests;
 pub mod views;
 mod writer;
 

@@ -10,8 +10,8 @@ use redb::{AccessGuard, ReadOnlyTable, ReadTransaction};
 
 use super::entries::{Batch, Entries};
 use super::{
-    Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, stored_legend,
-    table_name, views,
+    Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, performance_key,
+    stored_legend, table_name, views,
 };
 use crate::tables::read_table;
 
@@ -103,6 +103,7 @@ impl IndexRow {
 pub struct IndexRows {
     direction: Direction,
     /// Each scope's next row and the rest of its range. The last element has the row to return next.
+    #[expect(clippy::vec_box, reason = "cursors are large and move often")]
     cursors: Vec<Box<(IndexRow, redb::Range<'static, Bytes, Bytes>)>>,
 }
 
@@ -234,16 +235,27 @@ impl SalesIndex {
         Ok(rows)
     }
 
-    /// Derives the whole index again in memory, for tests and simulations. Returns a key at which a
-    /// [complete](Self::is_complete) index differs from it.
+    /// Derives the whole index again in memory, for tests and simulations. Returns a key at which the stored
+    /// index differs. Source rows that the build has not reached, or that wait for a seller, must contribute nothing.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn first_difference(&self, ledger: &Reader<'_>) -> Result<Option<Vec<u8>>, FatalError> {
         let Some(table) = &self.0 else { return Ok(Some(Vec::new())) };
-        let (mut batch, mut without_seller) = (Batch::default(), None);
+        let Some(status) = Status::read(table)? else { return Ok(Some(Vec::new())) };
+        let (mut batch, mut waiting, mut without_seller) = (Batch::default(), Vec::new(), None);
         ledger.for_each_source(&mut |name, bytes| {
+            if name < status.built_from.as_slice() {
+                return Ok(());
+            }
             let row = SourceRow::decode(name, bytes)?;
+            if let Some((performance, _event)) = row.performance() {
+                let key = performance_key(WAITING_PREFIX, performance, name);
+                if table.get(key.as_slice())?.is_some() {
+                    waiting.push((key, Vec::new()));
+                    return Ok(());
+                }
+            }
             match row.performance().map(|(performance, _event)| Sale::read(table, performance)).transpose()? {
                 Some(None) => without_seller = Some(name.to_vec()),
                 sale => {
@@ -259,6 +271,7 @@ impl SalesIndex {
             Ok(())
         })?;
         let mut expected = batch.into_rows();
+        expected.extend(waiting);
         for row in table.range::<&[u8]>(&[WAITING_PREFIX][..]..)? {
             let (key, value) = row?;
             if expected.remove(key.value()).as_deref() != Some(value.value()) {

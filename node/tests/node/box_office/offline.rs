@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::credentials::{join, new_clerk};
-use super::{OfficeClient, expect_str, till_path};
+use super::{OfficeClient, best_seats_sale, expect_str, till_path};
 use crate::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
 
 /// Stops all nodes, overwrites or deletes the box office's feed, and starts only the box office.
@@ -53,13 +53,21 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     trio.wait_until("the box office routes its venue to itself", is_routed).await;
     let clerk = operator_client(&trio, 3).begin_shift(office).await;
     work_at_till(&clerk, office, &on_sale).await;
-    let booking = clerk.sell(office, on_sale.performance, 1).await;
+    let mut sale = best_seats_sale(on_sale.performance, 1);
+    sale["name"] = json!("Jörg Müller");
+    let trade = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
+    let booking = &trade["booking"];
 
     restart_offline(&mut trio, Some("corrupt")).await;
     trio.wait_until("the box office routes its venue to itself", is_routed).await;
     let clerk = OfficeClient { at: trio.town.address(3), ..clerk };
     work_at_till(&clerk, office, &on_sale).await;
     assert_eq!(clerk.scan(json!({"code": booking["tickets"][0]["code"]})).await, "admitted");
+    // The till searches the venue, and the door one performance.
+    for scope in ["all_performances=true".to_owned(), format!("performance_id={}", on_sale.performance)] {
+        let found = clerk.get(&format!("offices/{office}/bookings?{scope}&q=mueller+joerg")).await;
+        assert_eq!((&found["items"][0]["id"], &found["items"][1]), (&booking["id"], &Value::Null), "{scope}");
+    }
     trio.close().await;
 }
 

@@ -9,6 +9,8 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rules::Channel;
 use marquee_ledger::{EventId, Order, OrderId, OrganizationId};
 use marquee_services::office::read_ledger;
+use marquee_state::catalog::Change;
+use marquee_state::catalog::entity::Performance;
 use marquee_state::sales_index::{KeyRange, View};
 use serde_json::{Value, json};
 
@@ -200,6 +202,22 @@ async fn only_the_seller_finds_an_order_by_the_text_of_a_bank_statement() {
         let path = format!("offices/{office}/bookings?all_performances=true&q={}", text.replace(' ', "+"));
         assert_eq!(clerk.get(&path).await["items"][0]["id"], booking["id"], "{text}");
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_name_is_found_a_year_after_the_performance() {
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let replica = &show.house.app.replica;
+    let mut past = Performance::clone(replica.catalog_cache().read().performance(show.performance).unwrap());
+    past.schedule.starts_at_ms = replica.now_ms() - 365 * 86_400_000;
+    past.schedule.on_sale_until_ms = past.schedule.starts_at_ms;
+    past.schedule.occupancy = None;
+    replica.catalog_cache().publish([Change::Performance(past.into())]);
+    assert_eq!(show.house.app.selling.search_orders("Ada", Some(ORGANIZER)).await.orders.len(), 1);
+    let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=ada")).await;
+    assert_eq!(found["items"][0]["id"], expect_str(&booking["id"]));
     show.close().await;
 }
 

@@ -195,6 +195,7 @@ async fn all_nodes_report_the_same_sales_after_a_venue_move() {
     trio.move_venue(&on_sale, 2).await;
     for node in 1..=3 {
         assert_eq!(told_by(node, 1).await, first, "sales totals move with the venue");
+        assert_eq!(trio.count_matches(node, "Ada").await, 1);
     }
     buy(1).await;
     let second = told_by(1, 2).await;

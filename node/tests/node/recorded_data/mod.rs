@@ -26,6 +26,7 @@ use marquee_replication::trust::Validity;
 use marquee_replication::{
     GroupId, LogContents, Machine as _, StateInspection, StoreOptions, inspect_log, inspect_state,
 };
+use marquee_state::sales_index::SalesIndex;
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadTransaction, ReadableDatabase, TableHandle};
 use serde_json::{Value, json};
@@ -158,6 +159,13 @@ fn assert_journals_equal(
     }
 }
 
+fn assert_index_matches_ledger(of: &str, group: GroupId, state: &ReadTransaction) {
+    let namespace = group.table_prefix();
+    let (index, ledger) =
+        (SalesIndex::open(state, &namespace).unwrap(), Reader::open(state, &namespace).unwrap());
+    assert_eq!(index.first_difference(&ledger).unwrap(), None, "{of}, {group}");
+}
+
 struct NoopPublisher;
 
 impl ChangePublisher for NoopPublisher {
@@ -215,6 +223,7 @@ fn recorded_logs_replay_to_the_same_hashes() {
                 let found = database.begin_read().unwrap();
                 let last = log.entries.last().unwrap().at.index;
                 assert_journals_equal(&of, group, last, &recorded, &found);
+                assert_index_matches_ledger(&of, group, &found);
                 // Also compare with the ledger head that the release reported.
                 let told = &recording.told["ledger_heads"][node][group.to_string()];
                 let head = Reader::open(&found, &group.table_prefix()).unwrap().chain_head().unwrap();
@@ -328,6 +337,16 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
             assert_journals_equal(&of, *group, *last, &recorded, found.parts_journal().0);
             let report = audit(found.parts_journal().0, &group.table_prefix(), &mut |_progress| {}).unwrap();
             assert!(report.is_clean(), "{of}, {group}: {:#?}", report.violations);
+            let replica = survivor.app().replica.context().replica(*group).unwrap();
+            let is_indexed = || replica.snapshot().unwrap().sales_index().unwrap().is_complete().unwrap();
+            with_timeout(&format!("the sales index of {of}, {group}"), async {
+                while !is_indexed() {
+                    replica.group().maintain().await.unwrap();
+                    tokio::time::sleep(Duration::from_millis(20)).await;
+                }
+            })
+            .await;
+            assert_index_matches_ledger(&of, *group, replica.snapshot().unwrap().parts_journal().0);
         }
     }
 
