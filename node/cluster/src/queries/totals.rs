@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::sales_totals::{DaySales, TicketTypeSales};
-use marquee_ledger::{Currency, EventId, HallId};
+use marquee_ledger::{Currency, EventId, HallId, OrderId, PerformanceId};
 use marquee_state::sales_index::{AllTimeSales, SalesIndex};
 use serde::{Deserialize, Serialize};
 
@@ -166,12 +166,13 @@ impl IndexQuery for EventRevenueQuery {
     }
 }
 
-/// Finds the venues with open balances, and for each whether the seller owes a failed refund.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub struct BalanceAlertsQuery;
+/// Finds the seller's performances with open balances. For each of the listed venues, the most urgent one is enough.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct BalanceAlertsQuery(pub Vec<u32>);
 
 impl IndexQuery for BalanceAlertsQuery {
-    type Answer = Vec<(u32, bool)>;
+    /// Whether each performance has a failed refund.
+    type Answer = BTreeMap<PerformanceId, bool>;
 
     fn read(
         self,
@@ -179,10 +180,20 @@ impl IndexQuery for BalanceAlertsQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (ledger, mut alerts) = (state.ledger()?, Vec::new());
+        let (ledger, mut alerts) = (state.ledger()?, BTreeMap::<PerformanceId, bool>::new());
         for &venue in &selection.venues {
-            if !ledger.open_balances(venue, None, 1)?.is_empty() {
-                alerts.push((venue, index.has_failed_refund(venue, selection.seller)?));
+            for candidate in index.balance_candidates(venue, selection.seller)? {
+                let (performance, order, has_failed_refund) = candidate?;
+                let before = order.0.checked_sub(1).map(OrderId);
+                if alerts.contains_key(&performance)
+                    || ledger.open_balances(venue, before, 1)?.first().is_none_or(|open| open.id != order)
+                {
+                    continue;
+                }
+                alerts.insert(performance, has_failed_refund);
+                if self.0.contains(&venue) {
+                    break;
+                }
             }
         }
         Ok(alerts)

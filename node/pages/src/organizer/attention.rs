@@ -3,7 +3,6 @@
 
 use marquee_cluster::queries::dashboard::HasFailingWebhookQuery;
 use marquee_cluster::queries::disputes::OpenDisputesQuery;
-use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::queries::totals::BalanceAlertsQuery;
 use marquee_cluster::reports::order_search::Keywords;
@@ -104,34 +103,35 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
     items
 }
 
+/// A guest may not open the balances of its host's whole venue, so it gets an item for each performance.
 async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (replica, organization) = (&organizer.page_context.app.replica, organizer.grant.organization);
-    let venues: Vec<_> = {
-        let catalog = replica.catalog_cache().read();
-        catalog
-            .organization_venues(organization)
-            .filter(|venue| organizer.can_access_venue(venue))
-            .cloned()
-            .collect()
+    let (app, grant, localizer) = (&organizer.page_context.app, &organizer.grant, &organizer.localizer);
+    if !grant.has(Permission::ViewOrders) {
+        return Vec::new();
+    }
+    let (selection, own_venues) = {
+        let catalog = app.replica.catalog_cache().read();
+        let own: Vec<u32> = catalog.organization_venues(grant.organization).map(|venue| venue.id.partition()).collect();
+        (OrganizerScope::Of(grant.organization.owner()).selection_for(grant, &catalog), own)
     };
-    let selection = Selection::new(Some(organization), venues.iter().map(|venue| venue.id.partition()));
-    let (answers, gaps) = replica.query_index(&selection, BalanceAlertsQuery).await;
+    let (answers, gaps) = app.replica.query_index(&selection, BalanceAlertsQuery(own_venues)).await;
     let mut items = Vec::from_iter((!gaps.is_empty()).then(|| AttentionItem::incomplete(organizer)));
-    for venue in venues {
-        let alert =
-            answers.iter().flatten().find(|(number, _has_failed_refund)| *number == venue.id.partition());
-        let Some(&(_number, has_failed_refund)) = alert else { continue };
-        let mut add = |kind: &'static str, text_key: &str| {
-            items.push(AttentionItem::new(
-                kind,
-                organizer.localizer.with(text_key, "venue", &venue.facts.name),
-                &balances_path(venue.id),
-            ));
+    for (performance, has_failed_refund) in answers.into_iter().flatten() {
+        let Some(details) = app.selling.performance_details_or_draft(performance) else {
+            items.push(AttentionItem::incomplete(organizer));
+            continue;
         };
-        if has_failed_refund {
-            add("failed-refund", "dashboard-failed-refunds");
+        let (mut name, mut href) = (details.venue.facts.name.clone(), balances_path(details.venue.id));
+        if details.venue.stamp.owner != grant.organization.owner() {
+            let start = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+            name = format!("{name} ({}, {})", details.event.facts.title, start.text);
+            href = format!("{href}?performance={performance}");
         }
-        add("balances", "balances-notice");
+        if has_failed_refund {
+            let text = localizer.with("dashboard-failed-refunds", "venue", &name);
+            items.push(AttentionItem::new("failed-refund", text, &href));
+        }
+        items.push(AttentionItem::new("balances", localizer.with("balances-notice", "venue", &name), &href));
     }
     items
 }

@@ -23,7 +23,7 @@ mod tests;
 pub mod views;
 mod writer;
 
-use marquee_ledger::{EventId, FatalError, OrganizationId, PerformanceId};
+use marquee_ledger::{Currency, EventId, FatalError, OrganizationId, PerformanceId};
 pub use reader::{Direction, IndexRow, IndexRows, KeyRange, SalesIndex};
 use redb::ReadableTable;
 pub use views::View;
@@ -155,3 +155,10 @@ fn bytes_at<const N: usize>(bytes: &[u8], offset: usize) -> Result<[u8; N], Fata
 fn id_at(bytes: &[u8], offset: usize) -> Result<u128, FatalError> {
     bytes_at(bytes, offset).map(u128::from_be_bytes)
 }
+
+fn currency_at(key: &[u8], offset: usize) -> Result<Currency, FatalError> {
+    let code = bytes_at::<3>(key, offset)?;
+    let currency = std::str::from_utf8(&code).ok().and_then(|code| code.parse().ok());
+    currency.ok_or_else(|| FatalError::Damaged { what: "the sales index has an invalid currency".to_owned() })
+}
+

@@ -45,8 +45,8 @@ pub enum View {
     Uncounted = 44,
     /// The UTC offsets with which sales were assigned to days.
     TimeZones = 45,
-    /// The number of orders with a failed refund.
-    FailedRefunds = 46,
+    /// Orders that may have an open balance.
+    OpenBalances = 46,
     /// Sums of the accounting journal.
     Books = 50,
     /// Running sums of the money that sellers are owed.

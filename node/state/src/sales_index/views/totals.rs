@@ -8,7 +8,7 @@
 //! | `EventAllTimeSales` | event, and the same | the same |
 //! | `Uncounted` | event, performance | orders minus counted orders; 1 during a backfill |
 //! | `TimeZones` | year of creation, fingerprint of the UTC offsets | performances |
-//! | `FailedRefunds` | none | orders with a failed refund |
+//! | `OpenBalances` | 0 with a failed refund or else 1, performance, order | none |
 //!
 //! Sales totals name ticket types by number. The performance's [legend](marquee_ledger::sources::SourceTables::legend)
 //! says what the numbers mean. It can change, so the index stores the one under which it has summed each performance.
@@ -19,17 +19,19 @@ use marquee_ledger::debts::DebtKind;
 use marquee_ledger::record::decode;
 use marquee_ledger::sales_totals::{CurrencySales, Day, DaySales, MoneyTotals, TicketTypeSales, UtcOffsets};
 use marquee_ledger::{
-    Currency, EventId, FatalError, HallId, Order, OrganizationId, PerformanceId, SalesTotals,
+    Currency, EventId, FatalError, HallId, Order, OrderId, OrganizationId, PerformanceId, SalesTotals,
 };
 
 use crate::sales_index::entries::Entries;
-use crate::sales_index::{Direction, IndexRows, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, id_at};
+use crate::sales_index::{Direction, IndexRows, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, currency_at, id_at};
 
 const YEAR_MS: u64 = 366 * 24 * 3_600_000;
 /// The number of all-time sums before the ticket types.
 const COUNTERS: usize = 7;
 /// The position of the concession keys in an all-time key, after the currency, highest concession, hall and version.
 const CONCESSIONS_OFFSET: usize = 24;
+
+type BalanceCandidate = (PerformanceId, OrderId, bool);
 
 /// The all-time sales of some performances that share a seat map and concessions.
 #[derive(Debug)]
@@ -194,12 +196,22 @@ impl SalesIndex {
         Ok(true)
     }
 
-    /// Returns whether any order has a failed refund that is still owed.
+    /// Lists the orders with an open balance or a chargeback, which may be settled. The flag marks those with a failed
+    /// refund, and they come first.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt row.
-    pub fn has_failed_refund(&self, venue: u32, seller: Option<OrganizationId>) -> Result<bool, FatalError> {
-        Ok(self.whole_view(View::FailedRefunds, &[venue], seller)?.next().transpose()?.is_some())
+    pub fn balance_candidates(
+        &self,
+        venue: u32,
+        seller: Option<OrganizationId>,
+    ) -> Result<impl Iterator<Item = Result<BalanceCandidate, FatalError>>, FatalError> {
+        let rows = self.whole_view(View::OpenBalances, &[venue], seller)?;
+        Ok(rows.map(|row| -> Result<BalanceCandidate, FatalError> {
+            let row = row?;
+            let key = row.key();
+            Ok((PerformanceId(id_at(key, 1)?), OrderId(id_at(key, 17)?), key.starts_with(&[0])))
+        }))
     }
 
     fn whole_view(
@@ -222,8 +234,10 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, sale: Sale) {
             &[1],
         );
     }
-    if !order.refunds.is_empty() && order.debts().iter().any(|debt| matches!(debt.kind, DebtKind::Failed)) {
-        entries.add(View::FailedRefunds, sale.scope, &[], &[1]);
+    if order.has_open_balance() || order.is_charged_back() {
+        let has_failed_refund = order.debts().iter().any(|debt| matches!(debt.kind, DebtKind::Failed));
+        let key: [&[u8]; 3] = [&[u8::from(!has_failed_refund)], &order.performance.0.to_be_bytes(), &order.id.0.to_be_bytes()];
+        entries.post(View::OpenBalances, sale.scope, &key, Vec::new());
     }
 }
 
@@ -306,11 +320,6 @@ fn event_prefix(event: Option<EventId>) -> Vec<u8> {
     event.map_or_else(Vec::new, |event| event.0.to_be_bytes().to_vec())
 }
 
-fn currency_at(key: &[u8], offset: usize) -> Result<Currency, FatalError> {
-    let code = bytes_at::<3>(key, offset)?;
-    let currency = std::str::from_utf8(&code).ok().and_then(|code| code.parse().ok());
-    currency.ok_or_else(|| FatalError::Damaged { what: "the sales index has an invalid currency".to_owned() })
-}
 
 /// A multiplicative hash suffices, because the inputs come from the time zone database.
 fn offsets_fingerprint(offsets: &UtcOffsets) -> [u8; 8] {
@@ -322,7 +331,6 @@ fn offsets_fingerprint(offsets: &UtcOffsets) -> [u8; 8] {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::OrderId;
     use marquee_ledger::sales_totals::ALL_ORDERS_COUNTED;
 
     use super::*;
