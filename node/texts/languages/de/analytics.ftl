@@ -62,6 +62,7 @@ sales-heat-dates = { $count ->
     [one] Aus einem Termin
    *[other] Aus den letzten { $count } Terminen
 }
+sales-heat-sample = Dies ist eine Stichprobe aus einem Saal und umfasst nicht alle Termine der Veranstaltung.
 sales-heat-words = Der Saal: Je kräftiger die Farbe eines Platzes, desto öfter wurde er verkauft. Die Tabelle darunter zeigt dasselbe nach Bereichen.
 sales-never = Nie verkauft
 sales-most-often = Am häufigsten

@@ -62,6 +62,7 @@ sales-heat-dates = { $count ->
     [one] Based on one performance
    *[other] Based on the last { $count } performances
 }
+sales-heat-sample = This is a sample from one hall, and does not cover all of the event’s performances.
 sales-heat-words = Seat map: the stronger a seat’s color, the more often it was sold. The table below shows the same data by section.
 sales-never = Never sold
 sales-most-often = Most sold

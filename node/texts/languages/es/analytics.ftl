@@ -62,6 +62,7 @@ sales-heat-dates = { $count ->
     [one] De una fecha
    *[other] De las últimas { $count } fechas
 }
+sales-heat-sample = Esta es una muestra de una sala y no incluye todas las fechas del evento.
 sales-heat-words = La sala: cuanto más intenso es el color de un asiento, más veces se vendió. La tabla de abajo muestra lo mismo por zonas.
 sales-never = Nunca vendido
 sales-most-often = Los más vendidos

@@ -30,6 +30,8 @@ const SHADE_COUNT: u32 = 4;
 pub(super) struct HeatMap {
     pub(super) hall: String,
     pub(super) dates: String,
+    /// Whether the map leaves out some of the event's performances.
+    pub(super) is_sample: bool,
     pub(super) picture: Option<FloorPlan>,
     pub(super) sections: Vec<SectionOccupancy>,
 }
@@ -71,11 +73,12 @@ pub(super) async fn build_heat_map(
         tried.push((first.hall, first.seat_map_version));
         let map = app.selling.seat_map(first)?;
         let read_max = (SEATS_READ_MAX / map.map.seats.len().max(1)).max(1);
+        let is_sample = performances.len().min(read_max) < app.replica.catalog_cache().read().performance_count(event);
         let ids = performances.iter().take(read_max).map(|performance| performance.id).collect();
         let sold = app.selling.seat_sales_counts(ids).await?;
         if sold.performances > 0 {
             let name = app.replica.catalog_cache().read().hall(first.hall).map(|hall| hall.name.clone());
-            return Ok(Some(HeatMap::new(&organizer.localizer, name.unwrap_or_default(), &map, &sold)));
+            return Ok(Some(HeatMap::new(&organizer.localizer, name.unwrap_or_default(), &map, &sold, is_sample)));
         }
     }
     Ok(None)
@@ -109,10 +112,11 @@ fn sample_performances(
 }
 
 impl HeatMap {
-    fn new(localizer: &Localizer, hall: String, map: &HallMap, sold: &SeatSalesCounts) -> Self {
+    fn new(localizer: &Localizer, hall: String, map: &HallMap, sold: &SeatSalesCounts, is_sample: bool) -> Self {
         Self {
             hall,
             dates: localizer.count("sales-heat-dates", u64::from(sold.performances)),
+            is_sample,
             picture: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold)),
             sections: section_occupancy(localizer, map, sold),
         }
