@@ -23,6 +23,9 @@ pub type ResellerKey = (String, OfficeId, OrganizationId, Currency);
 /// Returns a performance's seller, unless the performance has left the catalog.
 type SellerLookup<'a> = &'a dyn Fn(PerformanceId) -> Option<OrganizationId>;
 
+/// Returns the number and time of a till's last receipt up to a number.
+type ReceiptLookup<'a> = &'a dyn Fn(u64) -> Result<Option<(u64, u64)>, FatalError>;
+
 /// The figures of one venue and period.
 #[derive(Debug, Default)]
 pub struct OfficeReport {
@@ -149,7 +152,7 @@ impl OfficeReport {
         Ok((report.records_read <= RECORDS_MAX).then_some(report))
     }
 
-    /// Reads a till's receipts from the newest back to the start of the period.
+    /// Reads a till's receipts from the end of the period back to its start.
     fn add_till(
         &mut self,
         ledger: &Reader<'_>,
@@ -157,7 +160,10 @@ impl OfficeReport {
         seller_of: SellerLookup<'_>,
         period: &Range<u64>,
     ) -> Result<(), FatalError> {
-        let mut last = u64::MAX;
+        let mut last = last_receipt_before(period.end, &|last| {
+            let Some(number) = ledger.receipt_numbers(till, last, 1)?.pop() else { return Ok(None) };
+            Ok(ledger.till_receipt(till, number)?.map(|(receipt, _notes)| (number, receipt.at_ms)))
+        })?;
         while self.records_read <= RECORDS_MAX {
             let numbers = ledger.receipt_numbers(till, last, BATCH_SIZE)?;
             let Some(&oldest) = numbers.last() else { break };
@@ -242,4 +248,41 @@ fn is_void(
     };
     let sale = ledger.till_receipt(*sold_at, *number)?;
     Ok(*sold_at == till && sale.is_some_and(|(sale, _notes)| sale.session == receipt.session))
+}
+
+/// Finds by bisection a number above which a till's receipts are from `end_ms` or later.
+fn last_receipt_before(end_ms: u64, lookup: ReceiptLookup<'_>) -> Result<u64, FatalError> {
+    let later = |last: u64| lookup(last).map(|found| found.filter(|(_number, at_ms)| *at_ms >= end_ms));
+    let Some((newest, _at_ms)) = later(u64::MAX)? else { return Ok(u64::MAX) };
+    let (mut low, mut high) = (0_u64, newest);
+    while low < high {
+        let middle = low.midpoint(high);
+        match later(middle)? {
+            Some((number, _at_ms)) => high = number,
+            None => low = middle + 1,
+        }
+    }
+    // After a clock correction, earlier times can follow. The caller then has to start at the newest receipt.
+    let probes = (0..u64::BITS).map(|power| high.saturating_add(1_u64 << power));
+    for probe in probes.take_while(|probe| *probe < newest) {
+        if later(probe)?.is_none() {
+            return Ok(u64::MAX);
+        }
+    }
+    Ok(high.saturating_sub(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::last_receipt_before;
+
+    #[test]
+    fn later_receipts_are_skipped_unless_the_clock_went_back() {
+        let find = |receipts: &[(u64, u64)], end_ms: u64| {
+            last_receipt_before(end_ms, &|last| Ok(receipts.iter().copied().rfind(|receipt| receipt.0 <= last))).unwrap()
+        };
+        let two_series = [(1, 10), (2, 20), (1_001, 30), (1_002, 40)];
+        assert_eq!([10, 20, 25, 40, 41].map(|end_ms| find(&two_series, end_ms)), [0, 1, 1_000, 1_001, u64::MAX]);
+        assert_eq!(find(&[(1, 10), (2, 90), (3, 20), (4, 40)], 30), u64::MAX);
+    }
 }
