@@ -128,7 +128,7 @@ pub(super) fn has_venue(
 }
 
 fn is_published(replica: &Replica, venue: u32) -> bool {
-    replica.catalog_cache().read().venues_all().any(|known| known.id.partition() == venue)
+    replica.catalog_cache().read().venue_by_number(venue).is_some()
 }
 
 /// Checks whether a replica can supply a venue's takeover. Any replica answers for itself.

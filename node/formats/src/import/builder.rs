@@ -303,7 +303,7 @@ impl<'k> ImportBuilder<'k> {
 
     fn halls_of_venue(&self, venue: &str) -> Vec<HallId> {
         let catalog = self.reader.replica.catalog_cache().read();
-        let venues = catalog.venues_all().filter(|known| known.stamp.owner == self.reader.owner);
+        let venues = catalog.organization_venues(OrganizationId::from_owner(self.reader.owner));
         let venues = venues.filter(|known| names_match(&known.facts.name, venue));
         let halls = venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id));
         halls.filter(|hall| self.scope.allows_hall(&catalog, *hall)).collect()

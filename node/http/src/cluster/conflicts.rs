@@ -198,7 +198,7 @@ fn render_conflicts(
     items: &[(RecordId, u128)],
 ) -> ConflictsBody {
     let index = app.replica.catalog_cache().read();
-    let venue = index.venues_all().find(|venue| venue.id.partition() == placement.venue);
+    let venue = index.venue_by_number(placement.venue);
     let name = venue.map(|venue| venue.facts.name.as_str()).unwrap_or_default();
     let takeover = describe_takeover(placement, name, listed.as_ref().map(|list| list.open));
     let Some(ConflictList { conflicts, is_end, changed, .. }) = listed else {

@@ -90,7 +90,7 @@ pub(super) async fn reopen_venue_sales(
 ) -> Result<axum::Json<SalesReopeningBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
     let venue = resolve_venue_number(&app, &name)?;
-    let exists = app.replica.catalog_cache().read().venues_all().any(|known| known.id.partition() == venue);
+    let exists = app.replica.catalog_cache().read().venue_by_number(venue).is_some();
     if !exists {
         return Err(Problem::new(kinds::UNKNOWN_VENUE));
     }

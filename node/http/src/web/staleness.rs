@@ -109,7 +109,7 @@ pub(crate) async fn await_events(app: &App, venue: u32) {
     if venue == 0 || tracker.uptime() > NEW_NODE_AGE_MAX || is_over() {
         return;
     }
-    let id = context.copy.read().venues_all().map(|known| known.id).find(|id| id.partition() == venue);
+    let id = context.copy.read().venue_by_number(venue).map(|known| known.id);
     let Some(id) = id else { return };
     let has_events = |catalog: &CatalogIndex| {
         catalog.upcoming_at_venue(id, 0).all(|performance| catalog.event(performance.event).is_some())

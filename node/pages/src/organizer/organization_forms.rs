@@ -86,9 +86,8 @@ impl OrganizationContext {
 
     /// Returns the organization's venues, ordered by name.
     pub(super) fn venue_options(&self) -> Vec<FieldOption> {
-        let (catalog, owner) =
-            (self.organizer.page_context.app.replica.catalog_cache().read(), self.record.id.owner());
-        let own = catalog.venues_all().filter(|venue| venue.stamp.owner == owner);
+        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let own = catalog.organization_venues(self.record.id);
         let mut options: Vec<_> =
             own.map(|venue| FieldOption::new(venue.id.to_string(), venue.facts.name.clone())).collect();
         options.sort_by(|one, other| one.label.cmp(&other.label));

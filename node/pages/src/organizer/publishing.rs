@@ -194,7 +194,7 @@ fn time_zone_options(
     mut drafts: impl Iterator<Item = EventId>,
 ) -> Vec<FieldOption> {
     let first = drafts.find_map(|draft| catalog.venue(catalog.performances_of(draft).next()?.venue));
-    let own = catalog.venues_all().filter(|venue| organizer.can_access_venue(venue));
+    let own = organizer.grant.venues(catalog);
     let zones = first.into_iter().chain(own).map(|venue| venue.facts.time_zone.as_str()).chain(["UTC"]);
     let mut seen = BTreeSet::new();
     zones

@@ -144,7 +144,7 @@ impl CatalogProgress {
     fn read(organizer: &OrganizerContext) -> Self {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let venue =
-            catalog.venues_all().find(|venue| organizer.can_access_venue(venue)).map(|venue| venue.id);
+            organizer.grant.venues(&catalog).next().map(|venue| venue.id);
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let mut furthest = None;
         for event in catalog.events_in(organizer.grant.event_scope(), None).rev() {

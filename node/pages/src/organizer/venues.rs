@@ -84,7 +84,7 @@ pub(super) async fn list_venues(page_context: PageContext, page: Pagination) -> 
     let localizer = organizer.localizer;
     let (venues, more) = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| organizer.can_access_venue(venue)).skip(skip);
+        let own = organizer.grant.venues(&catalog).skip(skip);
         let own: Vec<_> = own.take(PAGE_SIZE + 1).collect();
         let cards = own.iter().take(PAGE_SIZE).map(|venue| {
             let maps = catalog.halls_of(venue.id).map(|hall| hall.map_summary(hall.latest_map_version()));

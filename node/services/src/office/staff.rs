@@ -146,7 +146,7 @@ pub fn encode_password_hash(hash: &PasswordHash) -> Option<Blob> {
 /// Returns the venue that an office sells for.
 #[must_use]
 pub fn office_venue(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
-    replica.catalog_cache().read().venues_all().find(|venue| venue.id.partition() == office.venue()).cloned()
+    replica.catalog_cache().read().venue_by_number(office.venue()).cloned()
 }
 
 /// Returns whether the caller may manage a venue's offices and work in them.

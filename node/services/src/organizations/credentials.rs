@@ -225,7 +225,7 @@ pub fn in_catalog(catalog: &CatalogIndex, record: &Organization) -> Vec<Credenti
 pub(super) async fn collect(replica: &Replica, record: &Organization) -> CredentialList {
     let (items, venues) = {
         let catalog = replica.catalog_cache().read();
-        let own = catalog.venues_all().filter(|venue| venue.stamp.owner == record.id.owner());
+        let own = catalog.organization_venues(record.id);
         let venues: Vec<_> = own.map(|venue| at_venue(replica, venue.id)).collect();
         (in_catalog(&catalog, record), venues)
     };

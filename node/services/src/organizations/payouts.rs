@@ -276,7 +276,7 @@ fn account_country(
             .ok_or_else(invalid_country);
     }
     let catalog = context.replica().catalog_cache().read();
-    let venues = catalog.venues_all().filter(|venue| venue.stamp.owner == id.owner());
+    let venues = catalog.organization_venues(id);
     let mut countries = venues.filter_map(|venue| Country::new(&venue.facts.country));
     let first = countries.next();
     Ok(first.filter(|first| countries.all(|other| other == *first)))

@@ -168,6 +168,7 @@ pub struct CatalogIndex {
     /// The number of each event's performances by hall and seat map version.
     seat_map_uses: BTreeMap<(EventId, HallId, u32), usize>,
     owner_venues: BTreeSet<(AccountId, VenueId)>,
+    numbered_venues: BTreeSet<(u32, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: BTreeSet<(u64, PerformanceId)>,
     scopes: EventIndexes,
@@ -232,6 +233,13 @@ impl CatalogIndex {
     #[must_use]
     pub fn venue(&self, id: VenueId) -> Option<&Arc<Venue>> {
         self.venues.get(&id).map(|known| &known.venue)
+    }
+
+    /// Looks up a venue by the number that the ids of its offices, performances and orders contain.
+    #[must_use]
+    pub fn venue_by_number(&self, number: u32) -> Option<&Arc<Venue>> {
+        let (_, id) = self.numbered_venues.range((number, VenueId(0))..=(number, VenueId(u128::MAX))).next()?;
+        self.venue(*id)
     }
 
     /// Iterates over all venues in creation order.
@@ -430,6 +438,7 @@ impl CatalogIndex {
             Change::VenueGone(id) => {
                 if let Some(known) = self.venues.remove(&id) {
                     self.remove_external_key(EntityKind::Venue, &known.venue.stamp);
+                    self.numbered_venues.remove(&(id.partition(), id));
                     self.owner_venues.remove(&(known.venue.stamp.owner, id));
                 }
             }
@@ -537,6 +546,7 @@ impl CatalogIndex {
             venue: Arc::clone(venue),
         };
         self.insert_external_key(EntityKind::Venue, &venue.stamp, venue.id.0);
+        self.numbered_venues.insert((venue.id.partition(), venue.id));
         self.owner_venues.insert((venue.stamp.owner, venue.id));
         self.venues.insert(venue.id, known);
     }

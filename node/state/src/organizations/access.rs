@@ -1,11 +1,14 @@
 //! The one check of whether a caller may act on something that an organization owns.
 
+use std::sync::Arc;
+
 use marquee_ledger::{AccountId, EventId, HallId, Order, OrganizationId, PerformanceId, VenueId};
 
 use super::entity::{Membership, SecurityPolicy, VenueShare};
 use super::permissions::{MemberRole, Permission};
 use crate::accounts::{Claims, Role, Roles};
 use crate::catalog::cache::{CatalogIndex, EventScope};
+use crate::catalog::entity::Venue;
 use crate::catalog::images::ImageOwner;
 
 /// An authenticated account or API key.
@@ -113,6 +116,14 @@ impl Grant {
             Authority::Operator => true,
             Authority::Support => false,
         }
+    }
+
+    /// Iterates over the venues that the grant [covers](Self::covers), in creation order.
+    pub fn venues<'c>(&self, catalog: &'c CatalogIndex) -> impl Iterator<Item = &'c Arc<Venue>> {
+        let all = self.is_operator().then(|| catalog.venues_all());
+        let own = all.is_none().then(|| catalog.organization_venues(self.organization));
+        let venues = all.into_iter().flatten().chain(own.into_iter().flatten());
+        venues.filter(move |venue| self.covers(venue.stamp.owner, Some(venue.id.partition())))
     }
 
     /// Returns the scope that contains all events that the grant [covers](Self::covers).
