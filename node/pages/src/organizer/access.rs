@@ -107,11 +107,6 @@ impl OrganizerContext {
         self.grant.covers(owner, None)
     }
 
-    /// Returns whether a list may include a venue.
-    pub(super) fn can_access_venue(&self, venue: &Venue) -> bool {
-        self.grant.covers(venue.stamp.owner, Some(venue.id.partition()))
-    }
-
     /// Returns whether the caller has a permission for a resource, which may be another organization's.
     pub(super) fn is_allowed(&self, permission: Permission, resource: Resource) -> bool {
         let replica = &self.page_context.app.replica;

@@ -111,7 +111,8 @@ async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
     }
     let (selection, own_venues) = {
         let catalog = app.replica.catalog_cache().read();
-        let own: Vec<u32> = catalog.organization_venues(grant.organization).map(|venue| venue.id.partition()).collect();
+        let own: Vec<u32> =
+            catalog.organization_venues(grant.organization).map(|venue| venue.id.partition()).collect();
         (OrganizerScope::Of(grant.organization.owner()).selection_for(grant, &catalog), own)
     };
     let (answers, gaps) = app.replica.query_index(&selection, BalanceAlertsQuery(own_venues)).await;

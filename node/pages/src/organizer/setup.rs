@@ -143,8 +143,7 @@ fn build_steps(organizer: &OrganizerContext, record: &Organization) -> Vec<Setup
 impl CatalogProgress {
     fn read(organizer: &OrganizerContext) -> Self {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
-        let venue =
-            organizer.grant.venues(&catalog).next().map(|venue| venue.id);
+        let venue = organizer.grant.venues(&catalog).next().map(|venue| venue.id);
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let mut furthest = None;
         for event in catalog.events_in(organizer.grant.event_scope(), None).rev() {

@@ -279,10 +279,16 @@ mod tests {
     #[test]
     fn later_receipts_are_skipped_unless_the_clock_went_back() {
         let find = |receipts: &[(u64, u64)], end_ms: u64| {
-            last_receipt_before(end_ms, &|last| Ok(receipts.iter().copied().rfind(|receipt| receipt.0 <= last))).unwrap()
+            last_receipt_before(end_ms, &|last| {
+                Ok(receipts.iter().copied().rfind(|receipt| receipt.0 <= last))
+            })
+            .unwrap()
         };
         let two_series = [(1, 10), (2, 20), (1_001, 30), (1_002, 40)];
-        assert_eq!([10, 20, 25, 40, 41].map(|end_ms| find(&two_series, end_ms)), [0, 1, 1_000, 1_001, u64::MAX]);
+        assert_eq!(
+            [10, 20, 25, 40, 41].map(|end_ms| find(&two_series, end_ms)),
+            [0, 1, 1_000, 1_001, u64::MAX]
+        );
         assert_eq!(find(&[(1, 10), (2, 90), (3, 20), (4, 40)], 30), u64::MAX);
     }
 }

@@ -238,7 +238,8 @@ impl CatalogIndex {
     /// Looks up a venue by the number that the ids of its offices, performances and orders contain.
     #[must_use]
     pub fn venue_by_number(&self, number: u32) -> Option<&Arc<Venue>> {
-        let (_, id) = self.numbered_venues.range((number, VenueId(0))..=(number, VenueId(u128::MAX))).next()?;
+        let (_, id) =
+            self.numbered_venues.range((number, VenueId(0))..=(number, VenueId(u128::MAX))).next()?;
         self.venue(*id)
     }
 

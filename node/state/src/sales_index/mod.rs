@@ -161,4 +161,3 @@ fn currency_at(key: &[u8], offset: usize) -> Result<Currency, FatalError> {
     let currency = std::str::from_utf8(&code).ok().and_then(|code| code.parse().ok());
     currency.ok_or_else(|| FatalError::Damaged { what: "the sales index has an invalid currency".to_owned() })
 }
-

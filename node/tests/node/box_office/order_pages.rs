@@ -87,6 +87,20 @@ async fn refunding_a_used_ticket_warns_and_frees_its_seat_only_on_request() {
 }
 
 #[tokio::test]
+async fn a_guests_unpaid_invoice_alerts_the_guest_and_not_its_host() {
+    let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
+    super::shared_venue::share_venue(&mut show, &host).await;
+    let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "invoice", "note": "School"});
+    let order = order_path(&clerk.post(&till_path(office, "/trades"), sale).await["booking"]);
+    let balances = format!("{}?performance={}", balances_path(&show), show.performance);
+    let mut guest = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
+    assert_shows(&guest.get("/organizer").await, &["balances-notice", &balances]);
+    assert_shows(&guest.get(&balances).await, &["Unpaid invoice", &order]);
+    assert!(!body_text(&organizer_browser(&show.house).get("/organizer").await).contains("balances-notice"));
+    show.close().await;
+}
+
+#[tokio::test]
 async fn invoice_is_listed_until_it_is_paid_or_written_off() {
     let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
     let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "invoice", "note": "School"});

@@ -73,12 +73,19 @@ pub(super) async fn build_heat_map(
         tried.push((first.hall, first.seat_map_version));
         let map = app.selling.seat_map(first)?;
         let read_max = (SEATS_READ_MAX / map.map.seats.len().max(1)).max(1);
-        let is_sample = performances.len().min(read_max) < app.replica.catalog_cache().read().performance_count(event);
+        let is_sample =
+            performances.len().min(read_max) < app.replica.catalog_cache().read().performance_count(event);
         let ids = performances.iter().take(read_max).map(|performance| performance.id).collect();
         let sold = app.selling.seat_sales_counts(ids).await?;
         if sold.performances > 0 {
             let name = app.replica.catalog_cache().read().hall(first.hall).map(|hall| hall.name.clone());
-            return Ok(Some(HeatMap::new(&organizer.localizer, name.unwrap_or_default(), &map, &sold, is_sample)));
+            return Ok(Some(HeatMap::new(
+                &organizer.localizer,
+                name.unwrap_or_default(),
+                &map,
+                &sold,
+                is_sample,
+            )));
         }
     }
     Ok(None)
@@ -112,7 +119,13 @@ fn sample_performances(
 }
 
 impl HeatMap {
-    fn new(localizer: &Localizer, hall: String, map: &HallMap, sold: &SeatSalesCounts, is_sample: bool) -> Self {
+    fn new(
+        localizer: &Localizer,
+        hall: String,
+        map: &HallMap,
+        sold: &SeatSalesCounts,
+        is_sample: bool,
+    ) -> Self {
         Self {
             hall,
             dates: localizer.count("sales-heat-dates", u64::from(sold.performances)),

@@ -24,7 +24,9 @@ use marquee_ledger::{Currency, FatalError, OrganizationId, PerformanceId};
 
 use super::schedule;
 use crate::sales_index::entries::Entries;
-use crate::sales_index::{Direction, IndexRow, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, currency_at, id_at};
+use crate::sales_index::{
+    Direction, IndexRow, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, currency_at, id_at,
+};
 
 /// The length of a slot.
 pub const SLOT_MS: u64 = 900_000;
@@ -242,7 +244,6 @@ fn add_figures(
 fn slot(at_ms: u64) -> [u8; SLOT_BYTES] {
     u32::try_from(at_ms / SLOT_MS).unwrap_or(u32::MAX).to_be_bytes()
 }
-
 
 fn invalid_key() -> FatalError {
     FatalError::Damaged { what: "a key of the sales index has an invalid figure".to_owned() }

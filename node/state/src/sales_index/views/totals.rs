@@ -23,7 +23,9 @@ use marquee_ledger::{
 };
 
 use crate::sales_index::entries::Entries;
-use crate::sales_index::{Direction, IndexRows, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, currency_at, id_at};
+use crate::sales_index::{
+    Direction, IndexRows, KeyRange, Sale, SalesIndex, Scope, View, bytes_at, currency_at, id_at,
+};
 
 const YEAR_MS: u64 = 366 * 24 * 3_600_000;
 /// The number of all-time sums before the ticket types.
@@ -236,7 +238,8 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, sale: Sale) {
     }
     if order.has_open_balance() || order.is_charged_back() {
         let has_failed_refund = order.debts().iter().any(|debt| matches!(debt.kind, DebtKind::Failed));
-        let key: [&[u8]; 3] = [&[u8::from(!has_failed_refund)], &order.performance.0.to_be_bytes(), &order.id.0.to_be_bytes()];
+        let key: [&[u8]; 3] =
+            [&[u8::from(!has_failed_refund)], &order.performance.0.to_be_bytes(), &order.id.0.to_be_bytes()];
         entries.post(View::OpenBalances, sale.scope, &key, Vec::new());
     }
 }
@@ -319,7 +322,6 @@ pub(in crate::sales_index) fn remove_unchanged_days(old: &mut SalesTotals, new: 
 fn event_prefix(event: Option<EventId>) -> Vec<u8> {
     event.map_or_else(Vec::new, |event| event.0.to_be_bytes().to_vec())
 }
-
 
 /// A multiplicative hash suffices, because the inputs come from the time zone database.
 fn offsets_fingerprint(offsets: &UtcOffsets) -> [u8; 8] {
