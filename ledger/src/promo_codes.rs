@@ -287,7 +287,8 @@ pub fn code_key(code: &str) -> u128 {
 }
 
 /// Returns the event's id with `partition` as its owner, so that the rows move with that venue.
-pub(crate) const fn event_scope(partition: u32, event: EventId) -> u128 {
+#[must_use]
+pub const fn event_scope(partition: u32, event: EventId) -> u128 {
     pack(event.millis(), partition, (event.0 >> 8) as u64, 0)
 }
 

@@ -18,6 +18,7 @@ use crate::migration::{TableKind, venue_from_key};
 use crate::office::door::AdmissionRules;
 use crate::office::rows::{OfficeRecord, OfficeRows};
 use crate::order::Order;
+use crate::promo_codes::PromoCode;
 use crate::read::Reader;
 use crate::record;
 use crate::sales_totals::{SalesTotals, decode_sales_totals};
@@ -48,6 +49,15 @@ pub enum SourceRow {
         subject: u128,
         /// How long after the start the rules admit.
         closes_ms_after: u64,
+    },
+    /// A promo code with a maximum number of uses or a budget.
+    LimitedCode {
+        /// The venue's number.
+        venue: u32,
+        /// The event's [scope](crate::promo_codes::event_scope) at the venue.
+        event_scope: u128,
+        /// The normalized text.
+        text: String,
     },
     /// A performance.
     Performance {
@@ -93,6 +103,12 @@ impl SourceRow {
                 let closes_ms_after = record::decode::<AdmissionRules>(bytes)?.closes_ms_after;
                 Self::DoorRules { venue: venue_from_key(key), subject: split_pair(key).0, closes_ms_after }
             }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&PromoCode::KIND) => {
+                let key: &PairKey = sized(key)?;
+                let text = record::decode::<PromoCode>(bytes)?.code;
+                // The record kind replaces the scope's last byte, which is zero.
+                Self::LimitedCode { venue: venue_from_key(key), event_scope: split_pair(key).0 & !0xff, text }
+            }
             [PERFORMANCES, key @ ..] => {
                 let terms = record::decode::<PerformanceRecord>(bytes)?.terms;
                 let closes_at_ms = terms
@@ -137,7 +153,10 @@ impl SourceRow {
         match self {
             Self::Order(order) => Some((order.performance, Some(order.event))),
             Self::SalesTotals(performance, _) => Some((*performance, None)),
-            Self::DoorRules { .. } | Self::Performance { .. } | Self::Statement { .. } => None,
+            Self::DoorRules { .. }
+            | Self::LimitedCode { .. }
+            | Self::Performance { .. }
+            | Self::Statement { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
     }
@@ -147,7 +166,11 @@ fn is_source(table: u8, key: &[u8]) -> bool {
     table != OFFICES
         || matches!(
             key[KIND_POSITION],
-            JournalEntry::KIND | Transaction::KIND | StatementEntry::KIND | AdmissionRules::KIND
+            JournalEntry::KIND
+                | Transaction::KIND
+                | StatementEntry::KIND
+                | AdmissionRules::KIND
+                | PromoCode::KIND
         )
 }
 

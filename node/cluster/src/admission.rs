@@ -147,6 +147,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::SalesReport(_)
             | ExtendedQuery::EventRevenue(_)
             | ExtendedQuery::BalanceAlerts(_)
+            | ExtendedQuery::CodePage(_)
             | ExtendedQuery::Inventory(_)
             | ExtendedQuery::OrderList(_)
             | ExtendedQuery::OrderRecords(_)

@@ -224,3 +224,20 @@ async fn link_with_a_code_works_at_every_node() {
     }
     cluster.close().await;
 }
+
+#[tokio::test]
+async fn pages_list_limited_and_unlimited_codes_by_text() {
+    let show = Box::pin(SalesFixture::open()).await;
+    for code in ["F", "B", "D", "A", "E", "C"] {
+        let body = json!({"code": code, "percent_off": 5, "max_uses": (code != "E").then_some(1)});
+        assert_eq!(manage(&show, "POST", "", body).await.status, 201);
+    }
+    let mut query = Some("?limit=1".to_owned());
+    for code in ["A", "B", "C", "D", "E", "F"] {
+        let page = manage(&show, "GET", &query.unwrap(), Value::Null).await.json();
+        assert_eq!(page["items"][0]["code"], code);
+        query = page["next"].as_str().map(|cursor| format!("?limit=1&cursor={cursor}"));
+    }
+    assert_eq!(query, None);
+    show.close().await;
+}

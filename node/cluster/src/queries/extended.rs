@@ -79,6 +79,7 @@ extended_queries! {
     SalesReport(super::totals::IndexedSalesReport),
     EventRevenue(super::totals::IndexedEventRevenue),
     BalanceAlerts(super::totals::IndexedBalanceAlerts),
+    CodePage(super::promo_codes::IndexedCodePage),
     OrderPayments(super::orders::OrderPaymentsQuery),
     RetainedData(super::erasure::RetainedDataQuery),
     Providers(crate::provider_lookup::ProvidersQuery),

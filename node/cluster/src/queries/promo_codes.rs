@@ -1,10 +1,12 @@
-//! The query for an event's promo codes.
+//! The queries for an event's promo codes.
 
-use marquee_ledger::promo_codes::{CodeUsage, PromoCode, UnlimitedCodes};
+use marquee_ledger::promo_codes::{CodeUsage, PromoCode, UnlimitedCodes, code_key};
 use marquee_ledger::{EventId, FatalError};
+use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
+use super::indexed::{IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Maximum number of limited codes in one response.
@@ -54,5 +56,56 @@ impl ReadQuery for PromoCodesQuery {
             limited.push((code, counters));
         }
         Ok(StoredCodes { unlimited, unlimited_usage, limited })
+    }
+}
+
+/// The wire form of [`CodePageQuery`].
+pub type IndexedCodePage = Indexed<CodePageQuery>;
+
+/// Fetches a page of an event's limited codes, ordered by text.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CodePageQuery {
+    event: EventId,
+    first: String,
+    search: String,
+    limit: usize,
+}
+
+impl CodePageQuery {
+    /// Asks for the codes with the first `limit` texts from `first` on that contain `search`. Several venues can have
+    /// the same text. The limit is capped at [`MAX_CODES_PER_PAGE`].
+    #[must_use]
+    pub fn new(event: EventId, first: &str, search: &str, limit: usize) -> Self {
+        Self { event, first: first.to_owned(), search: search.to_owned(), limit }
+    }
+}
+
+impl IndexQuery for CodePageQuery {
+    type Answer = Vec<(PromoCode, CodeUsage)>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let (limit, mut found) = (self.limit.min(MAX_CODES_PER_PAGE), Vec::<(String, u32)>::new());
+        for &venue in &selection.venues {
+            let texts = index.limited_code_texts(venue, self.event, &self.first)?;
+            for text in texts
+                .filter(|text| !matches!(text, Ok(text) if !text.contains(self.search.as_str())))
+                .take(limit)
+            {
+                found.push((text?, venue));
+            }
+        }
+        found.sort_unstable();
+        let (ledger, mut codes) = (state.ledger()?, Vec::new());
+        for (text, venue) in found.chunk_by(|one, other| one.0 == other.0).take(limit).flatten() {
+            if let Some(code) = ledger.limited_codes(*venue, self.event, code_key(text), 1)?.pop() {
+                codes.push((code, ledger.code_usage(*venue, self.event, text)?));
+            }
+        }
+        Ok(codes)
     }
 }

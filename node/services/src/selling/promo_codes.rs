@@ -7,7 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_cluster::queries::promo_codes::{MAX_CODES_PER_PAGE, PromoCodesQuery, StoredCodes};
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::queries::promo_codes::{
+    CodePageQuery, MAX_CODES_PER_PAGE, PromoCodesQuery, StoredCodes,
+};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
 use marquee_compile_once::compile_once;
@@ -67,16 +70,52 @@ impl SalesService {
     /// If the event's group does not respond.
     #[compile_once]
     pub async fn promo_codes(&self, event: EventId, only: Option<&str>) -> Result<CodeList, SalesError> {
-        let replica = &self.0.replica;
-        let mut list = CodeList::default();
+        self.collect_codes(event, only, None).await
+    }
+
+    /// Reads all codes if the sales index cannot answer.
+    pub(super) async fn promo_code_page(
+        &self,
+        event: EventId,
+        first: &str,
+        search: &str,
+        limit: usize,
+    ) -> Result<CodeList, SalesError> {
+        let (replica, mut limited) = (&self.0.replica, None);
+        if limit <= MAX_CODES_PER_PAGE {
+            let selection =
+                Selection::new(None, event_venues(replica, event, 0).into_iter().map(VenueId::partition));
+            let (pages, gaps) =
+                replica.query_index(&selection, CodePageQuery::new(event, first, search, limit)).await;
+            limited = gaps.is_empty().then(|| pages.concat());
+        }
+        let mut list = self.collect_codes(event, None, limited).await?;
+        list.codes.retain(|(code, _usage)| code.code.as_str() >= first && code.code.contains(search));
+        let texts = list.codes.chunk_by(|one, other| one.0.code == other.0.code);
+        let count: usize = texts.take(limit).map(<[_]>::len).sum();
+        list.codes.truncate(count);
+        Ok(list)
+    }
+
+    /// Reads the unlimited codes, and the limited ones unless the caller has them.
+    async fn collect_codes(
+        &self,
+        event: EventId,
+        only: Option<&str>,
+        limited: Option<Vec<(PromoCode, CodeUsage)>>,
+    ) -> Result<CodeList, SalesError> {
+        let (replica, skips_limited) = (&self.0.replica, limited.is_some());
+        let mut list = CodeList { codes: limited.unwrap_or_default(), unreachable: Vec::new() };
         if replica.feature_level() < levels::ORDER_LINES {
             return Ok(list);
         }
         let original = read_codes(replica, EVENT_PARTITION, event, 0, 0).await?.unlimited;
         let mut usage = BTreeMap::<String, CodeUsage>::new();
         let venues = event_venues(replica, event, 0);
-        let reads: Vec<_> =
-            venues.iter().map(|venue| read_venue(replica, venue.partition(), event, only)).collect();
+        let reads: Vec<_> = venues
+            .iter()
+            .map(|venue| read_venue(replica, venue.partition(), event, only, skips_limited))
+            .collect();
         let results = join_all(reads).await;
         for (venue, stored) in venues.into_iter().zip(results) {
             match stored {
@@ -258,7 +297,11 @@ async fn read_venue(
     venue: u32,
     event: EventId,
     only: Option<&str>,
+    skips_limited: bool,
 ) -> Result<StoredCodes, Failure> {
+    if skips_limited {
+        return read_codes(replica, venue, event, 0, 0).await;
+    }
     if let Some(text) = only {
         return read_codes(replica, venue, event, code_key(text), 1).await;
     }

@@ -134,7 +134,9 @@ async fn list_codes(
     page: Pagination,
 ) -> Result<axum::Json<PromoCodeListBody>, Problem> {
     let after = page.decode_cursor::<(String, Option<VenueId>)>()?;
-    let mut list = promo_management::list_codes(&context, event).await?;
+    let first = after.as_ref().map_or("", |(text, _venue)| text.as_str());
+    // The two extra texts are the cursor's own and the first of the next page.
+    let mut list = promo_management::list_code_page(&context, event, first, "", page.limit + 2).await?;
     if let Some((text, venue)) = &after {
         list.codes.retain(|(code, _usage)| (&code.code, code.venue) > (text, *venue));
     }

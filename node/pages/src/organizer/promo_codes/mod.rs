@@ -94,6 +94,8 @@ pub(super) struct CodeListQuery {
     /// The performance that the links lead to, or empty for the event.
     performance: String,
     skip: usize,
+    /// The lowest text on the page. `skip` counts from there.
+    from: String,
     made: Option<u64>,
     /// The code whose form to show instead of the list.
     edit: String,
@@ -191,10 +193,13 @@ async fn build_page(
     filled: &FormState,
 ) -> Result<CodesPage, Problem> {
     let event = organizer.load_event(id)?;
-    let mut list = promo_management::list_codes(&organizer.page_context.context(), id).await?;
+    let (search, limit) =
+        (query.q.trim().to_ascii_uppercase(), query.skip.saturating_add(CODES_PER_PAGE + 1));
+    let list =
+        promo_management::list_code_page(&organizer.page_context.context(), id, &query.from, &search, limit)
+            .await?;
     let (localizer, here, choices) = (&organizer.localizer, page_path(id), EventChoices::new(organizer, id));
-    let (has_codes, search) = (!list.codes.is_empty(), query.q.trim().to_ascii_uppercase());
-    list.codes.retain(|(code, _usage)| code.code.contains(&search));
+    let has_codes = !(list.codes.is_empty() && search.is_empty() && query.from.is_empty());
     let mut link_targets = vec![FieldOption::new("", localizer.t("promo-link-event"))];
     for (performance, starts_at_ms, venue) in &choices.upcoming {
         let (name, zone) = choices.venue(Some(*venue));
@@ -208,10 +213,14 @@ async fn build_page(
     };
     let (link, end) = (organizer.page_context.absolute_url(&path), query.skip.saturating_add(CODES_PER_PAGE));
     let shown = list.codes.iter().skip(query.skip).take(CODES_PER_PAGE);
-    let next = (end < list.codes.len()).then(|| {
+    let next = list.codes.get(end).map(|(first, _usage)| {
+        // Several venues can have the same text.
+        let skip = list.codes[..end].iter().filter(|(code, _usage)| code.code == first.code).count();
         let mut next = form_urlencoded::Serializer::new(String::new());
-        next.append_pair("q", &search).append_pair("performance", &query.performance);
-        format!("{here}?{}&skip={end}", next.finish())
+        next.append_pair("q", &search)
+            .append_pair("performance", &query.performance)
+            .append_pair("from", &first.code);
+        format!("{here}?{}&skip={skip}", next.finish())
     });
     Ok(CodesPage {
         frame: organizer.page_context.layout(NavItem::Organize),

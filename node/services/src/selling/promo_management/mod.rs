@@ -23,6 +23,22 @@ pub async fn list_codes(context: &RequestContext, event: EventId) -> Result<Code
     Ok(context.selling().promo_codes(event, None).await?)
 }
 
+/// Returns the codes with the first `limit` texts from `first` on that contain `search`.
+///
+/// # Errors
+/// If the caller may not edit the event.
+#[compile_once]
+pub async fn list_code_page(
+    context: &RequestContext,
+    event: EventId,
+    first: &str,
+    search: &str,
+    limit: usize,
+) -> Result<CodeList, Problem> {
+    authorize_event(context, event)?;
+    Ok(context.selling().promo_code_page(event, first, search, limit).await?)
+}
+
 /// Returns the code with a text at one venue, or the first one at any.
 ///
 /// # Errors

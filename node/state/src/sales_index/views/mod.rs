@@ -4,6 +4,7 @@ pub mod books;
 mod consents;
 pub mod disputes;
 mod door_closings;
+mod promo_codes;
 mod schedule;
 pub(super) mod totals;
 
@@ -61,6 +62,8 @@ pub enum View {
     Schedule = 55,
     /// Door rules by their closing time.
     DoorClosings = 90,
+    /// Limited promo codes by event and text.
+    PromoCodes = 95,
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
@@ -76,6 +79,9 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
             totals::add_order(&mut entries, order, sale);
             orders::add_order(&mut entries, order, sale.scope);
             terms::post_order(&mut entries, order, sale.scope);
+        }
+        (SourceRow::LimitedCode { venue, event_scope, text }, _) => {
+            promo_codes::post(&mut entries, *venue, *event_scope, text);
         }
         (SourceRow::DoorRules { venue, subject, closes_ms_after }, _) => {
             door_closings::post(&mut entries, *venue, *subject, *closes_ms_after);
