@@ -150,15 +150,18 @@ impl Order {
             let part = (amount - gross(&parts)).min(gross(&totals));
             parts.extend(divide(part, &totals));
         }
-        with_untaxed_rest(amount, parts)
+        with_untaxed_rest(amount, &parts)
     }
 
     /// Divides a goodwill amount among the tax rates of the valid lines and of `retained`, or of all lines if those are
     /// worth nothing. Refunding everything therefore leaves no tax at any rate.
     pub(crate) fn goodwill_by_rate(&self, amount: i64, retained: &[TaxTotal]) -> Vec<TaxTotal> {
+        if amount == 0 {
+            return Vec::new();
+        }
         let billed = merge_rates(tax_totals(self.live_lines()).iter().chain(retained));
         let basis = if gross(&billed) > 0 { billed } else { tax_totals(self.lines()) };
-        with_untaxed_rest(amount, divide(amount, &basis))
+        with_untaxed_rest(amount, &divide(amount, &basis))
     }
 }
 
@@ -223,9 +226,9 @@ fn divide(mut amount: i64, totals: &[TaxTotal]) -> Vec<TaxTotal> {
 }
 
 /// Sums `parts` by rate, and adds an untaxed part if they do not reach `amount`.
-fn with_untaxed_rest(amount: i64, mut parts: Vec<TaxTotal>) -> Vec<TaxTotal> {
-    parts.push(TaxTotal { rate: None, net: amount - gross(&parts), tax: 0 });
-    merge_rates(parts.iter())
+fn with_untaxed_rest(amount: i64, parts: &[TaxTotal]) -> Vec<TaxTotal> {
+    let rest = TaxTotal { rate: None, net: amount - gross(parts), tax: 0 };
+    merge_rates(parts.iter().chain([&rest]))
 }
 
 /// Returns one total for each rate that has an amount.

@@ -3,6 +3,7 @@
 
 use marquee_schema::Level;
 
+use super::plan::quote_change;
 use super::{
     ChangeContext, ChargeKind, Item, OrderAccount, Plan, Purchase, PurchaseChange, PurchaseState, Seller,
     plan,
@@ -112,8 +113,12 @@ impl<'o> PurchaseView<'o> {
     pub fn cancellation_refund(&self, tickets: &[usize], party: CancellingParty, now_ms: u64) -> i64 {
         if tickets.is_empty() {
             0
+        } else if self.uses_plans {
+            let change = PurchaseChange::Cancel { tickets, party, refund: None };
+            quote_change(self.to_state(), self.order.id, change, ChangeContext::new(&Actor::System, now_ms))
+                .map_or(0, |quote| quote.amount)
         } else {
-            self.preview_cancellation(tickets, party, None, now_ms).map_or(0, |preview| preview.quote.amount)
+            refund_quote(self.order, tickets, party, now_ms).amount
         }
     }
 
@@ -141,12 +146,16 @@ impl<'o> PurchaseView<'o> {
         self.preview_refund(None, tickets).map_or(0, |preview| preview.quote.amount)
     }
 
-    fn preview(&self, change: PurchaseChange<'_>, now_ms: u64) -> Result<RefundPreview, Refusal> {
-        let state = self.state.clone().unwrap_or_else(|| {
+    fn to_state(&self) -> PurchaseState {
+        self.state.clone().unwrap_or_else(|| {
             let orders = vec![self.order.clone()];
             let purchase = Purchase::from_orders(Seller::default(), &orders);
             PurchaseState { purchase, orders, ..PurchaseState::empty(Seller::default()) }
-        });
+        })
+    }
+
+    fn preview(&self, change: PurchaseChange<'_>, now_ms: u64) -> Result<RefundPreview, Refusal> {
+        let state = self.to_state();
         let before = withheld(&state);
         let planned = plan(state, self.order.id, change, ChangeContext::new(&Actor::System, now_ms))?;
         Ok(RefundPreview::from_plan(&planned, (withheld(&planned.state) - before).max(0)))

@@ -51,6 +51,9 @@ impl Draft<'_> {
 
     /// Like [`spread`], but in whole steps of the currency where possible, because gateways refund no others.
     pub(super) fn spread(&self, amount: i64, limits: &[i64]) -> Vec<i64> {
+        if amount == 0 {
+            return vec![0; limits.len()];
+        }
         let step = self.order(0).currency.price_step();
         let steps = spread(amount / step, &limits.iter().map(|limit| limit / step).collect::<Vec<_>>());
         let room: Vec<i64> = limits.iter().zip(&steps).map(|(limit, steps)| limit - steps * step).collect();

@@ -169,6 +169,25 @@ pub fn plan(
     change: PurchaseChange<'_>,
     context: ChangeContext<'_>,
 ) -> Result<Plan, Refusal> {
+    draft_change(state, order, change, context).map(|(draft, cause)| draft.finish(cause))
+}
+
+/// Returns the quote of the [`plan`], without building its transactions and postings.
+pub(super) fn quote_change(
+    state: PurchaseState,
+    order: OrderId,
+    change: PurchaseChange<'_>,
+    context: ChangeContext<'_>,
+) -> Result<RefundQuote, Refusal> {
+    draft_change(state, order, change, context).map(|(draft, _cause)| draft.quote)
+}
+
+fn draft_change<'c>(
+    state: PurchaseState,
+    order: OrderId,
+    change: PurchaseChange<'_>,
+    context: ChangeContext<'c>,
+) -> Result<(Draft<'c>, TransactionCause), Refusal> {
     use TransactionCause::{Cancellation, Payment, Reduction, Refund, WriteOff};
     let index = state.orders.iter().position(|known| known.id == order).ok_or(Refusal::UnknownOrder)?;
     let mut draft = Draft::new(state, index, context);
@@ -196,7 +215,7 @@ pub fn plan(
             draft.record_report(index, name, amount, state, restorable)
         }
     }?;
-    Ok(draft.finish(cause))
+    Ok((draft, cause))
 }
 
 impl<'c> ChangeContext<'c> {

@@ -123,6 +123,9 @@ impl Draft<'_> {
     pub(super) fn assign_gateway_refunds(&mut self, lines: &[LineId], reserved: i64) {
         let mut others = self.lines_where(|_order, line| line.is_sold && line.unassigned > 0);
         others.retain(|id| lines.binary_search(id).is_err());
+        if others.is_empty() {
+            return;
+        }
         let moved = self.undo_reductions(&others, self.open_total(lines) - reserved, |line| line.unassigned);
         self.reduce_lines(lines, moved);
     }
