@@ -200,7 +200,12 @@ impl<'t> Reader<'t> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn orders(&self, ids: &[OrderId]) -> Result<Vec<Order>, FatalError> {
-        ids.iter().filter_map(|id| self.order(*id).transpose()).collect()
+        // An order is large, so growing the vector would be costly.
+        let mut orders = Vec::with_capacity(ids.len());
+        for id in ids {
+            orders.extend(self.order(*id)?);
+        }
+        Ok(orders)
     }
 
     /// Returns an event's seller at a venue. It has no organization until it is recorded.

@@ -96,7 +96,7 @@ impl FromRequestParts<App> for IdempotencyKey {
                 "Idempotency-Key must have 1 to {KEY_BYTES_MAX} visible ASCII characters, such as a UUID"
             )));
         }
-        let name = name.to_vec();
+        let name = header.clone();
         let caller = Caller::from_request_parts(parts, app).await?;
         let principal = caller.idempotency_namespace().to_be_bytes();
         let Ok(ClientIp(address)) = ClientIp::from_request_parts(parts, app).await;
@@ -109,7 +109,7 @@ impl FromRequestParts<App> for IdempotencyKey {
         let secret = *app.request_secret;
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str());
         let keyed = Arc::new(RequestFingerprint {
-            id: truncate_to_u128(&keyed_hash(&secret, &[b"key", &principal, &name, &network])),
+            id: truncate_to_u128(&keyed_hash(&secret, &[b"key", &principal, name.as_bytes(), &network])),
             address: keyed_hash(&secret, &[b"request", parts.method.as_str().as_bytes(), target.as_bytes()]),
             request: OnceLock::new(),
             secret,

@@ -58,6 +58,6 @@ impl StorefrontUrl {
 
     /// Returns the URL prefix of booking pages; append an order id.
     pub fn bookings_url(&self) -> String {
-        format!("{}/bookings/", self.0)
+        [self.0.as_str(), "/bookings/"].concat()
     }
 }

@@ -186,8 +186,10 @@ async fn create_hold(
         secret,
         options: merge_options(HoldOptions::default(), promo_code.as_deref(), add_ons, donation)?.boxed(),
     };
-    let held =
-        use_cases::place_hold(&context, idempotency.key(), request, pass_from(&app, &headers, id)).await?;
+    let pass = pass_from(&app, &headers, id).map(str::to_owned);
+    // The headers would keep the request's read buffer allocated until the commit.
+    drop(headers);
+    let held = use_cases::place_hold(&context, idempotency.key(), request, pass.as_deref()).await?;
     created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }
 

@@ -96,7 +96,7 @@ impl Client {
     ) -> Result<T, GatewayError> {
         let mut request = Request::builder()
             .method(method)
-            .uri(format!("{}{path}", self.base_url))
+            .uri([self.base_url.as_str(), path].concat())
             .header(header::AUTHORIZATION, self.authorization.clone());
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
@@ -375,6 +375,7 @@ impl PaymentGateway for Client {
         let delivery: WebhookBody<EventView> =
             serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
         let mut parsed = WebhookDelivery::default();
+        parsed.events.reserve(delivery.data.len());
         for mut event in delivery.data {
             if let EventPayload::Account(view) = &event.subject {
                 parsed.accounts.push(view.clone().into());

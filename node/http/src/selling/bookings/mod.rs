@@ -224,6 +224,8 @@ async fn book_hold(
         Some(text) => Some(guest_tokens::decode(text).ok_or_else(Problem::hold_expired)?),
         None => guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN),
     };
+    // The headers would keep the request's read buffer allocated until the payment ends.
+    drop(headers);
     let mut input = OrderInput::new(storefront.bookings_url());
     (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
