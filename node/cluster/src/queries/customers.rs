@@ -216,6 +216,13 @@ impl IndexQuery for CustomerTotalsQuery {
         }
         Ok(customers)
     }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.iter().all(|customer| {
+            customer.last_purchase.is_none_or(|(_at_ms, order)| venues.contains(&order.partition()))
+                && customer.last_performance.is_none_or(|last| venues.contains(&last.partition()))
+        })
+    }
 }
 
 impl IndexQuery for CustomerOrdersQuery {
@@ -246,7 +253,7 @@ impl IndexQuery for CustomerOrdersQuery {
     fn is_trusted(answer: &CustomerOrders, venues: &[u32]) -> bool {
         answer.orders.iter().all(|order| {
             venues.contains(&order.id.partition()) && venues.contains(&order.performance.partition())
-        })
+        }) && answer.used_tickets.iter().all(|ticket| venues.contains(&ticket.order().partition()))
     }
 }
 

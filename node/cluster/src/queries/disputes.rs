@@ -44,4 +44,8 @@ impl IndexQuery for OpenDisputesQuery {
         }
         Ok(venues)
     }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.iter().all(|open| venues.contains(&open.venue) && open.oldest.partition() == open.venue)
+    }
 }

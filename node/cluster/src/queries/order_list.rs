@@ -136,6 +136,12 @@ impl IndexQuery for OrderListQuery {
     ) -> Result<GroupOrders, Failure> {
         order_listing::read_page(&self, selection, index, &state.ledger()?)
     }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.orders.iter().all(|(_position, order)| {
+            venues.contains(&order.id.partition()) && venues.contains(&order.performance.partition())
+        })
+    }
 }
 
 fn serialize_channel<S: Serializer>(channel: &Option<Channel>, serializer: S) -> Result<S::Ok, S::Error> {

@@ -198,4 +198,8 @@ impl IndexQuery for BalanceAlertsQuery {
         }
         Ok(alerts)
     }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.iter().all(|(venue, _has_failed_refund)| venues.contains(venue))
+    }
 }

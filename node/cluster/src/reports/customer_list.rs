@@ -197,6 +197,10 @@ impl IndexQuery for CandidatesQuery {
             false => self.read_purchases(&reader, &after)?,
         })
     }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.orders.iter().all(|((_at_ms, order), _email)| venues.contains(&order.partition()))
+    }
 }
 
 impl CandidatesQuery {
