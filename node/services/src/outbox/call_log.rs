@@ -60,7 +60,7 @@ impl Outbox {
         }
     }
 
-    async fn log_calls(&self, order: OrderId, calls: &CallAttempts, next_ms: u64) {
+    pub(super) async fn log_calls(&self, order: OrderId, calls: &CallAttempts, next_ms: u64) {
         let CallAttempts { refund, from_ms, tries, ref said } = *calls;
         let (event, at_ms, said) = (String::new(), self.0.replica.now_ms(), said.clone());
         self.append_call_log(order, GatewayCall { refund, event, from_ms, at_ms, tries, next_ms, said })

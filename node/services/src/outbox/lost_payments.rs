@@ -342,7 +342,7 @@ impl Outbox {
         Ok(if has_unknown_tickets { RefundRecovery::TicketsUnknown } else { RefundRecovery::Complete })
     }
 
-    /// Returns whether an earlier run booked a refund with unknown tickets, and the venue's sales are still paused.
+    /// Returns whether a booked refund has unknown tickets. Reopening sales accepts those that were booked until then.
     pub(super) async fn has_unreviewed_refund(
         &self,
         client: &dyn PaymentGateway,
@@ -360,9 +360,10 @@ impl Outbox {
         });
         let venue = order.id.partition();
         Ok(is_unclear
-            && has_pause(&self.0.replica, |pause| pause.venue == venue)
+            && (has_pause(&self.0.replica, |pause| pause.venue == venue)
                 .await
-                .map_err(|_failure| LookupError)?)
+                .map_err(|_failure| LookupError)?
+                || self.awaits_ticket_review(order).await.map_err(|_failure| LookupError)?))
     }
 
     /// Returns whether a payment with another tag dates from the loss for which sales are paused. Only the operator can

@@ -7,21 +7,51 @@
 //! let the operator rebook such an exchange, a new refund therefore also waits until sales reopen.
 
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
+use marquee_cluster::queries::payments::GatewayCallsQuery;
 use marquee_cluster::replica::Failure;
+use marquee_ledger::history::OrderAction;
 use marquee_ledger::lost_payments::GatewayRefund;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rollback::Rollback;
 use marquee_ledger::{Command, Order, OrderId, Request, levels};
 use marquee_payments::{GatewayError, IntentId, PaymentRecord, RefundStatus};
+use marquee_state::partition::Partition;
 
 use super::Outbox;
 use super::lost_payments::RefundRecovery;
 use super::merchants::{Merchant, is_unknown_to_gateway};
 use super::refunds::RefundTask;
 
+/// The call log's entry for a refund that staff must review. Reconciliation searches stored entries for this text.
+const TICKETS_UNKNOWN_MESSAGE: &str = "Booked a lost refund whose tickets are unknown.";
+
 impl Outbox {
+    /// Returns whether the outbox booked a refund with unknown tickets after sales had reopened, and no ticket was canceled
+    /// since.
+    pub(super) async fn awaits_ticket_review(&self, order: &Order) -> Result<bool, Failure> {
+        let recovered = order.refunds.iter().filter(|refund| refund.status.gateway_state().is_some());
+        let booked_ms = recovered.map(|refund| refund.requested_at_ms).max().unwrap_or(0);
+        if order
+            .remarks()
+            .any(|(at_ms, remark)| at_ms > booked_ms && matches!(remark.deed, OrderAction::Cancelled { .. }))
+        {
+            return Ok(false);
+        }
+        let context = self.0.replica.context();
+        let group = context.owning_group(Partition::Venue(order.id.partition()), self.0.replica.id());
+        let logs = context.query(group, GatewayCallsQuery(vec![order.id])).await?;
+        Ok(logs.iter().flat_map(|(_order, calls)| calls).any(|call| call.said == TICKETS_UNKNOWN_MESSAGE))
+    }
+
     /// Returns whether the refund may be sent. Otherwise the caller must ask again later, unless the ledger has dropped it.
-    pub(super) async fn clear_refund(&self, task: &RefundTask) -> Result<bool, GatewayError> {
+    ///
+    /// `is_compared` is set once the ledger has all refunds that the gateway lists. The wait for sales to reopen then
+    /// needs no further gateway calls.
+    pub(super) async fn clear_refund(
+        &self,
+        task: &RefundTask,
+        is_compared: &mut bool,
+    ) -> Result<bool, GatewayError> {
         let (rollback, mut orders) = match self.read_rolled_back_purchase(task.order) {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(true),
@@ -36,6 +66,11 @@ impl Outbox {
             return Ok(false);
         }
         let mut may_lack_refund = orders.iter().any(|order| order.status == OrderStatus::Booked);
+        let is_new_return = task.epoch == rollback.epoch && own.status != OrderStatus::Unfulfilled;
+        let is_paused = rollback.are_sales_paused && is_new_return;
+        if *is_compared && is_paused && may_lack_refund {
+            return Ok(false);
+        }
         for order in &orders {
             let Some(intent) = order.intent.as_deref().filter(|_intent| !order.is_paid_without_gateway())
             else {
@@ -53,12 +88,12 @@ impl Outbox {
                 return Ok(true);
             }
             if refunds.iter().any(|refund| !refund.has_failed && order.lacks_refund(refund)) {
-                self.book_missing_refunds(order, &record.intent.id, refunds).await;
+                self.book_missing_refunds(order, &record.intent.id, refunds, rollback.are_sales_paused).await;
                 return Ok(false);
             }
         }
-        let is_new_return = task.epoch == rollback.epoch && own.status != OrderStatus::Unfulfilled;
-        Ok(!(rollback.are_sales_paused && is_new_return && may_lack_refund))
+        *is_compared = true;
+        Ok(!(is_paused && may_lack_refund))
     }
 
     /// Returns the venue's latest rollback and the orders of the purchase, if the purchase is older. Returns `None` for a
@@ -109,11 +144,23 @@ impl Outbox {
     }
 
     /// Books Marquee's own lost refunds or, once there are none, those from the dashboard. Logs a failure.
-    async fn book_missing_refunds(&self, order: &Order, intent: &IntentId, refunds: Vec<GatewayRefund>) {
+    async fn book_missing_refunds(
+        &self,
+        order: &Order,
+        intent: &IntentId,
+        refunds: Vec<GatewayRefund>,
+        are_sales_paused: bool,
+    ) {
         let id = order.id;
         if refunds.iter().any(|refund| refund.key.is_some() && order.lacks_refund(refund)) {
             let merchant = Merchant { gateway: &order.choice.gateway, account: order.choice.account() };
             let recovery = self.recover_refunds(merchant, id, intent).await;
+            // During the pause, a reconciliation reports the refund without this entry.
+            if recovery == RefundRecovery::TicketsUnknown && !are_sales_paused {
+                let mut calls = self.start_call_log(None);
+                calls.add(TICKETS_UNKNOWN_MESSAGE.to_owned());
+                Box::pin(self.log_calls(id, &calls, 0)).await;
+            }
             if recovery != RefundRecovery::Complete {
                 tracing::warn!(order = %id, ?recovery, "a lost refund needs review; check the order and run `marquee payments reconcile`");
             }

@@ -83,9 +83,9 @@ impl Outbox {
     /// Waits until the refund cannot [repeat a lost one](super::refund_clearance). Returns `false` if the ledger has settled
     /// or dropped it meanwhile.
     async fn await_clearance(&self, task: &RefundTask, calls: &mut CallAttempts) -> bool {
-        let mut pause = RetryBackoff::new();
+        let (mut pause, mut is_compared) = (RetryBackoff::new(), false);
         loop {
-            match Box::pin(self.clear_refund(task)).await {
+            match Box::pin(self.clear_refund(task, &mut is_compared)).await {
                 Ok(true) => return true,
                 Ok(false) => calls.add(UNCLEARED_MESSAGE.to_owned()),
                 Err(error) => calls.add(error.to_string()),

@@ -135,6 +135,26 @@ async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_onc
 }
 
 #[tokio::test]
+async fn unknown_tickets_are_reported_if_the_outbox_books_the_refund_after_reopening() {
+    let (stage, order) = restore_after(true, &[0]).await;
+    stage.gateway.0.lock().metadata.clear();
+    stage.submit(Command::ReopenSales).await;
+    let (tickets, reason, ground) = (vec![order.ticket(1)], String::new(), CancellingParty::Seller);
+    stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
+    stage.outbox.launch();
+    let begun = std::time::Instant::now();
+    while stage.order(order).has_pending_gateway_work()
+        || !stage.outbox.awaits_ticket_review(&stage.order(order)).await.unwrap()
+    {
+        assert!(begun.elapsed() < Duration::from_secs(60), "{:?}", stage.order(order));
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        stage.publish_stored_tasks();
+    }
+    assert_eq!(summarize(&reconcile(&stage).await), [(DiscrepancyKind::TicketsUnknown, false)]);
+    stage.close().await;
+}
+
+#[tokio::test]
 async fn lost_refund_that_never_reached_the_gateway_is_owed() {
     let (stage, order) = restore_after(true, &[0, 1]).await;
     stage.gateway.0.lock().refunds.remove(0);
