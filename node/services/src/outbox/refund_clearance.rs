@@ -27,7 +27,7 @@ const TICKETS_UNKNOWN_MESSAGE: &str = "Booked a lost refund whose tickets are un
 
 impl Outbox {
     /// Returns whether the outbox booked a refund with unknown tickets after sales had reopened, and no ticket was canceled
-    /// since.
+    /// without a further refund since.
     pub(super) async fn awaits_ticket_review(&self, order: &Order) -> Result<bool, Failure> {
         let recovered = order.refunds.iter().filter(|refund| refund.status.gateway_state().is_some());
         let booked_ms = recovered.map(|refund| refund.requested_at_ms).max().unwrap_or(0);
