@@ -282,7 +282,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Finds the order that was placed from a hold. Scans only the first orders placed after the hold and the
-    /// newest ones, so the lookup can miss an order from the middle of a sales rush.
+    /// newest ones, so the lookup can miss an order from the middle of a sales rush. A node asks its sales index first.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.

@@ -44,9 +44,9 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
                 page_context.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
             let order = match paid.filter(|order| order.hold == id && order.claims_hold()) {
                 Some(order) => Some(order),
-                None => ledger.order_of_hold(id).map_err(Failure::from)?.filter(|order| {
-                    is_signed_in_buyer(page_context, order) || has_missed_order(page_context, order)
-                }),
+                None => snapshot.sales_index()?.order_of_hold(&ledger, id).map_err(Failure::from)?.filter(
+                    |order| is_signed_in_buyer(page_context, order) || has_missed_order(page_context, order),
+                ),
             };
             order
                 .map(|order| HoldLookup::Ordered(order.id))

@@ -237,7 +237,10 @@ impl SalesService {
         if let Some(hold) = ledger.hold(id)? {
             return Ok((hold.holder == Holder::Account(account)).then_some(hold.secret));
         }
-        let order = ledger.order_of_hold(id)?.filter(|order| order.buyer.account == Some(account));
+        let order = snapshot
+            .sales_index()?
+            .order_of_hold(&ledger, id)?
+            .filter(|order| order.buyer.account == Some(account));
         Ok(order.map(|order| order.secret))
     }
 
@@ -249,7 +252,8 @@ impl SalesService {
         secret: Option<Secret>,
         account: Option<AccountId>,
     ) -> Result<Refusal, Failure> {
-        let order = self.0.replica.snapshot()?.ledger()?.order_of_hold(id).map_err(Failure::from)?;
+        let snapshot = self.0.replica.snapshot()?;
+        let order = snapshot.sales_index()?.order_of_hold(&snapshot.ledger()?, id)?;
         let may = |order: &Order| {
             secret == Some(order.secret)
                 || account.is_some_and(|account| order.buyer.account == Some(account))

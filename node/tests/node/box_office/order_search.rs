@@ -236,3 +236,19 @@ async fn an_erased_order_leaves_no_term() {
     assert_eq!((erasure.erased.len(), count_terms()), (1, 0));
     show.close().await;
 }
+
+#[tokio::test]
+async fn an_order_is_found_by_its_hold_after_a_quick_or_slow_checkout() {
+    let show = SalesFixture::open().await;
+    for (seat, checkout_ms) in [(0, 0), (1, 1_100)] {
+        let hold = show.hold(&[seat]).await;
+        tokio::time::sleep(std::time::Duration::from_millis(checkout_ms)).await;
+        let booking = show.book(&hold, "card_ok").await.json();
+        let state = show.house.app.replica.snapshot().unwrap();
+        let (index, ledger) = (state.sales_index().unwrap(), state.ledger().unwrap());
+        assert!(index.is_complete().unwrap());
+        let order = index.order_of_hold(&ledger, expect_str(&hold["id"]).parse().unwrap()).unwrap().unwrap();
+        assert_eq!(json!(order.id), booking["id"]);
+    }
+    show.close().await;
+}

@@ -28,6 +28,8 @@ pub enum View {
     Orders = 10,
     /// Orders by booking number.
     BookingNumbers = 11,
+    /// Orders by their hold, except those that closely follow it.
+    Holds = 12,
     /// Orders by the names and e-mail addresses in them.
     Terms = 20,
     /// Orders with marketing consent.

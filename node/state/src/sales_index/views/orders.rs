@@ -1,4 +1,4 @@
-//! Lists of orders by their time of sale, and orders by booking number.
+//! Lists of orders by their time of sale, and orders by booking number or hold.
 //!
 //! A row covers a *block* of 64 consecutive ids, and its sum has one bit for each order. The orders of one log entry
 //! have neighboring ids, so a busy on-sale writes a few rows for each entry, not for each order.
@@ -7,13 +7,14 @@
 //! |---|---|
 //! | [`View::Orders`] | list, [`Recency`] of the block's last id |
 //! | [`View::BookingNumbers`] | counter of the block's last id, that id |
+//! | [`View::Holds`] | hold, order; one row for each order that does not closely follow its hold |
 
 use std::ops::Range;
 
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::Channel;
-use marquee_ledger::{BookingNumber, EventId, FatalError, Order, OrderId, PerformanceId};
+use marquee_ledger::{BookingNumber, EventId, FatalError, HoldId, Order, OrderId, PerformanceId};
 
 use super::View;
 use crate::sales_index::entries::Entries;
@@ -23,6 +24,10 @@ use crate::sales_index::{Direction, IndexRow, KeyRange, Sale, SalesIndex, Scope,
 const BLOCK_MASK: u64 = 63;
 /// The position of the counter in an id.
 const COUNTER_SHIFT: u32 = 8;
+/// An order *closely follows* its hold within this many ids and milliseconds. It is found among the next booking numbers,
+/// which saves an API purchase a row.
+const CLOSE_IDS_MAX: u64 = 1_024;
+const CLOSE_MS_MAX: u64 = 1_000;
 
 /// An order's time of sale and id, encoded so that the newest order sorts first. The id alone does not suffice,
 /// because a branch's orders have the time of their allotment in it.
@@ -99,6 +104,23 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
         &[&(counter | BLOCK_MASK).to_be_bytes(), &last.0.to_be_bytes()],
         &bit,
     );
+    if !closely_follows(order.id, order.hold) {
+        entries.post(
+            View::Holds,
+            scope,
+            &[&order.hold.0.to_be_bytes(), &order.id.0.to_be_bytes()],
+            Vec::new(),
+        );
+    }
+}
+
+fn counter_of(id: u128) -> u64 {
+    BookingNumber::from(OrderId(id)).counter()
+}
+
+fn closely_follows(order: OrderId, hold: HoldId) -> bool {
+    counter_of(order.0).wrapping_sub(counter_of(hold.0)) <= CLOSE_IDS_MAX
+        && order.millis().wrapping_sub(hold.millis()) <= CLOSE_MS_MAX
 }
 
 /// Returns the orders of the block that ends with the id `last`.
@@ -170,6 +192,33 @@ impl SalesIndex {
             }
         }
         if self.covers(&[number.venue])? { Ok(None) } else { ledger.order_by_number(number) }
+    }
+
+    /// Finds the order that was placed from a hold. While the index is incomplete, a miss falls back to
+    /// [`Reader::order_of_hold`].
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn order_of_hold(&self, ledger: &Reader<'_>, hold: HoldId) -> Result<Option<Order>, FatalError> {
+        let (venues, counter, mut candidates) = ([hold.partition()], counter_of(hold.0), Vec::new());
+        let scopes = self.scopes(View::BookingNumbers, &venues, None)?;
+        let end = ((counter + CLOSE_IDS_MAX) | BLOCK_MASK) + 1;
+        let blocks = KeyRange::default().starting_at(&counter.to_be_bytes()).below(&end.to_be_bytes());
+        for row in self.scan(View::BookingNumbers, &scopes, &blocks, Direction::Ascending)? {
+            let row = row?;
+            let orders = block_orders(&row, OrderId(id_at(row.key(), size_of::<u64>())?))?;
+            candidates.extend(orders.into_iter().rev().filter(|order| closely_follows(*order, hold)));
+        }
+        let prefix = hold.0.to_be_bytes();
+        for row in self.scan(View::Holds, &scopes, &KeyRange::prefixed(&prefix), Direction::Ascending)? {
+            candidates.push(OrderId(id_at(row?.key(), prefix.len())?));
+        }
+        for id in candidates {
+            if let Some(order) = ledger.order(id)?.filter(|order| order.hold == hold && order.claims_hold()) {
+                return Ok(Some(order));
+            }
+        }
+        if self.covers(&venues)? { Ok(None) } else { ledger.order_of_hold(hold) }
     }
 
     /// Returns a performance's venue and seller, if any of its sales are indexed.
