@@ -59,7 +59,7 @@ def check_search(user: User, _seller: Any, sample: Any, turn: int) -> Response:
 
 def check_customer_list(user: User, seller: Any, sample: Any, turn: int) -> Response:
     query = f"q={quote(sample['email'])}" if turn % 2 else ""
-    page = user.get(f"/v1/customers?{query}").json()
+    page = user.get(f"/v1/customers?prefix=true&{query}").json()
     emails = [customer["email"] for customer in page["items"]]
     require(not page["incomplete"] and (sample["email"] in emails if query else emails), f"?{query} lacks customers")
     for customer in page["items"]:

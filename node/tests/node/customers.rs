@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use http_body_util::Full;
 use marquee_cluster::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::Selection;
@@ -9,6 +10,7 @@ use marquee_cluster::replica::Replica;
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
+use marquee_state::accounts::{Roles, SessionId};
 use serde_json::{Value, json};
 
 use crate::organizer::signed_in_browser;
@@ -59,7 +61,11 @@ async fn customers_are_listed_with_their_latest_explicit_choice() {
     assert_eq!(page["items"][0]["email"], "bob@example.com");
     let rest = list(&show, &format!("cursor={}", page["next"].as_str().unwrap())).await;
     assert_eq!(rest["items"], consenting["items"]);
-    assert_eq!(list(&show, "q=ada").await["items"], consenting["items"]);
+    for query in ["q=ada", "q=ada&prefix=true", "q=xampl+ada"] {
+        assert_eq!(list(&show, query).await["items"], consenting["items"], "{query}");
+    }
+    assert_eq!(list(&show, "q=xampl&limit=1").await, page);
+    assert_eq!(list(&show, "q=xampl&prefix=true").await["items"], json!([]));
     let stranger = show.bearer(STRANGER, &[Role::Organizer]);
     assert_eq!(show.get("/v1/customers", &[("authorization", &stranger)]).await.json()["items"], json!([]));
 
@@ -131,6 +137,41 @@ async fn walk(
     }
 }
 
+#[tokio::test]
+async fn pages_of_a_common_name_skip_no_customer() {
+    let show = SalesFixture::open().await;
+    let map = show.get(&format!("/v1/performances/{}/seats", show.performance), &[]).await.json();
+    let path = format!("/v1/events/{}/bookings", show.event);
+    for number in 0..16 {
+        // Two search terms alternate in the list.
+        let name = if number % 7 == 0 { "Smithson" } else { "Smith" };
+        let body = json!({
+            "performance_id": show.performance, "areas": [{"area": map["areas"][0]["id"], "quantity": 1}],
+            "payment": {"method": "card_ok"},
+            "email": format!("guest{number}@example.com"), "name": format!("Guest{number} {name}"),
+        });
+        assert_eq!(show.post(&path, &[("prefer", "wait=30")], &body).await.status, 201);
+    }
+    let (replica, all) = (&show.house.app.replica, Selection::new(None, [show.performance.partition()]));
+    let listed = walk(replica, &all, "smith", None, 1).await;
+    assert_eq!(listed.split(", ").count(), 16);
+    assert_eq!(listed, walk(replica, &all, "", None, 50).await);
+    show.close().await;
+}
+
+/// Returns the status codes of the customer list, its two exports, and the two exports of the Orders tab.
+async fn export_statuses(trio: &ThreeNodeCluster) -> Vec<u16> {
+    let (app, roles) = (trio.town.app(1), Roles::default().with(Role::Organizer));
+    let (token, _claims) = app.tokens.issue(ORGANIZER, SessionId::random(app.now_ms()), roles, app.now_ms());
+    let requests =
+        ["customers", "customers.csv", "customers.xlsx", "orders.csv", "orders.xlsx"].map(|file| {
+            let request = build_request("GET", &format!("/organizer/{file}"))
+                .header("cookie", format!("marquee_access={token}"));
+            send(trio.town.address(1), request.body(Full::default()).unwrap())
+        });
+    join_all(requests).await.iter().map(|response| response.status.as_u16()).collect()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     let mut trio = ThreeNodeCluster::unreplicated().await;
@@ -200,7 +241,9 @@ async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     assert!(export.next_batch().await.is_none());
     drop(export);
 
+    assert_eq!(export_statuses(&trio).await, [200; 5]);
     trio.town.stop(3).await;
+    assert_eq!(export_statuses(&trio).await, [200, 503, 503, 503, 503]);
     let page = CustomerScan::new(replica, all, "", None).page(None, 50).await;
     assert_eq!((page.customers.len(), Vec::from_iter(page.gaps.unreachable)), (4, vec![numbers[2]]));
     trio.close().await;

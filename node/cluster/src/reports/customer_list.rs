@@ -26,6 +26,8 @@ const BATCH_CANDIDATES_MAX: usize = 2_000;
 const ORDERS_PER_CANDIDATE: usize = 4;
 /// A page that is not full after this many batches is returned as it is, with a cursor.
 const PAGE_BATCHES_MAX: usize = 20;
+/// The same for a substring search. API clients may rely on its first page covering 200,000 orders.
+const SUBSTRING_PAGE_BATCHES_MAX: usize = 110;
 
 /// One page of the list.
 #[derive(Debug)]
@@ -55,6 +57,7 @@ pub struct CustomerScan {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CandidatesQuery {
     words: String,
+    matches_substrings: bool,
     after: Option<CustomerCursor>,
     limit: usize,
     as_of_ms: u64,
@@ -81,6 +84,7 @@ impl CustomerScan {
     pub fn new(replica: Replica, selection: Selection, words: &str, consent: Option<bool>) -> Self {
         let query = CandidatesQuery {
             words: words.trim().to_owned(),
+            matches_substrings: false,
             after: None,
             limit: GROUP_CANDIDATES_MAX,
             as_of_ms: replica.now_ms().max(replica.last_command_ms()),
@@ -89,13 +93,22 @@ impl CustomerScan {
         Self { replica, selection, query, consent, batches: 0, is_finished: false, gaps: Gaps::default() }
     }
 
+    /// Lets the words match anywhere in a name or e-mail address. No index has these matches, so all orders are examined.
+    #[must_use]
+    pub fn matching_substrings(mut self) -> Self {
+        self.query.matches_substrings = !Keywords::new(&self.query.words).is_empty();
+        self
+    }
+
     /// Returns up to `limit` customers behind the cursor `after`.
     #[compile_once]
     pub async fn page(&mut self, after: Option<CustomerCursor>, limit: usize) -> CustomerListPage {
         (self.query.after, self.query.as_of_ms) = (after, u64::MAX);
         // The surplus usually replaces the candidates who have bought again in another group.
         let (mut customers, mut count) = (Vec::<Customer>::new(), limit + limit / 4 + 1);
-        while customers.len() <= limit && !self.is_finished && self.batches < PAGE_BATCHES_MAX {
+        let batches_max =
+            if self.query.matches_substrings { SUBSTRING_PAGE_BATCHES_MAX } else { PAGE_BATCHES_MAX };
+        while customers.len() <= limit && !self.is_finished && self.batches < batches_max {
             customers.extend(self.read_batch(count).await);
             count = BATCH_CANDIDATES_MAX.min(2 * count);
         }
@@ -125,7 +138,7 @@ impl CustomerScan {
         let emails: Vec<String> = orders.into_iter().map(|(_position, email)| email).collect();
         let (totals, gaps) = self.replica.customer_totals(&self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
-        let (search, mut customers) = (Search::new(&self.query.words), Vec::<Customer>::new());
+        let (search, mut customers) = (Search::new(&self.query), Vec::<Customer>::new());
         for customer in totals {
             let last = customer.last_purchase;
             let is_in_batch = last.is_some()
@@ -221,10 +234,10 @@ impl CandidatesQuery {
     }
 
     fn read_purchases(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
-        let (search, count) = (Search::new(&self.words), self.limit * ORDERS_PER_CANDIDATE);
+        let (search, count) = (Search::new(self), self.limit * ORDERS_PER_CANDIDATE);
         let positions = match &search {
             Search::Terms(terms) => terms.newest_matches(reader.index, &reader.scopes, after, count)?,
-            Search::All | Search::Domain(_) => {
+            Search::All | Search::Domain(_) | Search::Substrings(_) => {
                 let lists = CHANNELS.map(OrderList::Channel);
                 reader.index.newest_orders(&reader.scopes, &lists, &(0..u64::MAX), Some(*after), count)?
             }
@@ -262,12 +275,16 @@ enum Search {
     Terms(NameSearch),
     /// A text such as `@example.com`, in lowercase. No term starts with a domain, so all orders are examined.
     Domain(String),
+    Substrings(Keywords),
 }
 
 impl Search {
-    fn new(words: &str) -> Self {
-        if Keywords::new(words).is_empty() {
+    fn new(query: &CandidatesQuery) -> Self {
+        let (words, keywords) = (query.words.as_str(), Keywords::new(&query.words));
+        if keywords.is_empty() {
             Self::All
+        } else if query.matches_substrings {
+            Self::Substrings(keywords)
         } else if words.starts_with('@') {
             Self::Domain(words.to_lowercase())
         } else {
@@ -280,6 +297,7 @@ impl Search {
             Self::All => true,
             Self::Terms(terms) => terms.check(&Person::new(name, email)).is_some(),
             Self::Domain(domain) => email.contains(domain.as_str()),
+            Self::Substrings(keywords) => keywords.matches_people(String::new(), &[Person::new(name, email)]),
         }
     }
 }

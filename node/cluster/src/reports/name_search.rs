@@ -12,6 +12,9 @@ use marquee_state::sales_index::{KeyRange, SalesIndex, Scope};
 
 use super::keywords::{Keywords, NAME_KEYWORDS_MAX};
 
+/// The approximate cost of a lookup, in adjacent postings.
+const POSTINGS_PER_LOOKUP: usize = 4;
+
 /// How a person matches. The better match sorts first.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum NameMatch {
@@ -77,8 +80,8 @@ impl NameSearch {
         Ok(None)
     }
 
-    /// Returns the first `limit` matching orders behind the position `after`. It reads the keys of all postings that may
-    /// match, but no orders.
+    /// Returns the first `limit` matching orders behind the position `after`. The postings of each term are sorted by
+    /// time, so it skips those of other pages. It reads no orders.
     pub(super) fn newest_matches(
         &self,
         index: &SalesIndex,
@@ -88,12 +91,21 @@ impl NameSearch {
     ) -> Result<Vec<Recency>, FatalError> {
         let mut newest = Vec::<Recency>::new();
         for prefix in self.phrases.iter().map(Vec::as_slice).chain(self.rarest_word(index, scopes)?) {
-            for row in index.scan_terms(scopes, &KeyRange::prefixed(prefix))? {
-                let row = row?;
+            let (mut rows, mut skipped) = (index.scan_terms(scopes, &KeyRange::prefixed(prefix))?, 0);
+            while let Some(row) = rows.next().transpose()? {
                 let order = Posting::order_of(&row)?;
-                if order > *after
-                    && let Err(rank) = newest.binary_search(&order)
-                    && rank < limit
+                let is_too_old = newest.len() == limit && newest.last() < Some(&order);
+                if is_too_old || order <= *after {
+                    skipped += 1;
+                    // A new scan costs a lookup in each scope, so a few postings are cheaper to read.
+                    if skipped > POSTINGS_PER_LOOKUP * scopes.len() {
+                        let mut key = Posting::decode(&row)?.term;
+                        key.extend(if is_too_old { [u8::MAX; size_of::<Recency>()] } else { *after });
+                        key.extend(u16::MAX.to_be_bytes());
+                        rows = index.scan_terms(scopes, &KeyRange::prefixed(prefix).above(&key))?;
+                        skipped = 0;
+                    }
+                } else if let Err(rank) = newest.binary_search(&order)
                     && self.check(&Posting::decode(&row)?.person).is_some()
                 {
                     newest.insert(rank, order);

@@ -32,6 +32,8 @@ pub fn truncate_search(text: &str) -> String {
 struct CustomerQuery {
     #[serde(default)]
     q: String,
+    #[serde(default)]
+    prefix: bool,
     marketing_consent: Option<bool>,
 }
 
@@ -113,7 +115,8 @@ struct CustomerListBody {
 #[utoipa::path(
     get, operation_id = "list_customers", path = routes::CUSTOMERS.path, tag = "organizing",
     params(
-        ("q" = Option<String>, Query, description = "The start of the e-mail address or of words in the name, or a domain such as `@example.com`"),
+        ("q" = Option<String>, Query, description = "Words that the name or e-mail address must contain"),
+        ("prefix" = Option<bool>, Query, description = "Match `q` only at the start of the e-mail address or of words in the name. This uses an index instead of reading all orders."),
         ("marketing_consent" = Option<bool>, Query, description = "Only customers with, or without, marketing consent"),
         Pagination,
     ),
@@ -126,8 +129,11 @@ async fn list_customers(
     page: Pagination,
 ) -> Result<axum::Json<CustomerListBody>, Problem> {
     let (after, search) = (page.decode_cursor()?, truncate_search(&query.q));
-    let list =
-        app.selling.scan_customers(&grant, &search, query.marketing_consent).page(after, page.limit).await;
+    let mut scan = app.selling.scan_customers(&grant, &search, query.marketing_consent);
+    if !query.prefix {
+        scan = scan.matching_substrings();
+    }
+    let list = scan.page(after, page.limit).await;
     Ok(axum::Json(CustomerListBody {
         items: list.customers.iter().map(CustomerBody::new).collect(),
         next: list.next.and_then(encode_cursor),

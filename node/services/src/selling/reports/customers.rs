@@ -74,9 +74,10 @@ impl SalesService {
         CustomerScan::new(self.0.replica.clone(), self.customer_selection(grant), search, consent)
     }
 
-    /// Reads all of [`scan_customers`](Self::scan_customers) into memory.
+    /// Reads all of [`scan_customers`](Self::scan_customers) into memory. `search` also matches substrings.
     pub async fn customers(&self, grant: &Grant, search: &str, consent: Option<bool>) -> CustomerList {
-        let (mut scan, mut customers) = (self.scan_customers(grant, search, consent), Vec::new());
+        let (mut scan, mut customers) =
+            (self.scan_customers(grant, search, consent).matching_substrings(), Vec::new());
         while let Some(batch) = scan.next_batch().await {
             customers.extend(batch);
         }
