@@ -265,8 +265,10 @@ routes! {
     DELETE "/v1/organizations/{id}/fee"                           FullNode Operator                    Usual Small Api  1 Never  NoStore Change("organizations.fee.delete") => ORGANIZATION_FEE_DELETE;
     POST   "/v1/invitations/acceptance"                           FullNode SignedIn                    Usual Small Api  1 Never  NoStore Change("invitations.acceptance.create") => INVITATION_ACCEPTANCE;
 
-    // The audit log.
+    // An organization's orders.
     GET    "/v1/organizations/{id}/orders"                        FullNode Organizer(View)             Usual Small Api  1 Report NoStore Export("organizations.bookings.view") => ORGANIZATION_ORDERS;
+
+    // The audit log.
     GET    "/v1/organizations/{id}/audit-log"                     FullNode Organizer(ViewAuditLog)     Usual Small Api  1 Report NoStore Off    => ORGANIZATION_AUDIT_LOG;
     GET    "/v1/audit-log"                                        FullNode Operator                    Usual Small Api  1 Report NoStore Off    => PLATFORM_AUDIT_LOG;
     GET    "/organizer/audit"                                     FullNode Organizer(ViewAuditLog)     Usual Small Page 1 Report NoStore Off    => ORGANIZER_AUDIT;
