@@ -26,6 +26,7 @@ use crate::office::rows::OfficeRows;
 use crate::order::{Order, OrderStatus};
 use crate::record;
 use crate::refusal::Refusal;
+use crate::rows_read::count_key;
 use crate::sales_totals::{self, SalesTotals};
 use crate::snapshot::{IdTable, ReadCache};
 use crate::tables::{
@@ -461,7 +462,7 @@ impl<'t> Reader<'t> {
     ) -> Result<Vec<PerformanceId>, FatalError> {
         let first = id_key(after.map_or(0, |performance| performance.0.saturating_add(1)));
         let offers = self.state.open_table(self.names.performances_table())?;
-        let rows = offers.range::<&IdKey>(&first..)?.take(limit);
+        let rows = offers.range::<&IdKey>(&first..)?.take(limit).inspect(count_key);
         rows.map(|row| Ok(PerformanceId(u128::from_be_bytes(*row?.0.value())))).collect()
     }
 

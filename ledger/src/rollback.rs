@@ -35,6 +35,7 @@ use crate::migration::venue_from_key;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::TicketStatus;
 use crate::read::Reader;
+use crate::rows_read::count_key;
 use crate::tables::{PairKey, order_key, pair_key, split_pair};
 
 /// The time at which [`counter_at`] is zero: 2024-01-01, in Unix milliseconds.
@@ -217,7 +218,7 @@ impl Reader<'_> {
         let mut existing = BTreeSet::new();
         let index = self.state.open_table(self.names.performance_orders())?;
         let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
-        for row in index.range::<&PairKey>(&first..=&last)? {
+        for row in index.range::<&PairKey>(&first..=&last)?.inspect(count_key) {
             let id = OrderId(split_pair(row?.0.value()).1);
             if ranges.iter().any(|range| range.contains(&id.counter()))
                 && let Some(order) = self.order(id)?

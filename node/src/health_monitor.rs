@@ -17,6 +17,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::App;
 use marquee_http::cluster::conditions::{Condition, ConditionKind};
 use marquee_http::monitor::last_backup_time;
+use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
 use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
@@ -68,7 +69,9 @@ pub(crate) async fn run_health_monitor(app: App) {
         let mut monitor = HealthMonitor::default();
         while app.stopping.run_until_cancelled(sleep(ROUND_INTERVAL)).await.is_some() {
             let (app, now) = (app.clone(), Instant::now());
-            let round = tokio::task::spawn_blocking(move || (monitor.run_round(&app, now), monitor));
+            let round = tokio::task::spawn_blocking(rows_read::inherit(move || {
+                (monitor.run_round(&app, now), monitor)
+            }));
             // After a panic, the supervisor starts a new loop.
             let Ok((result, returned)) = round.await else { return };
             monitor = returned;

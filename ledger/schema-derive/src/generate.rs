@@ -16,6 +16,17 @@ pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
         let arms = (0..).zip(&parsed.records).map(|(index, record)| serialize_body(parsed, index, record));
         quote!(match self { #(#patterns => { #arms })* })
     };
+    let variants: Vec<&Ident> = parsed.records.iter().filter_map(|record| record.variant.as_ref()).collect();
+    let names: Vec<String> = variants.iter().map(ToString::to_string).collect();
+    // An inline function is compiled only where it is called.
+    let variant_name = (!names.is_empty()).then(|| {
+        quote! {
+            #[inline]
+            fn variant_name(&self) -> &'static str {
+                match self { #(Self::#variants { .. } => #names,)* }
+            }
+        }
+    });
     let test = format_ident!("golden_bytes_of_{ident}");
     quote! {
         #[automatically_derived]
@@ -23,6 +34,8 @@ pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
             fn required_level(&self) -> ::marquee_schema::Level {
                 match self { #(#patterns => { #levels })* }
             }
+
+            #variant_name
         }
 
         #[automatically_derived]

@@ -69,6 +69,11 @@ impl fmt::Display for Level {
 pub trait Stored {
     /// The highest feature level among the variants and fields that this value uses, including nested values.
     fn required_level(&self) -> Level;
+
+    /// The name of this variant in the source code, for metrics. It is empty for other types than derived enums.
+    fn variant_name(&self) -> &'static str {
+        ""
+    }
 }
 
 /// Implements [`Stored`] for types that have no fields or variants that could evolve, such as ids.

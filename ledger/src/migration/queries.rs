@@ -16,6 +16,7 @@ use crate::journal;
 use crate::office::rows::OfficeRows;
 use crate::read::{KilledSeats, Reader};
 use crate::record;
+use crate::rows_read::count_key;
 use crate::tables::{self, KillRecord, PairKey, SeatsKey, block_key, customer_key, order_key, split_pair};
 
 type RowTable<const N: usize> = ReadOnlyTable<&'static [u8; N], &'static [u8]>;
@@ -291,7 +292,7 @@ fn visit_venue_rows<const N: usize, E: From<FatalError>>(
     venue: u32,
     visit: &mut impl FnMut(RowKey, Vec<u8>) -> Result<(), E>,
 ) -> Result<(), E> {
-    for row in table.range::<&[u8; N]>(..).map_err(FatalError::from)? {
+    for row in table.range::<&[u8; N]>(..).map_err(FatalError::from)?.inspect(count_key) {
         let (key, bytes) = row.map_err(FatalError::from)?;
         if venue_from_key(key.value()) == venue {
             visit(RowKey::new(shelf, key.value()), bytes.value().to_vec())?;
@@ -306,7 +307,7 @@ fn venue_performances(
     venue: u32,
 ) -> Result<Vec<PerformanceId>, FatalError> {
     let mut found = Vec::new();
-    for row in offers.range::<&[u8; 16]>(..)? {
+    for row in offers.range::<&[u8; 16]>(..)?.inspect(count_key) {
         let (key, _offer) = row?;
         if venue_from_key(key.value()) == venue {
             found.push(PerformanceId(u128::from_be_bytes(*key.value())));

@@ -35,6 +35,7 @@ use crate::person::{CountedByMailbox, FormerLimit};
 use crate::promo_codes::{CodeUsage, DeclinedHold, EventCodes, HeldBackSeats, PromoCode, ReturnedUses};
 use crate::record;
 use crate::rollback::Rollback;
+use crate::rows_read::count_key;
 use crate::sales_totals::OrderSales;
 use crate::tables::{PairKey, pair_key, split_pair};
 use crate::waiting_room::{PassHolds, RoomLink, WaitingRoom};
@@ -259,7 +260,7 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         limit: usize,
     ) -> Result<Vec<u128>, FatalError> {
         let rows = self.range::<&PairKey>(&record_key::<T>(scope, 0)..=&record_key::<T>(scope, last))?;
-        rows.rev().take(limit).map(|row| Ok(split_pair(row?.0.value()).1)).collect()
+        rows.rev().take(limit).inspect(count_key).map(|row| Ok(split_pair(row?.0.value()).1)).collect()
     }
 
     /// Returns the item keys of a scope from `first` through `last`, which must not be lower, in ascending order.

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
+use marquee_ledger::rows_read;
 use marquee_replication::NodeId;
 use marquee_state::machine::LogAnswer;
 
@@ -100,7 +101,9 @@ async fn read_as_leader(
     }
     let reply = if reads_many {
         let reader = replica.clone();
-        tokio::task::spawn_blocking(move || read(&reader)).await.unwrap_or(Err(Failure::Stopping))
+        tokio::task::spawn_blocking(rows_read::inherit(move || read(&reader)))
+            .await
+            .unwrap_or(Err(Failure::Stopping))
     } else {
         read(replica)
     };

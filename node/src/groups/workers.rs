@@ -9,6 +9,7 @@ use marquee_cluster::identity::ClusterMembership;
 use marquee_cluster::net::PeerLiveness;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::{divergence_repair, migration, rebalancer, self_repair};
+use marquee_ledger::rows_read;
 use marquee_replication::NodeId;
 use marquee_replication::feed::Feed;
 use marquee_replication::gossip::Gossip;
@@ -159,5 +160,7 @@ async fn publish(replica: Replica, is_inline: bool) -> Result<(), Failure> {
     if is_inline {
         return replica.publish_all();
     }
-    tokio::task::spawn_blocking(move || replica.publish_all()).await.unwrap_or(Err(Failure::Stopping))
+    tokio::task::spawn_blocking(rows_read::inherit(move || replica.publish_all()))
+        .await
+        .unwrap_or(Err(Failure::Stopping))
 }

@@ -13,6 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::migration::MigrationAction;
+use marquee_ledger::rows_read;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_replication::feed::{EphemeralObject, Feed, FeedKey, FeedObject, FeedSink, FeedVersion};
@@ -173,7 +174,7 @@ async fn try_save(replica: &Replica) -> io::Result<()> {
     let may_prune = replica.is_leader();
     let venues = finish_arrivals(replica).and_then(|()| served_venues(replica)).map_err(io::Error::other)?;
     let write = move || cache.offline.get().map_or(Ok(()), |copy| copy.write(&cache, &venues, may_prune));
-    tokio::task::spawn_blocking(write).await.map_err(io::Error::other)?
+    tokio::task::spawn_blocking(rows_read::inherit(write)).await.map_err(io::Error::other)?
 }
 
 /// Routes a venue to this box office as soon as its ledger owns it. The source can no longer sell it, and the

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
+use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 use marquee_state::sales_index::SalesIndex;
@@ -164,7 +165,7 @@ impl Replica {
         let result = match (result, local) {
             // During an upgrade, the leader may have no index yet.
             (Err(Failure::TooNew { .. }), Some(local)) => {
-                tokio::task::spawn_blocking(move || query.run(&local)).await.ok()?
+                tokio::task::spawn_blocking(rows_read::inherit(move || query.run(&local))).await.ok()?
             }
             (result, _) => result,
         };

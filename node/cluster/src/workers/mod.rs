@@ -19,7 +19,9 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::panic::AssertUnwindSafe;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 #[doc(hidden)]
@@ -28,6 +30,7 @@ use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, join_all};
 use health::Health;
 use marquee_compile_once::compile_once;
+use marquee_ledger::rows_read::{RowCounter, WORKER_SCOPE};
 use marquee_replication::gossip::Gossip;
 use marquee_replication::{GroupId, LeaderView};
 use marquee_retry::Backoff;
@@ -63,7 +66,8 @@ impl Workers {
     pub fn register(&self, group: Option<GroupId>, name: &'static str) -> Worker {
         let id = WorkerId { group, name: name.to_owned() };
         let health = Arc::clone(self.0.lock().entry(id.clone()).or_default());
-        Worker { id, health, leadership: None, stopping: CancellationToken::new() }
+        let rows = RowCounter::named(WORKER_SCOPE, name);
+        Worker { id, health, rows, leadership: None, stopping: CancellationToken::new() }
     }
 
     /// The status of every worker, ordered by group and name.
@@ -191,6 +195,7 @@ pub struct PanicError;
 pub struct Worker {
     id: WorkerId,
     health: Arc<Mutex<Health>>,
+    rows: &'static RowCounter,
     /// `None` if the worker has no replica.
     leadership: Option<watch::Receiver<LeaderView>>,
     stopping: CancellationToken,
@@ -223,7 +228,9 @@ impl Worker {
         loop {
             let started = Instant::now();
             // Boxed, because some loops are too large to nest on the stack.
-            let end = AssertUnwindSafe(Box::pin(async { start().await })).catch_unwind().await;
+            let end = AssertUnwindSafe(CountRows(self.rows, Box::pin(async { start().await })))
+                .catch_unwind()
+                .await;
             if self.is_stopping() {
                 return;
             }
@@ -304,7 +311,8 @@ impl Worker {
         &self,
         work: impl Future<Output = T>,
     ) -> impl Future<Output = Result<T, PanicError>> {
-        AssertUnwindSafe(work).catch_unwind().map(|end| {
+        // An item may run in a task of its own.
+        AssertUnwindSafe(CountRows(self.rows, Box::pin(work))).catch_unwind().map(|end| {
             end.map_err(|panic| {
                 self.health().record_item_panic();
                 let cause = panic_message(panic.as_ref());
@@ -415,6 +423,18 @@ struct RunGuard<'w>(&'w Worker);
 impl Drop for RunGuard<'_> {
     fn drop(&mut self) {
         self.0.health().clear();
+    }
+}
+
+/// Attributes the rows that a future reads to a worker.
+struct CountRows<F>(&'static RowCounter, Pin<Box<F>>);
+
+impl<F: Future> Future for CountRows<F> {
+    type Output = F::Output;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
+        let _attribution = self.0.enter();
+        self.1.as_mut().poll(context)
     }
 }
 

@@ -7,6 +7,7 @@ use marquee_cluster::load::WorkClass;
 use marquee_cluster::queue::{RoomMode, RoomStatus};
 use marquee_cluster::replica::Replica;
 use marquee_cluster::workers::WorkerStatus;
+use marquee_ledger::rows_read::{self, RowCounter};
 use marquee_replication::membership::Liveness;
 use marquee_replication::{DivergenceStatus, NodeId};
 use marquee_services::organizations::payment_blocks::blocked_sellers;
@@ -21,6 +22,7 @@ pub(super) fn render_metrics(app: &App) -> String {
     write_group_metrics(app, &mut text);
     write_waiting_room_metrics(app, &mut text);
     write_worker_metrics(app, &mut text);
+    write_row_metrics(&mut text);
     write_backup_metrics(app, &mut text);
     write_response_metrics(app, &mut text);
     write_load_metrics(app, &mut text);
@@ -217,6 +219,14 @@ fn write_worker_metrics(app: &App, text: &mut Exposition) {
         "Panics in the worker or in an item that it processed.",
         &|status| status.panics,
     );
+}
+
+fn write_row_metrics(text: &mut Exposition) {
+    let counters = RowCounter::all().into_iter().map(|counter| (counter.scope, counter.name, counter.rows()));
+    let samples = counters
+        .chain([("request", "", rows_read::unattributed())])
+        .map(|(scope, name, rows)| ([label("scope", scope), label("name", name)].concat(), rows));
+    text.labeled("rows_read_total", "counter", "Stored rows and catalog entries read.", samples);
 }
 
 fn write_response_metrics(app: &App, text: &mut Exposition) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::SignUpMode;
+use marquee_ledger::rows_read;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::{Claims, OperatorCache, Role};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
@@ -136,10 +137,10 @@ async fn notify_operators(
         return Ok(());
     }
     let (reader, level, mut last_scan) = (replica.clone(), replica.feature_level(), std::mem::take(cache));
-    let lookup = tokio::task::spawn_blocking(move || {
+    let lookup = tokio::task::spawn_blocking(rows_read::inherit(move || {
         let operators = reader.snapshot()?.accounts().cached_operators(&mut last_scan, level)?;
         Ok::<_, Failure>((operators, last_scan))
-    });
+    }));
     let (operators, last_scan) = lookup.await.map_err(|_cancelled| Failure::Stopping)??;
     *cache = last_scan;
     // One operator's unreachable shard must not keep the e-mails from the others.

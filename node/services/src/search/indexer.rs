@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use marquee_cluster::load::{LoadShedder, WorkClass};
 use marquee_cluster::workers::{self, Workers};
+use marquee_ledger::rows_read;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{Document, DocumentKey, EntityClass};
 use marquee_search::fold::fold;
@@ -76,10 +77,10 @@ async fn keep_indexed(
     loop {
         let busy = supervisor.mark_busy();
         let changes_before = *changes.borrow();
-        let done = tokio::task::spawn_blocking(move || {
+        let done = tokio::task::spawn_blocking(rows_read::inherit(move || {
             let outcome = worker.run_job(wanted);
             (worker, outcome)
-        });
+        }));
         let (back, outcome) = match done.await.map_err(JoinError::try_into_panic) {
             Ok(done) => done,
             // The restart compares the whole index, which recovers the changes that were lost.

@@ -73,6 +73,7 @@ use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_config::GatewayKind;
 use marquee_ledger::read::{self, Availability};
+use marquee_ledger::rows_read;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey};
 use marquee_replication::GroupId;
@@ -384,7 +385,7 @@ impl SalesService {
         let replica = self.0.replica.clone();
         // Reading a stadium's seats takes milliseconds, so use a blocking thread.
         let read = move || Ok::<_, Failure>(replica.snapshot()?.ledger()?.availability(id)?);
-        tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
+        tokio::task::spawn_blocking(rows_read::inherit(read)).await.map_err(|_stopped| Failure::Stopping)?
     }
 
     /// Submits a command to the ledger and returns its outcome.

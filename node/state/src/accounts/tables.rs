@@ -19,6 +19,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
+use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
 use marquee_schema::Level;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
@@ -156,7 +157,7 @@ impl<'t> Tables<'t> {
     /// Returns the shards that contain at least one account.
     pub(super) fn shards(&self) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
-        for row in self.accounts.range::<u128>(..)? {
+        for row in self.accounts.range::<u128>(..)?.inspect(count_key) {
             shards.insert(AccountId(row?.0.value()).partition());
         }
         Ok(shards)
@@ -419,7 +420,7 @@ impl<'t> Snapshot<'t> {
     pub fn shards(&self, accounts_max: usize) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
         if let Some(accounts) = self.open_table::<u128, RecordBytes>(&self.names.accounts)? {
-            for row in accounts.range::<u128>(..)?.rev().take(accounts_max) {
+            for row in accounts.range::<u128>(..)?.rev().take(accounts_max).inspect(count_key) {
                 shards.insert(AccountId(row?.0.value()).partition());
             }
         }
@@ -478,7 +479,7 @@ impl<'t> Snapshot<'t> {
             Some(before) => orders.range(first..(account.0, before.0))?,
             None => orders.range(first..=last)?,
         };
-        rows.rev().take(limit).map(|row| Ok(OrderId(row?.0.value().1))).collect()
+        rows.rev().take(limit).inspect(count_key).map(|row| Ok(OrderId(row?.0.value().1))).collect()
     }
 
     /// Returns up to `limit` deleted accounts whose orders still identify the person. To finish one, have the

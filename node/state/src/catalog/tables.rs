@@ -21,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::record::{decode, encode};
+use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, HallId, TableVisitor};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Serialize;
@@ -256,7 +257,7 @@ impl<'t> Tables<'t> {
 
     pub(super) fn children(&self, parent: u128) -> Result<Vec<u128>, FatalError> {
         let mut children = Vec::new();
-        for row in self.children.range((parent, 0)..=(parent, u128::MAX))? {
+        for row in self.children.range((parent, 0)..=(parent, u128::MAX))?.inspect(count_key) {
             children.push(row?.0.value().1);
         }
         Ok(children)
@@ -511,7 +512,7 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn venue_id(&self, number: u32) -> Result<Option<marquee_ledger::VenueId>, FatalError> {
         let Some(venues) = self.open_table::<u128, RecordBytes>(&self.names.venues)? else { return Ok(None) };
-        for row in venues.range::<u128>(..)? {
+        for row in venues.range::<u128>(..)?.inspect(count_key) {
             let id = row?.0.value();
             if venue_number_of(id) == number {
                 return Ok(Some(marquee_ledger::VenueId(id)));

@@ -52,6 +52,14 @@ macro_rules! extended_parts {
                 }
             }
 
+            /// Returns the name of the command within its part.
+            pub(super) fn name(&self) -> &'static str {
+                match self {
+                    Self::Ledger(command) => command.variant_name(),
+                    $(Self::$part(command) => command.variant_name(),)*
+                }
+            }
+
             /// Returns whether the command is safe to retry without an idempotency key.
             #[must_use]
             pub fn is_idempotent(&self) -> bool {

@@ -18,6 +18,7 @@ mod erased_tables;
 mod extended;
 mod parts;
 mod placements;
+mod row_counters;
 mod subscribers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -226,7 +227,9 @@ impl GroupStateMachine {
         let (mut followed, mut is_recovery) = (0, false);
         self.extended_answers.clear();
         for (position, command) in commands.iter().enumerate() {
-            let answer: LogAnswer = match LogCommand::decode(command) {
+            let command = LogCommand::decode(command);
+            let _attribution = command.as_ref().map(|command| row_counters::for_command(command).enter());
+            let answer: LogAnswer = match command {
                 Some(command) if self.placed.is_venue_elsewhere(command.partition()) => {
                     Answer::Elsewhere.into()
                 }
@@ -342,6 +345,7 @@ impl marquee_replication::Machine for GroupStateMachine {
         commands: &[Bytes],
         answers: &mut Vec<Answer>,
     ) -> Result<(), MachineError> {
+        let _attribution = row_counters::for_step("entry").enter();
         self.apply_entry(state, at, commands, answers).map_err(MachineError::from)
     }
 
@@ -350,6 +354,7 @@ impl marquee_replication::Machine for GroupStateMachine {
     }
 
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
+        let _attribution = row_counters::for_step("maintenance").enter();
         Ok(self.sales_index.build_step(state, &self.ledger)?)
     }
 
@@ -362,6 +367,7 @@ impl marquee_replication::Machine for GroupStateMachine {
     }
 
     fn committed(&mut self) {
+        let _attribution = row_counters::for_step("commit").enter();
         if !self.public.is_empty() {
             let extensions = self.parts.organizations.part.take_extensions();
             self.publisher.committed_extended(self.group, std::mem::take(&mut self.public), &extensions);

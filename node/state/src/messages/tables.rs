@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::record::{decode, encode};
+use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, FatalError, OrderId, PerformanceId, TableVisitor};
 use marquee_replication::Level;
 use redb::{
@@ -512,7 +513,7 @@ impl<'t> Snapshot<'t> {
             }
         }
         if let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? {
-            for row in orders.iter()? {
+            for row in orders.iter()?.inspect(count_key) {
                 let (shard, first, _order, _message) = row?.0.value();
                 keys.insert((shard, first));
             }
