@@ -21,6 +21,7 @@ use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, EventKind, Ou
 use marquee_node::payments::Secret;
 use marquee_node::payments::sandbox::{DEFAULT_API_KEY, SandboxOptions, Server};
 use serde_json::{Value, json};
+use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
@@ -73,14 +74,18 @@ impl SalesFixture {
         format!("Bearer {}", session["access_token"].as_str().unwrap())
     }
 
-    pub(crate) async fn open_with(terms: HoldTerms, mut settings: Settings) -> Self {
+    pub(crate) fn open_with(terms: HoldTerms, settings: Settings) -> impl Future<Output = Self> {
+        Self::open_in(tempfile::tempdir().unwrap(), terms, settings)
+    }
+
+    pub(crate) async fn open_in(data: TempDir, terms: HoldTerms, mut settings: Settings) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut options = SandboxOptions::new(Secret::new(DEFAULT_API_KEY));
         options.delays.slow = Duration::from_millis(200);
         let sandbox = Server::start(listener, options).unwrap();
         settings.cluster.payments.url = Some(sandbox.base_url().try_into().unwrap());
         settings.limits.loopback_exempt = true;
-        let house = TestNode::start_with(settings, None, |_app, router| router).await;
+        let house = TestNode::start_in(data, settings, None, |_app, router| router).await;
         let facts = venue_facts("Fox Theater");
         let CreatedEntity::Venue(venue) =
             create_in_catalog(&house, Action::CreateVenue { number: None, key: None, facts }).await

@@ -24,7 +24,7 @@ use crate::response_log;
 pub(crate) struct TestNode {
     pub(crate) app: App,
     pub(crate) address: SocketAddr,
-    node: Node,
+    pub(crate) node: Arc<Node>,
     serving: JoinHandle<()>,
     _folder: TempDir,
 }
@@ -61,14 +61,14 @@ impl TestNode {
         let houses = Arc::new(GroupServers::default());
         houses.add(front.clone());
         let serving = tokio::spawn(server::serve(listener, tls, front, houses));
-        Self { app, address, node, serving, _folder: folder }
+        Self { app, address, node: Arc::new(node), serving, _folder: folder }
     }
 
     /// Stops the node and waits for in-flight requests to finish.
     pub(crate) async fn close(self) {
         self.app.stopping.cancel();
         self.serving.await.unwrap();
-        self.node.close().await.unwrap();
+        Arc::into_inner(self.node).unwrap().close().await.unwrap();
     }
 
     /// Sends a request on a new connection.

@@ -18,14 +18,23 @@ pub(crate) async fn start_with_mail() -> (SalesFixture, MailCatcher) {
 }
 
 /// Like `open`, with custom settings.
-pub(crate) async fn start_with_mail_settings(mut settings: Settings) -> (SalesFixture, MailCatcher) {
+pub(crate) fn start_with_mail_settings(
+    settings: Settings,
+) -> impl Future<Output = (SalesFixture, MailCatcher)> {
+    start_with_mail_in(tempfile::tempdir().unwrap(), settings)
+}
+
+pub(crate) async fn start_with_mail_in(
+    data: tempfile::TempDir,
+    mut settings: Settings,
+) -> (SalesFixture, MailCatcher) {
     let catcher = MailCatcher::start().await.unwrap();
     let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
     let from = "Marquee <tickets@example.com>".to_owned();
     settings.cluster.mail = Mail { from, servers: vec![server], ..Mail::default() };
     settings.cluster.accounts.password =
         PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
-    (SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await, catcher)
+    (SalesFixture::open_in(data, HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await, catcher)
 }
 
 /// Waits for the e-mail with this recipient and subject, and returns its text.

@@ -11,14 +11,14 @@ use super::{Section, read_sections, split_word};
 const TABLE: &str = "access.txt";
 
 /// A request, and the callers that it must admit.
-struct Case {
-    route_index: usize,
-    request: String,
-    audience: String,
+pub(super) struct Case {
+    pub(super) route_index: usize,
+    pub(super) request: String,
+    pub(super) audience: String,
 }
 
 /// Returns a case for each route and each line that matches it.
-fn cases() -> Vec<Case> {
+pub(super) fn cases() -> Vec<Case> {
     let paths = read_sections(TABLE, "paths").remove(0).lines;
     let names: Vec<String> =
         routes::ALL.iter().map(|route| format!("{} {}", route.method, route.path)).collect();
@@ -28,8 +28,7 @@ fn cases() -> Vec<Case> {
             let (methods, rest) = split_word(line);
             let (pattern, mut rest) = split_word(rest);
             let (pattern, query) = pattern.split_at(pattern.find('?').unwrap_or(pattern.len()));
-            let pattern = format!("^({methods}) {pattern}$").replace('{', r"\{").replace('}', r"\}");
-            let pattern = Regex::new(&pattern.replace('*', "[!-~]*")).unwrap();
+            let pattern = route_pattern(methods, pattern);
             let mut replacements = Vec::new();
             while rest.starts_with('{') && split_word(rest).0.contains("}=") {
                 let (replacement, after) = split_word(rest);
@@ -52,8 +51,14 @@ fn cases() -> Vec<Case> {
     cases
 }
 
+/// Returns an expression that matches `METHOD PATH`.
+pub(super) fn route_pattern(methods: &str, paths: &str) -> Regex {
+    let pattern = format!("^({methods}) {paths}$").replace('{', r"\{").replace('}', r"\}");
+    Regex::new(&pattern.replace('*', "[!-~]*")).unwrap()
+}
+
 /// Returns the callers that an audience includes while the organization has this status.
-fn callers(groups: &[Section], audience: &str, status: &str) -> BTreeSet<String> {
+pub(super) fn callers(groups: &[Section], audience: &str, status: &str) -> BTreeSet<String> {
     let mut included = BTreeSet::new();
     for term in audience.split_whitespace() {
         let (name, statuses) = term.split_once('@').unwrap_or((term, status));

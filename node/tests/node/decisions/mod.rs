@@ -1,10 +1,12 @@
 //! Table-driven tests of the node's decisions: the callers that each route admits, and the agreement of pages and API.
+//! The same requests measure the rows that each route reads.
 //!
 //! The tables are the text files in this directory. Each one describes its format at the top.
 
 mod access;
 mod parity;
 mod request;
+mod rows;
 mod scenario;
 
 /// An unindented line of a table, with the indented lines below it.
@@ -26,7 +28,11 @@ fn read_sections(file: &str, keyword: &str) -> Vec<Section> {
             sections.last_mut().unwrap().1.lines.push(line.trim().to_owned());
         } else {
             let (first, title) = split_word(line);
-            assert!(["resource", "group", "paths", "admit", "pair", "unpaired"].contains(&first), "{line}");
+            assert!(
+                ["resource", "group", "paths", "admit", "pair", "unpaired", "measure", "unavailable"]
+                    .contains(&first),
+                "{line}"
+            );
             sections.push((first == keyword, Section { title: title.to_owned(), lines: Vec::new() }));
         }
     }

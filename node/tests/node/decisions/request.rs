@@ -7,6 +7,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 
 use super::split_word;
+use crate::images::generate_gif;
 use crate::test_node::{TestResponse, build_request, try_send_unlogged};
 
 /// The decision for each start of a response's summary. The first match counts, and no match means `failed`.
@@ -32,6 +33,7 @@ impl Outcome {
 }
 
 /// Sends `METHOD PATH [+HEADER:VALUE]... [BODY] [=> SUMMARY=DECISION...]` as an API client or as a browser.
+/// The body `@image` stands for an image file.
 pub(super) async fn send_line(
     node: SocketAddr,
     token: &str,
@@ -72,6 +74,7 @@ pub(super) async fn send_line(
         (_, true) => body.to_owned(),
         (_, false) => format!("csrf=&{body}"),
     };
+    let body = if body == "@image" { generate_gif(320, 320) } else { body.into_bytes() };
     // The body of an event stream never ends.
     let method = if path.ends_with("/stream") { "HEAD" } else { method };
     let mut request = build_request(method, path).body(Full::<Bytes>::from(body)).unwrap();

@@ -8,16 +8,19 @@ use marquee_ledger::{AccountId, OrganizationId};
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::Role;
 use marquee_state::accounts::EmailAddress;
+use marquee_state::accounts::second_factor::TotpSecret;
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations};
 use regex::Regex;
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use super::request::{Outcome, send_line};
 use super::{Section, read_file, read_sections, split_word};
 use crate::cluster::create_and_sign_in;
 use crate::pages::{body_text, field_value};
 use crate::sales_fixture::SalesFixture;
-use crate::transactional_email::start_with_mail_settings;
+use crate::test_node::TestNode;
+use crate::transactional_email::start_with_mail_in;
 use crate::webhooks::MockEndpoint;
 
 pub(super) struct Scenario {
@@ -33,16 +36,33 @@ pub(super) struct Scenario {
 
 impl Scenario {
     pub(super) async fn open(status: &'static str) -> Self {
+        let mut scenario = Self::start(tempfile::tempdir().unwrap(), status, Vec::new()).await;
+        scenario.run_once("Setup").await;
+        scenario
+    }
+
+    /// Starts a node without creating any resource. `definitions` take precedence over those of `resources.txt`.
+    pub(super) async fn start(data: TempDir, status: &'static str, mut definitions: Vec<Section>) -> Self {
         let endpoint = MockEndpoint::start(Vec::new()).await;
         let settings = read_file("settings.toml").replace("<endpoint-url>", &endpoint.url);
         let settings = Settings::parse(&settings, "settings.toml").unwrap();
-        let (fixture, mail) = Box::pin(start_with_mail_settings(settings)).await;
-        let definitions = read_sections("resources.txt", "resource");
-        let mut scenario =
-            Self { fixture, mail, endpoint, status, definitions, resources: BTreeMap::new(), counter: 0 };
-        scenario.expand("<Setup>").await.unwrap();
-        scenario.discard_temporary_resources();
-        scenario
+        let (fixture, mail) = Box::pin(start_with_mail_in(data, settings)).await;
+        definitions.extend(read_sections("resources.txt", "resource"));
+        Self { fixture, mail, endpoint, status, definitions, resources: BTreeMap::new(), counter: 0 }
+    }
+
+    pub(super) const fn node(&self) -> &TestNode {
+        &self.fixture.house
+    }
+
+    pub(super) fn define(&mut self, name: &str, value: Value) {
+        self.resources.insert(name.to_owned(), value);
+    }
+
+    /// Runs the steps of a resource for their effects.
+    pub(super) async fn run_once(&mut self, name: &str) {
+        self.resource(name).await.unwrap();
+        self.discard_temporary_resources();
     }
 
     pub(super) async fn close(self) {
@@ -83,7 +103,7 @@ impl Scenario {
     }
 
     /// Replaces each `<placeholder>`.
-    async fn expand(&mut self, template: &str) -> Result<String, String> {
+    pub(super) async fn expand(&mut self, template: &str) -> Result<String, String> {
         let (mut text, mut rest) = (String::new(), template);
         while let Some((before, after)) = rest.split_once('<') {
             let (placeholder, after) = after.split_once('>').unwrap();
@@ -134,13 +154,23 @@ impl Scenario {
 
     async fn run_step(&mut self, step: &str) -> Result<Value, String> {
         let (verb, template) = split_word(step);
-        if verb == "as" {
+        if ["as", "page", "await"].contains(&verb) {
             let (caller, template) = split_word(template);
-            let outcome = self.send(caller, template).await?;
+            let mut outcome = self.send(caller, template).await?;
+            for _attempt in 0..1_500 {
+                if verb != "await" || !outcome.response.json()["items"][0].is_null() {
+                    break;
+                }
+                tokio::time::sleep(Duration::from_millis(20)).await;
+                outcome = self.send(caller, template).await?;
+            }
             if outcome.decision != "accepted" {
                 return Err(format!("{step}: {}", outcome.describe()));
             }
             let response = &outcome.response;
+            if verb == "page" {
+                return Ok(json!(body_text(response)));
+            }
             return Ok(serde_json::from_slice(&response.body).unwrap_or_else(|_not_json| {
                 let names =
                     body_text(response).split(" name=\"").skip(1).filter_map(|rest| rest.split('"').next());
@@ -156,6 +186,10 @@ impl Scenario {
             "token" => json!({"access_token": text}),
             "match" => json!(capture(first, rest).ok_or_else(|| format!("no match: {text}"))?),
             "mail" => json!(self.find_in_email(first, rest).await?),
+            "totp" => {
+                let secret = data_encoding::BASE32_NOPAD.decode(first.as_bytes()).unwrap();
+                json!(TotpSecret(secret.try_into().unwrap()).code_at(self.node().app.now_ms()))
+            }
             "account" => self.create_account(first, rest).await,
             "join" => {
                 self.join(&text).await;
@@ -172,8 +206,13 @@ impl Scenario {
         let (node, email) = (&self.fixture.house, email.to_lowercase());
         let token = create_and_sign_in(node, &email, found).await;
         let account = node.app.tokens.check(&token, node.app.now_ms()).unwrap().account;
+        self.caller(account, &email, found)
+    }
+
+    /// Returns the resource with which an existing account sends requests.
+    pub(super) fn caller(&self, account: AccountId, email: &str, role: Option<Role>) -> Value {
         // No stored session has this token, so it outlasts the routes that sign out.
-        let bearer = self.fixture.bearer(account, found.as_slice());
+        let bearer = self.fixture.bearer(account, role.as_slice());
         json!({"id": account.to_string(), "email": email, "access_token": split_word(&bearer).1})
     }
 
