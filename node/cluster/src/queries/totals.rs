@@ -200,6 +200,6 @@ impl IndexQuery for BalanceAlertsQuery {
     }
 
     fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
-        answer.iter().all(|(venue, _has_failed_refund)| venues.contains(venue))
+        answer.keys().all(|performance| venues.contains(&performance.partition()))
     }
 }
