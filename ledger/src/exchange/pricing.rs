@@ -16,6 +16,7 @@ use super::lines::{renumber, set_amount, waive};
 use super::source::{ExchangeSource, ExchangeTerms};
 use crate::command::PricedSeat;
 use crate::history::Actor;
+use crate::levels;
 use crate::pricing::{
     Basket, CodeUse, InheritedPrice, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal,
 };
@@ -56,6 +57,9 @@ impl<'e> ExchangePricer<'e> {
                 |line: &OrderLine| line.ticket().is_none_or(|index| self.keeps_lines(&pairs[index]));
             waive(&mut pricing.lines, open, is_kept);
         }
+        if pricing.forbids_partial_returns && self.source.level >= levels::BOUNDED_WORK {
+            self.clear_tier_names(&mut pricing.lines, &pairs);
+        }
         // A kept line has the tax that its reductions left, or that of another rounding rule.
         pricing.lines.iter_mut().for_each(|line| set_amount(line, line.amount()));
         self.exchange.terms.price_list().round_tax(&mut pricing.lines);
@@ -78,6 +82,22 @@ impl<'e> ExchangePricer<'e> {
             fee,
         };
         Ok((pricing, replacement))
+    }
+
+    /// Removes the tier's name from comps and from tickets with a waived difference. A named discount counts as the
+    /// group's, and would be withheld when the buyer cancels another of its tickets.
+    fn clear_tier_names(&self, lines: &mut [OrderLine], pairs: &[Pair<'_>]) {
+        let rules = [self.source.terms.rules(), self.exchange.terms.rules()];
+        let tickets = lines.iter_mut().filter(|line| matches!(line.kind, LineKind::Ticket(_)));
+        for (line, pair) in tickets.zip(pairs) {
+            let is_tier = rules.iter().flat_map(|rules| &rules.tiers).any(|tier| tier.name == line.name);
+            let is_discount =
+                rules.iter().flat_map(|rules| &rules.group_discounts).any(|rule| rule.name == line.name)
+                    || self.code().is_some_and(|code| code.text == line.name);
+            if is_tier && !is_discount && line.discount > pair.old.reduction {
+                line.name.clear();
+            }
+        }
     }
 
     /// Returns one pair for each seat. The total does not depend on the order of the seats, which a quote may list

@@ -25,6 +25,7 @@ pub(crate) struct ExchangeSource {
     pub(super) terms: Terms,
     /// `None` below feature level 15, which selects the frozen rules.
     entitlements: Option<Entitlements>,
+    pub(super) level: Level,
 }
 
 /// The circumstances of an exchange that affect its price.
@@ -51,7 +52,7 @@ impl ExchangeSource {
     ) -> Result<Self, FatalError> {
         tickets.sort_by_key(|ticket| ticket.index);
         let order = order.with_current_deadlines(&terms);
-        let mut source = Self { order, tickets, terms, entitlements: None };
+        let mut source = Self { order, tickets, terms, entitlements: None, level };
         if level >= levels::TRANSACTIONS {
             let state = PurchaseState::read(rows, &source.order, load)?;
             source.entitlements = Some(Entitlements::read(&source, &state, rows)?);

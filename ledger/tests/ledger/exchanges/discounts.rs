@@ -160,3 +160,19 @@ fn taking_back_the_paid_tickets_of_an_old_group_leaves_no_free_ticket() {
     theater.cancel(order, &[], Seller);
     assert_eq!(theater.cost(order), 0);
 }
+
+#[test]
+fn a_waived_difference_is_not_withheld_as_a_group_discount() {
+    let ends = TierEnd::At(START_MS + 3_600_000);
+    let tiers = vec![Tier { name: "Early".to_owned(), ends, reduction: Reduction::Amount(100) }];
+    for (level, withheld) in [(levels::TRANSACTIONS, 1_200), (levels::BOUNDED_WORK, 0)] {
+        let rules = SalesRules { tiers: tiers.clone(), ..three_for_two(false).rules().clone() };
+        let mut theater = Theater::with_terms(terms_with(rules));
+        theater.0.level = level;
+        let old = theater.buy(&[0, 1, 2]);
+        let upgrade = request_one(old, 0, PERFORMANCE, 10);
+        theater.exchange(ExchangeRequest { by: SUPPORT, waives_difference: true, ..upgrade });
+        theater.cancel(old, &[], Buyer);
+        assert_eq!(theater.cost(old), 600 + withheld);
+    }
+}
