@@ -4,7 +4,7 @@ use super::draft::Draft;
 use super::{Effect, PlannedRefund};
 use crate::change::OrderNotice;
 use crate::commerce::{Initiator, Movement, Tender};
-use crate::debts::{DebtKind, OVERPAID_REASON};
+use crate::debts::{DebtKind, OVERPAID_REASON, UNCONFIRMED_REFUND};
 use crate::history::{Actor, OrderAction};
 use crate::order::{GatewayRefundState, REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::purchase::TillMethod;
@@ -208,6 +208,9 @@ impl Draft<'_> {
         let index = usize::from(id.0);
         let refund = self.order(payer).refunds.get(index).ok_or(Refusal::UnknownRefund)?;
         let was_dropped = refund.status == RefundStatus::Dropped;
+        let failure = result.as_ref().err().filter(|message| !message.starts_with(UNCONFIRMED_REFUND));
+        let confirms_failure =
+            self.context.has_refund_recovery && failure.is_some() && self.order(payer).may_have_paid(id);
         let moved = match (&refund.status, result.is_ok()) {
             _ if self.order(payer).is_paid_without_gateway() => return Err(Refusal::UnknownRefund),
             (RefundStatus::Requested, true) => -refund.amount,
@@ -220,6 +223,12 @@ impl Draft<'_> {
                 -refund.amount
             }
             (RefundStatus::Requested, false) => 0,
+            // Once the failure is recorded, an earlier report of success that arrives late is stale.
+            (RefundStatus::Unpaid { .. }, false) if confirms_failure => 0,
+            (RefundStatus::Dropped, false) if confirms_failure => {
+                self.add_remark(payer, OrderAction::RefundFailed(id), failure.map_or("", String::as_str));
+                return Ok(());
+            }
             (RefundStatus::Settled, false) => refund.amount,
             _stale => return Ok(()),
         };
@@ -258,7 +267,10 @@ impl Draft<'_> {
         self.add_remark(payer, OrderAction::RefundFailed(id), message);
         // Without a limit, every dispute could add an entry for every refund, until their numbers overflow.
         let has_room = self.order(payer).refunds.len() < 2 * REFUNDS_MAX;
-        if has_room && self.order(payer).dispute_state() == DisputeState::Open {
+        // A successor would pay an unconfirmed refund twice.
+        let may_be_paid =
+            self.context.has_refund_recovery && self.order(payer).refunds[index].is_unconfirmed();
+        if has_room && !may_be_paid && self.order(payer).dispute_state() == DisputeState::Open {
             // Gateways reject refunds of a disputed payment. Its idempotency key is spent, so a new refund waits.
             let refund = &mut self.order_mut(payer).refunds[index];
             let (amount, reason) = (refund.amount, refund.reason.clone());

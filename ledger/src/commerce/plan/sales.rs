@@ -44,8 +44,17 @@ impl Draft<'_> {
     fn replace(&mut self, new: usize, replacement: &Replacement) -> Result<(), Refusal> {
         let old = self.state.orders.iter().position(|order| order.id == replacement.order);
         let (old, tickets) = (old.ok_or(Refusal::UnknownOrder)?, replacement.indices());
-        let lines: Vec<LineId> =
+        let mut lines: Vec<LineId> =
             self.account(old).exchanged_lines(&tickets).map(|line| (old, line)).collect();
+        if self.context.has_refund_recovery {
+            // A lost exchange took the extras along if a chargeback, which is replayed later, had canceled the other tickets.
+            let extras =
+                self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
+            let price = |lines: &[LineId]| lines.iter().map(|id| self.line(*id).price.gross()).sum::<i64>();
+            if price(&extras) > 0 && price(&lines) + price(&extras) == replacement.price {
+                lines.extend(extras);
+            }
+        }
         let Replacement { credit, fee, .. } = *replacement;
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);

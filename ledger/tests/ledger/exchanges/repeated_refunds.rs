@@ -2,11 +2,12 @@
 
 use marquee_ledger::command::CancellingParty::Seller;
 use marquee_ledger::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::lost_payments::GatewayRefund;
+use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery, RecoveryCommand};
 use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::FeeScope;
 use marquee_ledger::rollback::RollbackCause;
+use marquee_ledger::{ExtendedCommand, Money};
 
 use super::prices::fee;
 use super::refunds::open_amounts;
@@ -126,4 +127,57 @@ fn the_late_success_of_a_split_refund_is_booked_unless_it_had_failed() {
             );
         }
     }
+}
+
+#[test]
+fn a_refund_that_times_out_during_a_dispute_gets_no_successor() {
+    let (mut theater, order) = with_order(exchange_rules());
+    let settle = |result| Command::SettleRefund { order, refund: RefundId(0), result };
+    theater.cancel(order, &[0], Seller);
+    theater.report(order, 300, Disputed);
+    theater.apply(settle(Err(UNCONFIRMED_REFUND.to_owned()))).unwrap();
+    theater.report(order, 300, DisputeWon);
+    assert!(!theater.order(order).has_pending_gateway_work());
+    theater.apply(settle(Ok(()))).unwrap();
+    assert_eq!(theater.order(order).debts(), []);
+}
+
+#[test]
+fn a_stale_success_does_not_follow_the_failure_of_an_unconfirmed_refund() {
+    for charged_back in [0, 300] {
+        let (mut theater, order) = with_order(exchange_rules());
+        let settle = |result| Command::SettleRefund { order, refund: RefundId(0), result };
+        theater.cancel(order, &[0], Seller);
+        theater.apply(settle(Err(UNCONFIRMED_REFUND.to_owned()))).unwrap();
+        if charged_back > 0 {
+            theater.report(order, charged_back, DisputeLost);
+        }
+        theater.apply(settle(Err("declined".to_owned()))).unwrap();
+        theater.apply(settle(Ok(()))).unwrap();
+        assert_eq!(theater.order(order).debts()[0].amount, 1_000 - charged_back);
+    }
+}
+
+#[test]
+fn an_exchange_that_followed_a_chargeback_is_rebooked_with_one_order_fee() {
+    let fees = vec![fee(FeeScope::Order, 119, "0")];
+    let (mut lost, mut restored, old) = two_histories(SalesRules { fees, ..exchange_rules() });
+    lost.report(old, 2_000, DisputeLost);
+    let order = lost.start(request(old, PERFORMANCE, &[11]));
+    let history = lost.0.read(|reader| reader.task_history(order, None)).unwrap().unwrap();
+    let exchange = history.order(order).unwrap().exchange.clone().unwrap();
+    let payment = PaymentRecovery {
+        order,
+        purchase: exchange.purchase,
+        gateway: "sandbox".to_owned(),
+        intent: format!("pi-{order}"),
+        paid: Money { amount: 1_000, currency: lost.order(order).currency },
+        refunds: Vec::new(),
+        rebooks: true,
+    };
+    roll_back_and_reopen(&mut restored);
+    let command = RecoveryCommand::Exchange(Box::new(payment), exchange.replacement);
+    restored.0.apply_extended(None, &ExtendedCommand::Recovery(Box::new(command))).unwrap();
+    restored.0.audit();
+    assert_eq!(open_amounts(&restored, old), [0, 2_000, 0]);
 }
