@@ -17,6 +17,7 @@ use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
 use crate::ids::PerformanceId;
+use crate::levels;
 use crate::office::door::{TicketAttendance, Visitors};
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::{Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
@@ -78,6 +79,10 @@ impl LedgerEntry<'_> {
             for discarded in &change.orders {
                 let stored = tables::read_order(&*self.tables.orders, discarded.order.id)?;
                 freed.extend(stored.iter().flat_map(occupied_seats));
+                if self.level >= levels::BOUNDED_WORK {
+                    let held = held_seats(self.surviving_hold(&discarded.order)?.as_ref());
+                    freed.extend(held.iter().map(|seat| (discarded.order.performance, seat.place)));
+                }
             }
             candidates.push((&freed - &final_seats(&change), change));
         }
@@ -91,6 +96,12 @@ impl LedgerEntry<'_> {
         Ok(changes)
     }
 
+    fn surviving_hold(&self, order: &Order) -> Result<Option<Hold>, FatalError> {
+        Ok(tables::read_hold(&*self.tables.holds, order.hold.0)?.filter(|hold| {
+            hold.performance == order.performance && hold.order.is_none_or(|other| other == order.id)
+        }))
+    }
+
     fn adopt_discarded(&mut self, id: ChangeId, partners: &[ChangeId]) -> ExtendedCommandResult {
         let change = self.read_discarded(id)?.filter(|change| !change.orders.is_empty());
         let changes = self.add_partners(change.ok_or(Refusal::UnknownOrder)?, partners)?;
@@ -99,9 +110,7 @@ impl LedgerEntry<'_> {
             let order = &discarded.order;
             self.inventory(order.performance)?;
             let stored = tables::read_order(&*self.tables.orders, order.id)?;
-            let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?.filter(|hold| {
-                hold.performance == order.performance && hold.order.is_none_or(|other| other == order.id)
-            });
+            let hold = self.surviving_hold(order)?;
             adoptions.push(Adoption { discarded, stored, hold });
         }
         let replaces_orders = adoptions.iter().any(Adoption::changes_order);
@@ -133,7 +142,8 @@ impl LedgerEntry<'_> {
         let mut freed = Vec::new();
         for Adoption { discarded, stored, hold } in adoptions {
             if let Some(stored) = stored
-                && (!discarded.includes(stored) || self.cancels_newly_used_ticket(discarded, stored)?)
+                && (!discarded.includes(stored, self.level)
+                    || self.cancels_newly_used_ticket(discarded, stored)?)
             {
                 return Ok(Some(DiscardedRefusal::ChangedSinceRestore));
             }

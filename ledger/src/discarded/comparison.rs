@@ -8,6 +8,7 @@ use crate::history::{Actor, OrderAction};
 use crate::office::door::{GatePassage, MAX_PASSAGES_PER_TICKET, TicketAttendance};
 use crate::order::{GatewayRefundState, Order, Refund, RefundId, RefundStatus, TicketStatus};
 use crate::record;
+use crate::{Level, levels};
 
 /// Hashes of an order's effect on its buyer, however it came about. An erasure changes neither. The default describes a
 /// missing order.
@@ -83,7 +84,7 @@ impl DiscardedOrder {
     }
 
     /// Returns whether the discarded version includes everything that has happened to `stored` since the restore.
-    pub(crate) fn includes(&self, stored: &Order) -> bool {
+    pub(crate) fn includes(&self, stored: &Order, level: Level) -> bool {
         let order = &self.order;
         let (current, discarded) = (OrderDigest::of(Some(stored)), OrderDigest::of(Some(order)));
         let revives_ticket = stored.tickets.iter().zip(&order.tickets).any(|(before, after)| {
@@ -101,7 +102,11 @@ impl DiscardedOrder {
             && [self.base.holders, discarded.holders].contains(&current.holders)
             && (current.sale == self.base.sale || includes_sale)
             && stored.successors().iter().all(|later| has_exchange(later.order))
-            && includes_refunds(order, stored)
+            && includes_refunds(
+                order,
+                stored,
+                level >= levels::REFUND_RECOVERY && current.sale == self.base.sale,
+            )
     }
 }
 
@@ -133,7 +138,8 @@ pub(crate) fn merge_scans(stored: &TicketAttendance, discarded: &TicketAttendanc
 }
 
 /// Returns whether each refund of `stored` corresponds to a different one of `discarded`.
-fn includes_refunds(discarded: &Order, stored: &Order) -> bool {
+/// With `skips_dropped`, a dropped refund needs none, because the discarded history may have booked its late success.
+fn includes_refunds(discarded: &Order, stored: &Order, skips_dropped: bool) -> bool {
     let has_failed = |(number, refund): (u16, &Refund)| {
         let failure = OrderAction::RefundFailed(RefundId(number));
         !refund.is_unconfirmed() && discarded.remarks().any(|(_at_ms, remark)| remark.deed == failure)
@@ -146,7 +152,9 @@ fn includes_refunds(discarded: &Order, stored: &Order) -> bool {
         // The reconciliation records the unexplained rest of a canceled ticket's price as a debt. No money has moved.
         let is_presumed_debt =
             matches!(refund.status, RefundStatus::Unpaid { .. }) && refund.actor == Some(Actor::System);
-        index.map(|index| unmatched.remove(index)).is_some() || is_presumed_debt
+        index.map(|index| unmatched.remove(index)).is_some()
+            || is_presumed_debt
+            || (skips_dropped && refund.status == RefundStatus::Dropped)
     })
 }
 

@@ -1,10 +1,10 @@
 //! Adopting the changes that a restore discarded.
 
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
-use marquee_ledger::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::discarded::{Difference, DiscardedChange, DiscardedCommand, DiscardedRefusal};
 use marquee_ledger::lost_payments::GatewayRefund;
-use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, RefundId};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, RefundId};
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, OrderId, Outcome, levels};
@@ -194,4 +194,42 @@ fn a_refund_that_was_written_off_is_listed() {
     lost.apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })).unwrap();
     restored.record_changes_of(&lost);
     assert_eq!(restored.open_differences(), [Difference::Payment]);
+}
+
+#[test]
+fn a_partner_gives_up_the_seats_of_its_restored_hold() {
+    let [mut lost, mut restored] = [(); 2].map(|()| Theater::new());
+    let [(partner, pending), _same] = [&mut lost, &mut restored].map(|theater| {
+        theater.0.level = levels::BOUNDED_WORK;
+        let partner = theater.buy(&[0]);
+        (partner, theater.start(request(partner, PERFORMANCE, &[10])))
+    });
+    restored.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
+    lost.capture(pending);
+    lost.cancel(pending, &[], CancellingParty::Seller);
+    let order = lost.buy(&[10]);
+    restored.record_changes_of(&lost);
+    let command = DiscardedCommand::AdoptWith(order.into(), vec![partner.into()]);
+    restored.0.apply_extended(None, &ExtendedCommand::Discarded(command)).unwrap();
+    restored.0.audit();
+    assert_eq!(restored.valid([partner, pending, order]), [0, 0, 1]);
+}
+
+#[test]
+fn the_late_success_of_a_dropped_refund_is_adopted() {
+    let [mut lost, mut restored] = [(); 2].map(|()| Theater::new());
+    let settle = |order, result| Command::SettleRefund { order, refund: RefundId(0), result };
+    let [order, _same] = [&mut lost, &mut restored].map(|theater| {
+        theater.0.level = levels::REFUND_RECOVERY;
+        let order = theater.buy(&[0, 1]);
+        theater.cancel(order, &[0], CancellingParty::Seller);
+        theater.apply(settle(order, Err(UNCONFIRMED_REFUND.to_owned()))).unwrap();
+        theater.report(order, 300, GatewayRefundState::Refunded);
+        order
+    });
+    restored.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
+    lost.apply(settle(order, Ok(()))).unwrap();
+    restored.record_changes_of(&lost);
+    restored.adopt_change(order).unwrap();
+    assert_eq!(restored.order(order).debts(), []);
 }
