@@ -5,13 +5,15 @@ use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{JournalRow, JournalSelection, TaxClass};
 use marquee_ledger::commerce::{Amount, ChargeKind, Tender, Transaction, TransactionCause};
-use marquee_ledger::order::TicketStatus;
-use marquee_ledger::pricing::LineRefund;
+use marquee_ledger::order::{GatewayRefundState, OrderStatus, TicketStatus};
+use marquee_ledger::pricing::{LineKind, LineRefund};
 use marquee_ledger::sales_totals::Day;
 use marquee_ledger::{Order, OrderId};
 
 use super::oracle::Invariant;
 use super::policy::{ChainHistory, Intent};
+use super::prices::TicketOffer;
+use super::receipts::TaxShares;
 use super::reports::local_day;
 use super::world::World;
 use crate::fixture::{TestLedger, VENUE};
@@ -26,6 +28,10 @@ pub(super) struct Books {
     pub(super) days: BTreeMap<Day, i64>,
     pub(super) transactions: Vec<Transaction>,
     pub(super) last_row: u64,
+    /// By order and refund number.
+    pub(super) refund_tax: BTreeMap<(OrderId, usize), TaxShares>,
+    /// The amount and tax of each earlier refund that the last command paid.
+    pub(super) paid_refunds: Vec<(i64, TaxShares)>,
     /// The money that statements brought to the bank account, by reference.
     pub(super) statements: BTreeMap<String, i64>,
 }
@@ -34,6 +40,13 @@ pub(super) struct Books {
 pub(super) struct OrderBooks {
     pub(super) order: Order,
     pub(super) lines: Vec<LineBooks>,
+    pub(super) tickets: Vec<TicketOffer>,
+    /// The tickets whose use of a code the seller has returned.
+    pub(super) returned_uses: BTreeSet<usize>,
+    /// The amount that cancellations have retained since the upgrade.
+    pub(super) fees: i64,
+    /// The reductions since the upgrade, including those of lines that were reversed later.
+    pub(super) reduced: i64,
     pub(super) money: BTreeMap<Tender, i64>,
     pub(super) balances: OpenBalances,
     /// The charges at the upgrade of an order without lines, which predates the journal.
@@ -54,8 +67,14 @@ pub(super) struct LineBooks {
     pub(super) ticket: Option<usize>,
     pub(super) rate: TaxClass,
     pub(super) refund: LineRefund,
-    /// How the order's policy rounds.
-    pub(super) halves_up: bool,
+    /// Whether this is the ticket's own line, and not one of its fees.
+    pub(super) is_ticket: bool,
+    /// Refunds that name no ticket, and so count against the next one that is canceled.
+    pub(super) unassigned: i64,
+    /// The retained part that repays the discount of a group's other tickets. It comes back with the last of them.
+    pub(super) withheld: i64,
+    /// The open amount at the line's reversal, after unassigned refunds have moved to it.
+    pub(super) reversed: i64,
     pub(super) price: Amount,
     pub(super) is_sold: bool,
     /// The sum of the line's charges.
@@ -70,7 +89,10 @@ impl OrderBooks {
             ticket,
             rate,
             refund,
-            halves_up: order.refund_policy.halves_up,
+            is_ticket: true,
+            unassigned: 0,
+            withheld: 0,
+            reversed: 0,
             price,
             is_sold: false,
             open: Amount::ZERO,
@@ -79,13 +101,32 @@ impl OrderBooks {
         let mut lines = Vec::new();
         for ordered in order.lines() {
             let rate = ordered.tax_rate.map_or(TaxClass::None, TaxClass::Rate);
-            lines.push(line(ordered.ticket(), rate, ordered.refund, Amount::new(ordered.net, ordered.tax)));
+            lines.push(LineBooks {
+                is_ticket: matches!(ordered.kind, LineKind::Ticket(_)),
+                ..line(ordered.ticket(), rate, ordered.refund, Amount::new(ordered.net, ordered.tax))
+            });
         }
         for (index, ticket) in order.tickets.iter().enumerate().filter(|_ticket| order.pricing.is_none()) {
             let price = Amount::new(ticket.place.price, 0);
             lines.push(line(Some(index), TaxClass::NotRecorded, LineRefund::ByPolicy, price));
         }
-        Self { order, lines, money: BTreeMap::new(), balances: OpenBalances::default(), unjournaled: 0 }
+        let (tickets, returned_uses, money, balances) = Default::default();
+        Self { order, lines, tickets, returned_uses, fees: 0, reduced: 0, money, balances, unjournaled: 0 }
+    }
+
+    pub(super) const fn was_booked(&self) -> bool {
+        matches!(self.order.status, OrderStatus::Booked | OrderStatus::Cancelled)
+    }
+
+    /// Returns the price and the open amount of a ticket with its fees.
+    pub(super) fn ticket_amounts(&self, ticket: usize) -> [i64; 2] {
+        let lines = self.lines.iter().filter(|line| line.ticket == Some(ticket));
+        lines.fold([0; 2], |[price, open], line| [price + line.price.gross(), open + line.open.gross()])
+    }
+
+    /// Returns the owed refunds that no gateway is working on.
+    pub(super) fn debts(&self) -> i64 {
+        self.order.debts().iter().map(|debt| debt.amount).sum()
     }
 
     pub(super) fn open(&self) -> i64 {
@@ -107,11 +148,27 @@ impl OrderBooks {
     }
 
     /// Adds a transaction. Returns whether each charge has its line's rate.
-    fn add(&mut self, transaction: &Transaction) -> bool {
+    fn add(&mut self, transaction: &Transaction, intent: Intent) -> bool {
+        let is_unassigned = matches!(
+            intent,
+            Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
+        );
         let mut has_rates = true;
         for charge in &transaction.charges {
             if let Some((index, _item)) = charge.line {
                 let line = &mut self.lines[usize::from(index)];
+                let gross = charge.amount.gross();
+                if charge.kind == ChargeKind::Reversal {
+                    line.reversed = line.open.gross();
+                    self.reduced += line.price.gross() - line.reversed;
+                } else if charge.kind == ChargeKind::Reduction && (is_unassigned || gross > 0) {
+                    line.unassigned = (line.unassigned - gross).max(0);
+                } else if charge.kind == ChargeKind::Retained
+                    && transaction.cause == TransactionCause::Cancellation
+                {
+                    self.fees += gross;
+                }
+                self.reduced -= if charge.kind == ChargeKind::Reduction { gross } else { 0 };
                 line.open += charge.amount;
                 line.is_sold =
                     charge.kind == ChargeKind::Sale || (line.is_sold && charge.kind != ChargeKind::Reversal);
@@ -150,11 +207,19 @@ impl World {
         let rows = journal_rows(&self.ledger, self.books.last_row);
         let is_idle = rows.is_empty() && changed.is_empty();
         self.require(is_idle || intent != Intent::Refused, Invariant::RefusalChangesNothing, changed);
-        let mut before = BTreeMap::new();
-        for id in changed {
-            let order = self.ledger.read(|reader| reader.order(*id)).unwrap().unwrap();
-            let books = self.books.orders.entry(*id).or_insert_with(|| OrderBooks::new(order.clone()));
-            before.insert(*id, books.clone());
+        let orders: Vec<Order> =
+            changed.iter().map(|id| self.ledger.read(|reader| reader.order(*id)).unwrap().unwrap()).collect();
+        let (mut before, known) = (BTreeMap::new(), self.books.transactions.len());
+        for order in orders {
+            if !self.books.orders.contains_key(&order.id) {
+                let mut books =
+                    OrderBooks { tickets: self.check_prices(&order), ..OrderBooks::new(order.clone()) };
+                books.order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Pending);
+                books.order.refunds.clear();
+                self.books.orders.insert(order.id, books);
+            }
+            let books = self.books.orders.get_mut(&order.id).unwrap();
+            before.insert(order.id, books.clone());
             books.order = order;
         }
         for (number, row) in rows {
@@ -164,7 +229,7 @@ impl World {
             if let Some(order) =
                 transaction.order.filter(|_order| transaction.cause != TransactionCause::Correction)
             {
-                let has_rates = self.books.orders.get_mut(&order.id).unwrap().add(&transaction);
+                let has_rates = self.books.orders.get_mut(&order.id).unwrap().add(&transaction, intent);
                 self.require(
                     has_rates && changed.contains(&order.id),
                     Invariant::JournalMatchesOrders,
@@ -178,7 +243,10 @@ impl World {
         }
         let chains: BTreeSet<_> =
             changed.iter().map(|id| self.books.orders[id].order.purchase_id()).collect();
+        let transactions = self.books.transactions[known..].to_vec();
+        self.books.paid_refunds.clear();
         for first in chains {
+            self.track_refund_tax(first, &before, &transactions);
             self.check_chain(first);
             self.check_policy(first, &before, intent);
         }

@@ -1,6 +1,5 @@
 //! Sales rules, promo codes, and the holds of buyers, exchanges and waitlist offers. They need feature level 12.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::accounting::AccountingPeriod;
@@ -14,25 +13,19 @@ use marquee_ledger::pricing::{
     AddOn, Donation, Fee, FeeScope, GroupDiscount, LineKind, LineRefund, PayLater, Percent, PricingRefusal,
     Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd, tax_totals,
 };
-use marquee_ledger::promo_codes::{CodeEdit, CodeUsage, PromoAction, PromoCode, PromoCommand, PromoRefusal};
+use marquee_ledger::promo_codes::{CodeUsage, PromoRefusal};
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waitlist::Party;
-use marquee_ledger::{Command, Currency, ExtendedCommand, HoldId, Order, OrderId, Outcome, Refusal, VenueId};
+use marquee_ledger::{Command, HoldId, Order, Outcome, Refusal, VenueId};
 
 use super::online::ORGANIZER;
 use super::oracle::Invariant;
-use super::policy::Intent;
+use super::performances::locate;
+use super::prices::PriceRequest;
 use super::world::{Method, Purchase, World};
-use crate::fixture::{
-    PERFORMANCE, START_MS, TestLedger, VENUE, default_terms, guest_buyer, hold_seats, secret_for,
-};
+use crate::fixture::{PERFORMANCE, START_MS, VENUE, guest_buyer, hold_seats, secret_for};
 
 pub(super) const VENUE_ID: VenueId = VenueId::from_parts(1, VENUE, 1);
-/// Number of tickets that the code `FEW` discounts.
-const USES_MAX: usize = 2;
-/// Total discount that the code `BUDGET` grants, in minor units.
-const BUDGET: i64 = 900;
-pub(super) const CODE_DISCOUNT: Percent = Percent(333_000);
 pub(super) const TIER_DISCOUNT: i64 = 111;
 
 /// The part of the model that a rollback resets along with the ledger.
@@ -47,9 +40,9 @@ pub(super) struct Shop {
     /// The periods that a guest seller has closed, oldest first.
     pub(super) guest_periods: Vec<AccountingPeriod>,
     /// The uses that edits have added to the code `FEW`.
-    added_uses: usize,
-    /// The counters of `FEW` and `BUDGET` after the last command.
-    code_usage: [CodeUsage; 2],
+    pub(super) added_uses: usize,
+    /// The counters of the codes after the last command.
+    pub(super) code_usage: [CodeUsage; 3],
 }
 
 #[derive(Clone)]
@@ -109,21 +102,6 @@ pub(super) fn sales_rules(rng: &mut fastrand::Rng, may_offer_three_for_two: bool
     })
 }
 
-/// Creates a code with few uses, one with a budget, and an unlimited one.
-pub(super) fn create_codes(ledger: &mut TestLedger, currency: Currency) {
-    let (event, any) = (default_terms().event, unlimited_code());
-    for (text, code) in [
-        ("FEW", code_with_uses(USES_MAX)),
-        ("BUDGET", PromoCode { budget: Some(BUDGET), currency: Some(currency), ..any.clone() }),
-        ("ANY", any),
-    ] {
-        let action = PromoAction::Create(Box::new(code), vec![text.to_owned()]);
-        ledger
-            .apply_command(Command::Promo(Box::new(PromoCommand { partition: VENUE, event, action })))
-            .unwrap();
-    }
-}
-
 impl World {
     pub(super) fn pick_options(&mut self) -> Option<Box<HoldOptions>> {
         if !self.has_order_lines() || self.chance(35) {
@@ -158,7 +136,7 @@ impl World {
         let index = self
             .pick_purchase(|purchase| purchase.has_valid_ticket() && is_chain && purchase.replaces.is_some())
             .or_else(|| self.pick_purchase(Purchase::has_valid_ticket))?;
-        let (order, mut seats) = (self.purchases[index].id, self.pick_seats(false)?);
+        let (order, mut seats) = (self.purchases[index].id, self.pick_new_seats()?);
         let mut tickets: Vec<_> =
             self.purchases[index].valid_tickets().map(|own| order.ticket(own as u8)).collect();
         self.rng.shuffle(&mut tickets);
@@ -169,6 +147,9 @@ impl World {
         let (waives_difference, pass) = (by.is_some() && self.chance(25), self.enter_room());
         self.admit(pass);
         let hold = self.next_hold(&seats);
+        let has_full_refund =
+            self.books.orders.get(&order).is_some_and(|books| self.has_full_refund(&books.order));
+        self.request_price(PriceRequest { waives_difference, has_full_refund, ..PriceRequest::default() });
         let request = ExchangeRequest { order, tickets, hold, pass: Some(pass), by, waives_difference };
         self.place_hold(Command::Exchange(Box::new(request)), seats)
     }
@@ -182,22 +163,13 @@ impl World {
         let seats = self.pick_seats(false)?;
         let HoldRequest { performance, selection, secret, .. } = self.next_hold(&seats);
         let (recipient, reason) = (guest_buyer("critic"), "Press".to_owned());
+        self.request_price(PriceRequest { is_comp: true, ..PriceRequest::default() });
         let request = CompRequest { performance, selection, secret, recipient, reason, by: ORGANIZER };
         let Outcome::Ordered { order, .. } = self.apply(Command::IssueComps(Box::new(request)))? else {
             panic!("the comps have no order")
         };
         let index = self.add_purchase(order, Method::Comp, seats);
         self.check(self.purchases[index].total() == 0, Invariant::LinesAddUp, index);
-        Some(())
-    }
-
-    pub(super) fn edit_code(&mut self) -> Option<()> {
-        let code =
-            PromoCode { code: "FEW".to_owned(), ..code_with_uses(USES_MAX + self.shop.added_uses + 1) };
-        self.submit(ExtendedCommand::EditCode(Box::new(CodeEdit::new(VENUE, self.terms.event, code, false))))
-            .ok()?;
-        self.shop.added_uses += 1;
-        self.reached.insert("CodeEdited");
         Some(())
     }
 
@@ -261,66 +233,21 @@ impl World {
         self.check(is_right, Invariant::OldOrNewTicketsAreValid, index);
     }
 
-    /// Counts the discounted tickets of all orders. An exchange carries a discount over without using the code again.
-    pub(super) fn check_code_limits(&mut self) {
-        let discounts = |code: &str| -> Vec<i64> {
-            let counts = |purchase: &&Purchase| {
-                purchase.was_booked() && purchase.replaces.is_none() && !purchase.is_lost
-            };
-            let lines = self.purchases.iter().filter(counts).flat_map(|purchase| &purchase.lines);
-            let lines = lines.filter(|line| matches!(line.kind, LineKind::Ticket(_)) && line.name == code);
-            lines.map(|line| line.discount).collect()
-        };
-        let (uses, spent) = (discounts("FEW").len(), discounts("BUDGET").iter().sum::<i64>());
-        if uses > USES_MAX || spent > BUDGET {
-            self.report(Invariant::CodeKeepsItsLimit, format!("{uses} uses, and a discount of {spent}"));
-        }
-    }
-
-    /// Checks a command's effect on the counters of the limited codes, from feature level 15 on. Only the seller's
-    /// cancellation returns a use, and only a payment that was already taken may exceed a limit.
-    pub(super) fn check_code_usage(&mut self, changed: &BTreeSet<OrderId>, intent: Intent) {
-        let usage = ["FEW", "BUDGET"]
-            .map(|code| self.ledger.read(|reader| reader.code_usage(VENUE, self.terms.event, code)).unwrap());
-        let [before, now] = [std::mem::replace(&mut self.shop.code_usage, usage), usage];
-        let is_imported = matches!(intent, Intent::Recovers | Intent::Adopts);
-        // A lost order keeps its discount even beyond the limit. `purchases` still has the state before the command.
-        let imported = |name: &'static str| {
-            let lost =
-                changed.iter().filter(|id| is_imported && !self.purchases[self.index_of(**id)].was_booked());
-            let codes = lost.filter_map(|id| self.books.orders[id].order.pricing.as_ref()?.code.as_ref());
-            codes
-                .filter(|taken| taken.code == name)
-                .fold((0, 0), |sum, taken| (sum.0 + taken.tickets, sum.1 + taken.discount))
-        };
-        let (uses, discount): (u32, i64) = (imported("FEW").0, imported("BUDGET").1);
-        let is_returned = now[0].used < before[0].used || now[1].used_discount < before[1].used_discount;
-        let exceeds = now[0].used + now[0].held
-            > ((USES_MAX + self.shop.added_uses) as u32).max(before[0].used + before[0].held + uses)
-            || now[1].used_discount + now[1].held_discount
-                > BUDGET.max(before[1].used_discount + before[1].held_discount + discount);
-        let discounted =
-            self.books.orders.values().flat_map(|books| books.order.lines().iter().zip(&books.lines));
-        let valid = discounted
-            .filter(|(ordered, line)| ordered.name == "FEW" && line.is_sold && line.price.gross() > 0)
-            .count();
-        let is_right = !exceeds
-            && valid <= (now[0].used + now[0].held) as usize
-            && !(is_returned
-                && matches!(intent, Intent::BuyerCancels(_) | Intent::Gateway(_) | Intent::Reduces(_)));
-        self.reached.extend(is_returned.then_some("CodeUseReturned"));
-        self.require(is_right, Invariant::CodeKeepsItsLimit, &(before, now, valid));
-    }
-
     fn next_hold(&self, seats: &[SeatIndex]) -> HoldRequest {
         let name = format!("h{}", self.ledger.index);
-        HoldRequest { secret: secret_for("hold"), ..hold_seats(&name, seats) }
+        let (performance, seats) = locate(seats);
+        HoldRequest { performance, secret: secret_for("hold"), ..hold_seats(&name, &seats) }
     }
 
     /// Places a hold, and often orders it at once.
     fn place_hold(&mut self, command: Command, seats: Vec<SeatIndex>) -> Option<()> {
+        let is_limited = matches!(&command, Command::WithPass { hold, .. } if hold.options.iter().any(|options| options.promo_code == "FEW"));
         let result = self.try_apply(command);
-        self.reached.extend((result == Err(PromoRefusal::UsedUp(0).into())).then_some("CodeUsedUp"));
+        if result == Err(PromoRefusal::UsedUp(0).into()) {
+            self.reached.insert("CodeUsedUp");
+            let has_use = is_limited && self.has_transactions() && !self.is_code_used_up();
+            self.require(!has_use, Invariant::CodeKeepsItsLimit, &result);
+        }
         let Outcome::Held(held) = result.ok()? else { panic!("{}", self.trace()) };
         self.shop.holds.push(OpenHold { id: held.hold, secret: secret_for("hold"), seats, is_offer: false });
         self.chance(60).then(|| self.order_hold(self.shop.holds.len() - 1))?
@@ -362,7 +289,8 @@ impl World {
 
     /// Checks that a new order's tickets have the current tax rate, and that its tax is rounded as configured.
     fn check_tax(&mut self, index: usize) {
-        let (purchase, tax) = (&self.purchases[index], self.terms.rules().tax);
+        let purchase = &self.purchases[index];
+        let tax = self.terms_of(purchase.performance()).rules().tax;
         let mut tickets = purchase.lines.iter().filter(|line| matches!(line.kind, LineKind::Ticket(_)));
         let mut is_right = tickets.all(|line| line.tax_rate == tax.map(|tax| tax.rate));
         let is_rounded = |rate: Option<Percent>, net: i64, tax: i64| {
@@ -393,16 +321,7 @@ impl World {
     }
 }
 
-fn unlimited_code() -> PromoCode {
-    let reduction = Some(Reduction::Percent(CODE_DISCOUNT));
-    PromoCode { reduction, venue: Some(VENUE_ID), is_active: true, ..PromoCode::default() }
-}
-
-fn code_with_uses(uses: usize) -> PromoCode {
-    PromoCode { max_uses: Some(uses as u32), waives_fees: true, ..unlimited_code() }
-}
-
-fn pick_tax(rng: &mut fastrand::Rng) -> Option<Tax> {
+pub(super) fn pick_tax(rng: &mut fastrand::Rng) -> Option<Tax> {
     let rate = [0, 70_000, 88_750, 190_000].get(rng.usize(..5)).copied().map(Percent)?;
     let rounding = if rng.bool() { TaxRounding::Line } else { TaxRounding::Total };
     Some(Tax { rate, is_included: rng.bool(), rounding })

@@ -19,6 +19,8 @@ use marquee_ledger::{
 };
 
 use super::oracle::{Identifier, Invariant};
+use super::performances::locate;
+use super::prices::PriceRequest;
 use super::tills::CardExchange;
 use super::world::{Admission, Incident, Message, Method, Purchase, World};
 use crate::fixture::{PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
@@ -149,7 +151,7 @@ impl World {
 
     /// Replaces tickets of any channel in an exchange, which settles only the difference.
     pub(super) fn exchange_at_till(&mut self) -> Option<()> {
-        let (index, mut seats) = (self.pick_purchase(Purchase::has_valid_ticket)?, self.pick_seats(false)?);
+        let (index, mut seats) = (self.pick_purchase(Purchase::has_valid_ticket)?, self.pick_new_seats()?);
         let order = self.purchases[index].id;
         let valid = self.purchases[index].valid_tickets().take(seats.len());
         let tickets: Vec<_> = valid.map(|ticket| order.ticket(ticket as u8)).collect();
@@ -295,7 +297,7 @@ impl World {
         let scan = Scan {
             key: self.rng.u128(..),
             ticket: self.purchases[purchase].id.ticket(ticket as u8),
-            performance: PERFORMANCE,
+            performance: self.purchases[purchase].performance(),
             serial: if self.chance(85) { current } else { 0 },
             gate: String::new(),
             is_exit: false,
@@ -388,6 +390,7 @@ impl World {
         let has_code =
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
         let trade = TillTransaction { sale, back, tender, expected: None };
+        self.request_price(PriceRequest { is_comp: method == Method::Comp, ..PriceRequest::default() });
         let quoted = self.quote_return(till, &trade);
         let defers_return = self.ledger.level >= levels::CARD_CONFIRMATION
             && trade.back.iter().flat_map(|back| &back.tickets).any(|tickets| !tickets.is_empty());
@@ -490,8 +493,9 @@ pub(super) fn ring(till: TillId, operation: Operation, permissions: ClerkPermiss
 }
 
 fn sale(seats: &[SeatIndex]) -> Sale {
+    let (performance, seats) = locate(seats);
     Sale {
-        performance: PERFORMANCE,
+        performance,
         places: RequestedSeats::Free(Selection::Seats(seats.iter().map(|seat| (*seat, 0)).collect())),
         buyer: guest_buyer("walk-in"),
         secret: secret_for("till"),

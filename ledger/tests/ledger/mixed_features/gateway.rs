@@ -1,9 +1,11 @@
 //! The payment gateway. It records what happens to the money at once, and sends events that may arrive at any time.
 
 use marquee_ledger::Command;
+use marquee_ledger::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::lost_payments::PurchaseHistory;
-use marquee_ledger::order::{GatewayRefundState, RefundId};
+use marquee_ledger::order::{GatewayRefundState, RefundId, RefundStatus};
 
+use super::lost_refunds::Cancellations;
 use super::oracle::Identifier;
 use super::world::{Incident, Message, Method, World};
 
@@ -18,6 +20,10 @@ pub(super) struct GatewayItem {
     pub(super) metadata: RefundMetadata,
     /// Whether the ledger requested this refund while the payment was charged back.
     pub(super) follows_chargeback: bool,
+    /// Whether the restored ledger still holds this refund back, and will send it with the same key.
+    pub(super) is_held: bool,
+    /// Whether the outbox has given up waiting for the result.
+    pub(super) has_timed_out: bool,
 }
 
 /// The data that the gateway stores with a refund. It is empty unless the ledger requested the refund.
@@ -28,6 +34,8 @@ pub(super) struct RefundMetadata {
     pub(super) void_tickets: Vec<u8>,
     pub(super) fees: i64,
     pub(super) history: Option<PurchaseHistory>,
+    /// The model's own version of the other fields.
+    pub(super) cancellations: Cancellations,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,6 +62,17 @@ pub(super) enum Stage {
 impl World {
     pub(super) fn queue_refund(&mut self, purchase: usize, amount: i64, metadata: RefundMetadata) {
         let (refund, epoch) = metadata.key.unwrap();
+        let is_same = |item: &GatewayItem| {
+            (item.is_held || item.has_timed_out)
+                && (item.purchase, item.amount, item.metadata.key) == (purchase, amount, metadata.key)
+        };
+        if let Some(index) = self.gateway.iter().position(is_same) {
+            // The gateway repeats its answer.
+            let was_held = std::mem::take(&mut self.gateway[index].is_held);
+            self.in_transit.push(Message::Gateway(index, self.gateway[index].stage));
+            self.reached.insert(if was_held { "HeldRefundSentAgain" } else { "UnconfirmedRefundRetried" });
+            return;
+        }
         self.check_unique(Identifier::RefundKey(self.purchases[purchase].id, refund, epoch));
         let item = self.add_item(purchase, ItemKind::Refund(refund), amount);
         self.gateway[item].metadata = metadata;
@@ -102,6 +121,21 @@ impl World {
         Some(())
     }
 
+    /// Gives up on a refund whose result is in transit.
+    pub(super) fn time_out_refund(&mut self) -> Option<()> {
+        let is_in_transit = |item: &GatewayItem| {
+            matches!(item.kind, ItemKind::Refund(_))
+                && item.stage != Stage::Open
+                && item.delivered.is_none()
+                && !item.is_held
+        };
+        let item = self.gateway.iter_mut().find(|item| is_in_transit(item))?;
+        item.has_timed_out = true;
+        let (order, refund) = (self.purchases[item.purchase].id, item.metadata.key?.0);
+        self.apply(Command::SettleRefund { order, refund, result: Err(UNCONFIRMED_REFUND.to_owned()) })
+            .map(drop)
+    }
+
     pub(super) fn win_dispute_late(&mut self) -> Option<()> {
         let is_lost = |item: &GatewayItem| {
             item.kind == ItemKind::Dispute && item.stage == Stage::Paid && item.delivered == Some(Stage::Paid)
@@ -121,6 +155,14 @@ impl World {
         if !self.purchases[purchase].is_captured() {
             // A rollback has lost the payment. The reconciliation replays the event.
             return;
+        }
+        if let (true, ItemKind::Refund(refund)) = (self.gateway[index].is_held, kind) {
+            if self.purchases[purchase].order.as_ref().unwrap().refunds[usize::from(refund.0)].status
+                == RefundStatus::Held
+            {
+                return;
+            }
+            self.gateway[index].is_held = false;
         }
         if kind == ItemKind::LostRefund && (delivered.is_none() || stage == Stage::Paid) {
             return self.recover_refunds(purchase);
@@ -167,6 +209,8 @@ impl World {
             delivered: None,
             metadata,
             follows_chargeback: false,
+            is_held: false,
+            has_timed_out: false,
         });
         self.gateway.len() - 1
     }

@@ -9,15 +9,17 @@
 //! | [`recovery`] | backups, rollbacks, venue moves and the reconciliation with the gateway |
 //! | [`waiting_room`] | the scheduled waiting room in front of web sales |
 //! | [`sellers`] | connected accounts, the operator's fee and marketing consent |
-//! | [`checkout`] | sales rules, promo codes, holds and exchanges |
+//! | [`checkout`] | sales rules, holds and exchanges |
+//! | [`codes`] | promo codes and their limits |
 //! | [`bank_transfers`] | web orders that are paid later |
 //! | [`waitlist`] | waiting parties and their offers |
 //! | [`bookkeeping`] | documents, the accounting journal and its periods |
 //! | [`ticket_limits`] | separate sequences in which a few people try to exceed the limits of two performances |
 //! | [`oracle`] | the invariants |
-//! | [`transactions`] | the sequences at feature level 15 |
-//! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`] | the actions that this level adds |
+//! | [`transactions`] | the sequences at the newest feature level |
+//! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
+//! | [`prices`], [`lost_refunds`], [`receipts`] | its expected ticket prices, recovered amounts and receipt tax |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 
@@ -25,12 +27,17 @@ mod bank_transfers;
 mod bookkeeping;
 mod books;
 mod checkout;
+mod codes;
 mod counter;
 mod gateway;
 mod lost_exchanges;
+mod lost_refunds;
 mod online;
 mod oracle;
+mod performances;
 mod policy;
+mod prices;
+mod receipts;
 mod recovery;
 mod reports;
 mod sellers;

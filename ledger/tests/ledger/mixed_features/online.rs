@@ -123,14 +123,11 @@ impl World {
 
     /// Applies retention to all orders. Each is erased or loses only its consent, and the books stay as they are.
     pub(super) fn check_retention(&mut self) {
-        let read = |world: &Self| {
-            world.ledger.read(|reader| reader.performance_orders(PERFORMANCE, None, usize::MAX))
-        };
-        let before = read(self).unwrap();
+        let before = self.all_orders();
         let erasure = Some(Erasure { scope: ErasureScope::Expired, invoices_before_ms: 0 });
         let orders = before.iter().map(|order| order.id).collect();
         self.ledger.apply_command(Command::Anonymise { orders, account: None, erasure }).unwrap();
-        for (mut before, after) in before.into_iter().zip(read(self).unwrap()) {
+        for (mut before, after) in before.into_iter().zip(self.all_orders()) {
             let has_consent = |order: &Order| order.choice.marketing.is_some_and(|choice| choice.is_granted);
             assert!(!has_consent(&after), "{after:?}");
             assert_eq!(before.choice.connected, after.choice.connected);
@@ -164,7 +161,9 @@ impl World {
         let debts = |purchase: &Purchase| purchase.order.as_ref().map(Order::debts).unwrap_or_default();
         let index = self.pick_purchase(|purchase| !debts(purchase).is_empty())?;
         let debt = self.pick(debts(&self.purchases[index]))?;
-        match self.rng.u8(..4) {
+        // Staff check at the gateway before they settle an unconfirmed refund in another way.
+        let was_paid = self.sum_items(index, |item| item.has_timed_out && item.delivered.is_none()) > 0;
+        match if was_paid { 2 } else { self.rng.u8(..4) } {
             0 => {
                 self.settle(index, DebtAction::PaidOtherwise(debt.refund))?;
                 self.purchases[index].transferred_out += debt.amount;

@@ -94,6 +94,8 @@ pub(super) enum Invariant {
     ConversionChangesNothing,
     /// A recovery books only the reductions and fees of a discarded history.
     RecoveryInventsNothing,
+    /// A recovery cancels the tickets that the discarded history did, for the same fee.
+    RecoveryRepeatsHistory,
     /// Unless a seat is taken, adoption leads to the tickets and books of the discarded history.
     AdoptionRestoresPurchase,
 }
@@ -207,7 +209,7 @@ impl World {
 
     /// Checks the seats. Call it once all orders that a command changed are reloaded.
     pub(super) fn check_seats(&mut self) {
-        let mut is_taken = [false; SEAT_COUNT as usize];
+        let mut is_taken = [false; 2 * SEAT_COUNT as usize];
         for index in 0..self.purchases.len() {
             let purchase = &self.purchases[index];
             let mut seats = purchase.valid_tickets().map(|ticket| purchase.seats[ticket] as usize);
@@ -220,7 +222,9 @@ impl World {
     pub(super) fn check_refund_request(&mut self, index: usize) {
         self.check(!self.has_delivered_dispute(index, Stage::Open), Invariant::RefundWaitsForDispute, index);
         let returned = self.sum_items(index, |item| match item.kind {
-            ItemKind::Refund(_) => item.delivered != Some(Stage::Reversed),
+            // The ledger knows an unconfirmed refund as a debt.
+            ItemKind::Refund(_) if item.has_timed_out => item.delivered == Some(Stage::Paid),
+            ItemKind::Refund(_) => !item.is_held && item.delivered != Some(Stage::Reversed),
             ItemKind::LostRefund | ItemKind::DashboardRefund | ItemKind::Dispute => {
                 item.delivered == Some(Stage::Paid)
             }
@@ -256,7 +260,7 @@ impl World {
         // From feature level 15 on, the tickets that a chargeback leaves are blocked only while they are unpaid.
         let is_unpaid =
             self.books.orders.get(&purchase.id).is_none_or(|books| books.balances.charged_back > 0);
-        let is_blocked = self.is_cancelled
+        let is_blocked = self.is_performance_cancelled(purchase)
             || self.admissions.iter().any(is_used)
             || self.has_delivered_dispute(index, Stage::Open)
             || (is_unpaid && self.has_delivered_dispute(index, Stage::Paid));
@@ -283,11 +287,16 @@ impl World {
     }
 
     pub(super) fn check_lost_ranges(&mut self) {
-        let ranges = self.ledger.read(|reader| reader.lost_counters(PERFORMANCE)).unwrap();
+        let ranges: BTreeMap<_, _> = self
+            .ledger
+            .read(|reader| self.performances().map(|id| (id, reader.lost_counters(id).unwrap())).collect());
         for index in 0..self.purchases.len() {
             let purchase = &self.purchases[index];
-            let is_missing = purchase.order.is_none() && !self.is_trusted_branch_sale(purchase);
-            let is_refused = ranges.iter().any(|range| range.contains(&id_counter(purchase.id)));
+            let is_missing = purchase.order.is_none()
+                && !self.is_trusted_branch_sale(purchase)
+                && !self.recovery.restored_exchanges.contains(&purchase.id);
+            let is_refused =
+                ranges[&purchase.performance()].iter().any(|range| range.contains(&id_counter(purchase.id)));
             self.check(
                 is_refused == (is_missing && self.recovery.has_rolled_back),
                 Invariant::LostRangesMatch,
@@ -339,7 +348,11 @@ impl World {
             order.refunds.iter().all(|refund| refund.actor.is_some())
                 && order.remarks().all(|(_at_ms, remark)| remark.actor.is_some())
         });
-        self.check(!(self.is_cancelled && purchase.has_valid_ticket()), Invariant::BuyerLosesNothing, index);
+        self.check(
+            !(self.is_performance_cancelled(purchase) && purchase.has_valid_ticket()),
+            Invariant::BuyerLosesNothing,
+            index,
+        );
         self.check(is_listed, Invariant::LateReportIsClash, index);
         self.check(has_actors, Invariant::EveryChangeNamesItsActor, index);
         self.check_fee_and_consent(index);
@@ -453,7 +466,7 @@ impl World {
 
     /// Of the people who sit on one seat, all but one must appear in a list of conflicts.
     fn check_admissions(&mut self, listings: &Listings) {
-        for seat in 0..SEAT_COUNT {
+        for seat in 0..2 * SEAT_COUNT {
             let sits_there =
                 |one: &&Admission| !one.is_undone && self.purchases[one.purchase].seats[one.ticket] == seat;
             let seated: Vec<&Admission> = self.admissions.iter().filter(sits_there).collect();
@@ -462,8 +475,11 @@ impl World {
             }
             let is_listed = |one: &Admission| {
                 let (ticket, order) = (one.scan.ticket, one.scan.ticket.order());
-                let scans =
-                    self.ledger.read(|reader| reader.attendance(PERFORMANCE, ticket)).unwrap().passages;
+                let scans = self
+                    .ledger
+                    .read(|reader| reader.attendance(one.scan.performance, ticket))
+                    .unwrap()
+                    .passages;
                 let purchase = &self.purchases[one.purchase];
                 // The venue cannot know the seats of a lost branch sale, whose codes it trusted.
                 (purchase.is_lost && self.counters.is_branch_order(order))

@@ -1,5 +1,4 @@
-//! The seller's rules from feature level 15 on: what each command may do to the charges, and the least that a buyer
-//! pays after any sequence of their own actions.
+//! The seller's rules from feature level 15 on: what each command does to the charges.
 
 use std::collections::BTreeMap;
 
@@ -7,17 +6,15 @@ use marquee_ledger::command::{Cancellation, CancellingParty};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::debts::DebtAction;
 use marquee_ledger::history::Actor;
-use marquee_ledger::order::{GatewayRefundState, OrderStatus, TicketStatus};
-use marquee_ledger::pricing::{LineKind, LineRefund, OrderLine, TierEnd};
+use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
+use marquee_ledger::pricing::{LineKind, LineRefund};
 use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
 
-use super::books::{LineBooks, OpenBalances, OrderBooks};
-use super::checkout::{CODE_DISCOUNT, TIER_DISCOUNT};
+use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
 use super::oracle::Invariant;
+use super::prices::ticket_lines;
 use super::world::World;
-
-/// 100 % in millionths.
-const WHOLE: i64 = 1_000_000;
+use crate::fixture::PERFORMANCE;
 
 /// The effect on money that a command asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,8 +24,11 @@ pub(super) enum Intent {
     Ordinary,
     BuyerCancels(OrderId),
     CancelsWithRefund(i64),
-    Reduces(Option<i64>),
+    /// Lowers the price of an order or of one ticket, by an amount or as far as the payments reach.
+    Reduces(OrderId, Option<usize>, Option<i64>),
     Gateway(GatewayRefundState),
+    /// The gateway has paid a refund that the ledger had offset.
+    PaysDroppedRefund,
     ForfeitsRefund,
     WritesOff(OrderId),
     Recovers,
@@ -38,24 +38,11 @@ pub(super) enum Intent {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ChainHistory {
-    /// How far staff, a bank, a rescheduling or older rules have lowered the least that the buyer pays.
-    granted: Shortfall,
-    /// Refunds that name no ticket, and so count against the next one that is canceled.
-    pub(super) unassigned: i64,
-    /// The discount that the rest of a group lost. It comes back with the group's last ticket.
-    withheld: i64,
-    /// The part of `withheld` that other refunds may have returned, or that a chosen refund or a chargeback settled.
-    withheld_settled: i64,
+    /// The reductions that staff granted, also in the gateway's dashboard.
+    pub(super) reduced: i64,
+    /// How far the buyer's exchanges have lowered the fee for canceling everything.
+    avoided_fee: i64,
     recovered: Agreed,
-}
-
-/// How far a chain's charges are below the published terms. Negative if they are above.
-#[derive(Clone, Copy, Debug, Default)]
-struct Shortfall {
-    /// Compared with the best offer for the valid tickets.
-    price: i64,
-    /// Compared with the fee for canceling the first order.
-    fee: i64,
 }
 
 /// The amounts that a chain's seller gave up or kept. A recovery may book no others.
@@ -68,27 +55,35 @@ pub(super) struct Agreed {
 
 /// One command's changes to a chain.
 #[derive(Debug, Default)]
-struct Step {
+pub(super) struct Step {
     /// The reversed lines, as they were before.
-    ended: Vec<LineBooks>,
+    pub(super) ended: Vec<LineBooks>,
     /// The part of them that the seller keeps.
-    retained: i64,
+    pub(super) retained: i64,
     /// The open amount of the newly sold lines, and how far it is below their value.
-    sold: i64,
-    discount: i64,
+    pub(super) sold: i64,
+    pub(super) discount: i64,
     /// The change to the lines that stay sold, and to those that stay reversed.
-    on_sold: i64,
-    on_reversed: i64,
-    money: i64,
-    balances: OpenBalances,
+    pub(super) on_sold: i64,
+    pub(super) on_reversed: i64,
+    /// The unassigned refunds that the lines which stay sold had before.
+    unassigned: i64,
+    pub(super) money: i64,
+    pub(super) balances: OpenBalances,
 }
 
 impl Intent {
-    pub(super) fn of(command: &Command) -> Self {
-        if let Command::Cancel(Cancellation { order, ground: CancellingParty::Buyer, .. }) = command {
+    pub(super) fn of(command: &Command, books: &Books) -> Self {
+        if let Command::SettleRefund { order, refund, result: Ok(()) } = command
+            && books.orders.get(order).is_some_and(|books| {
+                books.order.refunds[usize::from(refund.0)].status == RefundStatus::Dropped
+            })
+        {
+            Self::PaysDroppedRefund
+        } else if let Command::Cancel(Cancellation { order, ground: CancellingParty::Buyer, .. }) = command {
             Self::BuyerCancels(*order)
-        } else if let Command::RefundOrder { amount, .. } = command {
-            Self::Reduces(*amount)
+        } else if let Command::RefundOrder { order, amount, .. } = command {
+            Self::Reduces(*order, None, *amount)
         } else if let Command::NoteAtGateway { act, .. } = command {
             Self::Gateway(*act)
         } else if let Command::SettleDebt(settlement) = command {
@@ -110,7 +105,9 @@ impl Intent {
         if let ExtendedCommand::Refund(command) = command {
             match **command {
                 RefundCommand::Cancel { refund, .. } => Self::CancelsWithRefund(refund),
-                RefundCommand::Reduce { amount, .. } => Self::Reduces(amount),
+                RefundCommand::Reduce { order, ref tickets, amount, .. } => {
+                    Self::Reduces(order, tickets[0].index().map(usize::from), amount)
+                }
                 _ => panic!("the model lacks {command:?}"),
             }
         } else if matches!(command, ExtendedCommand::Recovery(_)) {
@@ -123,35 +120,22 @@ impl Intent {
     }
 }
 
-impl ChainHistory {
-    /// Returns whether the withheld discount is back once the group has no ticket left.
-    fn releases_discount(&mut self, chain: &[OrderBooks], step: &Step, intent: Intent) -> bool {
-        let (cancels, has_group) =
-            (matches!(intent, Intent::BuyerCancels(_) | Intent::Ordinary), chain.iter().any(is_group));
-        let settled = match (cancels, has_group) {
-            (true, true) => step.on_sold.max(0),
-            (true, false) => 0,
-            (false, true) => -step.on_reversed.min(0),
-            (false, false) => self.withheld,
-        };
-        self.withheld_settled = (self.withheld_settled + settled).min(self.withheld);
-        has_group || self.withheld == self.withheld_settled
-    }
-}
-
 impl Step {
     fn add(&mut self, before: &OrderBooks, after: &OrderBooks) {
         for (old, new) in before.lines.iter().zip(&after.lines) {
             let change = new.open.gross() - old.open.gross();
             match (old.is_sold, new.is_sold) {
-                (true, true) => self.on_sold += change,
+                (true, true) => {
+                    self.on_sold += change;
+                    self.unassigned += old.unassigned;
+                }
                 (false, false) => self.on_reversed += change,
                 (false, true) => {
                     self.sold += new.open.gross();
                     self.discount += old.value - new.open.gross();
                 }
                 (true, false) => {
-                    self.ended.push(*old);
+                    self.ended.push(LineBooks { reversed: new.reversed, ..*old });
                     self.retained += new.open.gross();
                 }
             }
@@ -163,7 +147,7 @@ impl Step {
         self.balances.forfeited += after.balances.forfeited - before.balances.forfeited;
     }
 
-    fn reversed(&self) -> i64 {
+    pub(super) fn reversed(&self) -> i64 {
         self.ended.iter().map(|line| line.open.gross()).sum()
     }
 
@@ -173,7 +157,7 @@ impl Step {
     }
 
     /// Returns the new reductions. Those of replaced lines may move to the new lines.
-    fn lowered(&self) -> i64 {
+    pub(super) fn lowered(&self) -> i64 {
         let inherited: i64 = self.ended.iter().map(|line| (line.price - line.open).gross()).sum();
         (self.discount - inherited).max(0)
             - self.on_sold
@@ -205,36 +189,41 @@ impl World {
             exchange = exchange.or(successor.map(|successor| successor.order));
         }
         let mut history = self.books.chains.get(&first).copied().unwrap_or_default();
-        let is_cancellation = step.discount == 0
-            && (0..=history.unassigned.min(step.reversed())).contains(&step.on_sold)
-            && (0..=history.withheld).contains(&-step.on_reversed);
         let lowered = step.lowered();
         let fees = step.retained + step.on_reversed.max(0);
         let (holds, invariant) = match (intent, exchange) {
-            (Intent::Adopts, _) => return,
+            (Intent::Adopts, _) => return self.adopt_code_uses(&after),
             (Intent::Recovers, _) => {
                 let agreed = self.recovery_limits(first);
                 history.recovered.reductions += lowered + step.balances.bad_debt;
                 history.recovered.fees += fees;
-                history.unassigned += lowered.max(0);
+                self.check_recovery(&before, &after, &step, exchange);
                 let Agreed { reductions, fees, .. } = history.recovered;
                 (reductions <= agreed.reductions && fees <= agreed.fees, Invariant::RecoveryInventsNothing)
             }
-            (_, Some(new)) => (self.is_fair_exchange(new, &step), Invariant::ExchangeIsFair),
-            (Intent::BuyerCancels(order), _) => (
-                is_cancellation && self.follows_policy(order, &after, &step, &mut history),
-                Invariant::RefundFollowsPolicy,
-            ),
-            (Intent::CancelsWithRefund(amount), _) => {
-                (is_cancellation && step.returned() == amount, Invariant::RefundFollowsPolicy)
-            }
-            (Intent::Reduces(amount), _) => {
-                let is_exact = [lowered; 2] == [step.balances.owed, amount.unwrap_or(lowered)];
+            (_, Some(new)) => (self.is_fair_exchange(new, &step, &mut history), Invariant::ExchangeIsFair),
+            (Intent::Reduces(order, ticket, amount), _) => {
+                let books = &earlier[&order];
+                let open = ticket.map_or(books.open() + books.balances.forfeited, |ticket| {
+                    books.ticket_amounts(ticket)[1]
+                });
+                let payers = before
+                    .iter()
+                    .filter(|payer| payer.order.id == order || (payer.was_booked() && books.was_booked()));
+                let funds = payers.map(|payer| payer.money.values().sum::<i64>() - payer.balances.owed);
+                let is_exact =
+                    [lowered; 2] == [step.balances.owed, amount.unwrap_or_else(|| open.min(funds.sum()))];
                 (step.lowers_only() && is_exact, Invariant::RefundFollowsPolicy)
             }
             (Intent::Gateway(Refunded), _) => {
-                history.unassigned += lowered;
                 (step.lowers_only() && step.balances.owed <= 0, Invariant::RefundFollowsPolicy)
+            }
+            (Intent::PaysDroppedRefund, _) => {
+                let debts: i64 = before.iter().map(|books| books.debts()).sum();
+                (
+                    step.lowers_only() && step.balances.owed == -debts.min(-step.money),
+                    Invariant::RefundFollowsPolicy,
+                )
             }
             (Intent::Gateway(DisputeLost), _) => {
                 (self.is_plain_chargeback(&before, &after, &step), Invariant::LostDisputeCreatesNoRefund)
@@ -243,22 +232,12 @@ impl World {
                 self.reached.insert(if step.sold > 0 { "LateWinRestored" } else { "LateWinRefunded" });
                 (undoes_chargeback(&before, &after, &step), Invariant::LateWinUndoesChargeback)
             }
-            _ => {
-                history.withheld += step.retained + step.on_reversed;
-                // A withheld discount comes back, so it does not offset the fee that the seller waives.
-                history.granted.fee += step.retained + step.on_reversed;
-                (
-                    is_cancellation && step.retained <= self.free_ticket_value(first),
-                    Invariant::RefundFollowsPolicy,
-                )
-            }
+            _ => (self.follows_policy(&before, &after, &step, intent), Invariant::RefundFollowsPolicy),
         };
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
-        let has_ticket = after.iter().any(|books| books.order.valid_tickets().next().is_some());
-        let ends_extras = exchange.is_none() && step.ended.iter().any(|line| line.ticket.is_none());
         let repeats_history = intent == Intent::Recovers && self.recovery_limits(first).has_ended_extras;
-        let keeps_extras = !has_ticket || !ends_extras || repeats_history;
+        let keeps_extras = exchange.is_some() || repeats_history || keeps_extras(&before, &after);
         self.require(keeps_extras, Invariant::RefundFollowsPolicy, &(first, &step));
 
         self.check_bad_debt(&before, &after, &step, intent);
@@ -268,57 +247,56 @@ impl World {
         if intent != Intent::Recovers {
             let agreed = self.agreed.entry(first).or_default();
             agreed.reductions += lowered.max(0);
+            let ends_extras = exchange.is_none() && step.ended.iter().any(|line| line.ticket.is_none());
             agreed.has_ended_extras |= ends_extras && intent != Intent::Gateway(DisputeLost);
             agreed.fees += fees;
         }
-        let is_released = history.releases_discount(&after, &step, intent);
-        self.require(is_released, Invariant::RefundFollowsPolicy, &(first, &step, history));
-        // A recovery can sell and cancel an order in one step, which changes no line's status.
-        if step.sold > 0 || !step.ended.is_empty() || lowered > 0 || intent == Intent::Recovers {
-            let (old, new) = (self.shortfall(&before), self.shortfall(&Vec::from_iter(&after)));
-            let (waives_price, waives_fee) = self.waived_terms(intent, exchange, &step);
-            let is_reduction = matches!(intent, Intent::Reduces(_) | Intent::Gateway(_) | Intent::Recovers);
-            let reduced = if is_reduction { lowered.max(0) } else { 0 };
-            let grant = |granted: i64, is_waived, old: i64, new: i64| {
-                if is_waived { (granted + reduced.max(new - old)).max(new) } else { granted + reduced }
-            };
-            history.granted = Shortfall {
-                price: grant(history.granted.price, waives_price, old.price, new.price),
-                fee: grant(history.granted.fee, waives_fee, old.fee, new.fee),
-            };
-            self.check_lowest_price(&after, new, history.granted);
+        history.reduced += match exchange.and_then(|new| self.books.orders[&new].order.replacement()) {
+            // A rebooked exchange brings the reductions of its history along.
+            Some(quote) => step.discount + (step.reversed() - quote.credit - quote.refund - quote.fee).max(0),
+            None if matches!(
+                intent,
+                Intent::Reduces(..)
+                    | Intent::Gateway(Refunded)
+                    | Intent::Recovers
+                    | Intent::PaysDroppedRefund
+            ) =>
+            {
+                lowered.max(0)
+            }
+            None => 0,
+        };
+        if let Some(new) = after.iter().map(|books| &books.order).find(|order| Some(order.id) == exchange)
+            && (intent == Intent::Recovers || self.has_older_prices(new))
+        {
+            self.inherit_reductions(&earlier[&new.replacement().unwrap().order], new.id);
         }
+        self.record_cancellations(&before, &after, intent, exchange);
+        self.check_lowest_price(first, history.reduced);
+        self.reached.extend((after.len() > 2 && self.is_buyers_only).then_some("BuyerExchangedTwice"));
         self.books.chains.insert(first, history);
     }
 
-    /// Records what the older rules have granted to a chain at the upgrade.
-    pub(super) fn open_chain(&mut self, first: OrderId) {
-        let chain: Vec<_> = self.books.chain(first).collect();
-        if matches!(chain[0].order.status, OrderStatus::Booked | OrderStatus::Cancelled) {
-            let Shortfall { price, fee } = self.shortfall(&chain);
-            let history = self.books.chains.entry(first).or_default();
-            history.granted =
-                Shortfall { price: price.max(history.unassigned), fee: fee.max(history.unassigned) };
-        }
-    }
+    /// Records what the seller gives up by ending tickets: the condition of their group, and their uses of a code.
+    fn record_cancellations(
+        &mut self,
+        before: &[&OrderBooks],
+        after: &[OrderBooks],
+        intent: Intent,
+        exchange: Option<OrderId>,
+    ) {
+        let ended = ended_tickets(before, after);
+        let quote = exchange.and_then(|new| self.books.orders[&new].order.replacement());
 
-    /// Returns whether a step may leave a discount that is no longer earned, and whether it may waive a cancellation fee.
-    fn waived_terms(&self, intent: Intent, exchange: Option<OrderId>, step: &Step) -> (bool, bool) {
-        let order = |id: OrderId| &self.books.orders[&id].order;
-        match (intent, exchange.map(order)) {
-            (Intent::Recovers | Intent::Gateway(GatewayRefundState::DisputeWon), _) => (true, true),
-            (_, Some(new)) => {
-                let quote = new.replacement().unwrap();
-                let is_waived = quote.by != Actor::Buyer || self.has_older_prices(new);
-                (is_waived, is_waived || self.has_full_refund(order(quote.order)))
-            }
-            (Intent::BuyerCancels(id), None) => (false, self.has_full_refund(order(id))),
-            _ => (!step.ended.is_empty(), !step.ended.is_empty()),
+        let keeps_condition = quote.map_or(matches!(intent, Intent::BuyerCancels(_)), |quote| {
+            quote.by == Actor::Buyer && intent != Intent::Recovers
+        });
+        if !ended.is_empty() && !keeps_condition {
+            self.waive_group_condition(after[0].order.id);
         }
-    }
-
-    fn has_older_prices(&self, order: &Order) -> bool {
-        order.pricing.as_ref().is_none_or(|pricing| pricing.priced_at_ms < self.upgraded_at_ms)
+        if exchange.is_none() && matches!(intent, Intent::Ordinary | Intent::CancelsWithRefund(_)) {
+            ended.into_iter().for_each(|(order, ticket)| self.return_code_use(order, ticket));
+        }
     }
 
     fn check_bad_debt(&mut self, before: &[&OrderBooks], after: &[OrderBooks], step: &Step, intent: Intent) {
@@ -329,18 +307,30 @@ impl World {
             lost == unpaid.receivable + unpaid.charged_back + step.sold + step.balances.owed
         } else if intent == Intent::Gateway(GatewayRefundState::Refunded) {
             let refundable = before.iter().zip(after).map(|(old, new)| {
-                let debts: i64 = old.order.debts().iter().map(|debt| debt.amount).sum();
-                old.open() + debts + if old.money == new.money { 0 } else { old.balances.forfeited }
+                old.open() + old.debts() + if old.money == new.money { 0 } else { old.balances.forfeited }
             });
             lost == (-step.money - refundable.sum::<i64>()).max(0)
-        } else if intent == Intent::Recovers {
-            // `recovery_limits` bounds it together with the reductions.
-            return;
-        } else {
+        } else if lost > 0 {
+            // The books balance, so the amount is right if nothing else could have covered the payout.
+            let booked = || after.iter().filter(|books| books.was_booked());
             let is_voided =
                 self.purchases.iter().any(|purchase| purchase.id == first && purchase.is_voided_at_branch);
-            self.reached.extend((lost > 0).then_some("PaidOutTwice"));
-            lost <= if is_voided { -step.money.min(0) } else { 0 }
+            self.reached.extend(is_voided.then_some("PaidOutTwice"));
+            let has_cause = match intent {
+                Intent::Recovers | Intent::PaysDroppedRefund => {
+                    after.iter().all(|books| books.open() == 0 && books.debts() == 0)
+                }
+                _ => is_voided && step.balances.charged_back <= 0 && booked().all(|books| books.debts() == 0),
+            };
+            has_cause && lost <= -step.money
+        } else {
+            // A credit settles an order's invoice and chargeback, then its bad debt, and only then becomes a refund.
+            let is_refunded = step.balances.owed > 0 && !step.ended.is_empty();
+            before.iter().zip(after).filter(|(_old, new)| new.was_booked()).all(|(old, new)| {
+                let OpenBalances { receivable, charged_back, bad_debt, .. } = new.balances;
+                (bad_debt == old.balances.bad_debt || receivable + charged_back == 0)
+                    && (!is_refunded || receivable + charged_back + bad_debt == 0)
+            })
         };
         self.require(holds, Invariant::SellerLosesNothing, &(first, intent, step));
     }
@@ -356,66 +346,102 @@ impl World {
         self.log.push(Box::new((command, changes)));
     }
 
-    /// Returns what the published policy refunds of an amount, before rounding to the currency's step.
-    fn policy_refund(&self, line: &LineBooks, amount: i64) -> i64 {
-        let half = if line.halves_up { 5_000 } else { 0 };
-        match line.refund {
-            LineRefund::ByPolicy => {
-                (amount * i64::from(self.terms.refund.share_basis_points) + half) / 10_000
-            }
-            LineRefund::Refunded => amount,
-            LineRefund::Retained => 0,
-        }
-    }
-
     /// Returns whether a rescheduling entitles the buyer to everything. An exchange keeps that right, unless it was made
     /// below feature level 15.
-    fn has_full_refund(&self, order: &Order) -> bool {
+    pub(super) fn has_full_refund(&self, order: &Order) -> bool {
         let Some(moved) = self.terms.occupancy.and_then(|occupancy| occupancy.moved) else { return false };
         let replaced = order.replacement().filter(|_replacement| order.placed_at_ms >= self.upgraded_at_ms);
-        self.ledger.now_ms < moved.whole_until_ms
+        order.performance == PERFORMANCE
+            && self.ledger.now_ms < moved.whole_until_ms
             && (order.placed_at_ms < moved.bought_before_ms
                 || replaced.is_some_and(|old| self.has_full_refund(&self.books.orders[&old.order].order)))
     }
 
-    /// Returns the list price of a group's valid free tickets. Only the older rules did not spread such a discount, so
-    /// its share is withheld when the tickets that earned it are returned.
-    fn free_ticket_value(&self, first: OrderId) -> i64 {
-        let order = &self.books.orders[&first].order;
-        let is_valid = |line: &OrderLine| {
-            line.ticket().is_some_and(|index| order.tickets[index].status == TicketStatus::Valid)
-        };
-        let free =
-            order.lines().iter().filter(|line| line.name == "Group" && line.amount() == 0 && is_valid(line));
-        free.map(|line| line.list_price).sum()
-    }
-
+    /// Returns whether a command that cancels any number of tickets retains, withholds and releases the right amounts.
     fn follows_policy(
         &mut self,
-        order: OrderId,
-        chain: &[OrderBooks],
+        before: &[&OrderBooks],
+        after: &[OrderBooks],
         step: &Step,
-        history: &mut ChainHistory,
+        intent: Intent,
     ) -> bool {
-        let order = &self.books.orders[&order].order;
-        let (is_full, unit) = (self.has_full_refund(order), self.terms.currency.price_step());
-        let granted: i64 = step.ended.iter().map(|line| self.policy_refund(line, line.open.gross())).sum();
-        let granted =
-            if is_full { step.reversed() } else { ((granted + unit - 1) / unit * unit).min(step.reversed()) };
-        let (breaks_group, missing) = (chain.iter().any(is_group), granted - step.returned());
-        history.withheld += step.on_reversed + if breaks_group { missing } else { 0 };
-        self.reached.extend((breaks_group && missing > 0).then_some("GroupDiscountWithheld"));
-        missing >= 0 && (breaks_group || missing <= step.on_sold)
+        let (unit, ended) = (self.terms.currency.price_step(), ended_tickets(before, after));
+        let chosen = if let Intent::CancelsWithRefund(amount) = intent { Some(amount) } else { None };
+        let assigned = step.unassigned.min(step.reversed() - chosen.unwrap_or(0));
+        if (step.discount, step.on_sold) != (0, assigned) {
+            return false;
+        } else if chosen.is_some() || ended.is_empty() {
+            return step.on_reversed == 0 && step.returned() == chosen.unwrap_or(step.reversed());
+        }
+        let buyers_order =
+            after.iter().map(|books| &books.order).find(|order| intent == Intent::BuyerCancels(order.id));
+        let policy = buyers_order.filter(|order| !self.has_full_refund(order));
+        let refund = |line: &LineBooks| {
+            policy.map_or(line.reversed, |order| policy_refund(order, line, line.reversed))
+        };
+        let refunds = |counts: fn(&LineBooks) -> bool| -> i64 {
+            step.ended.iter().filter(|line| counts(line)).map(refund).sum()
+        };
+        let granted = ((refunds(|_line| true) + unit - 1) / unit * unit).min(step.reversed() - assigned);
+
+        let group = group_of(after, ended[0].0);
+        let discount: i64 = group
+            .iter()
+            .flat_map(|books| {
+                books.order.valid_tickets().map(|(index, _ticket)| books.tickets[index].group_discount)
+            })
+            .sum();
+        let earlier: Vec<_> = before
+            .iter()
+            .filter(|old| group.iter().any(|books| books.order.id == old.order.id))
+            .flat_map(|books| &books.lines)
+            .filter(|line| line.withheld > 0)
+            .collect();
+        let (withheld, released) = if discount == 0 {
+            (0, earlier.iter().map(|line| line.withheld.min(line.open.gross())).sum())
+        } else if buyers_order.is_some() {
+            // Percentage fees share the discount, so they are withheld too.
+            let due = discount - earlier.iter().map(|line| line.withheld).sum::<i64>()
+                + refunds(|line| line.ticket.is_some() && !line.is_ticket);
+            self.reached.insert("GroupDiscountWithheld");
+            (due.clamp(0, refunds(|line| line.ticket.is_some())), 0)
+        } else {
+            (free_ticket_share(before[0], &after[0]), 0)
+        };
+        // The ledger rounds each line's part of these two amounts to the currency's step.
+        let rounding = if discount == 0 && earlier.is_empty() {
+            0
+        } else {
+            (unit - 1) * (step.ended.len() + earlier.len()) as i64
+        };
+        for (old, new) in before
+            .iter()
+            .zip(after)
+            .filter(|(_old, new)| group.iter().any(|books| books.order.id == new.order.id))
+        {
+            for (old, line) in
+                old.lines.iter().zip(&mut self.books.orders.get_mut(&new.order.id).unwrap().lines)
+            {
+                if discount == 0 {
+                    line.withheld = 0;
+                } else if old.is_sold && !line.is_sold && line.ticket.is_some() {
+                    line.withheld = (line.open.gross() - line.reversed + refund(line)).max(0);
+                }
+            }
+        }
+        (granted - withheld - step.returned()).abs() <= rounding
+            && (released + step.on_reversed).abs() <= rounding
     }
 
-    fn is_fair_exchange(&mut self, new: OrderId, step: &Step) -> bool {
+    fn is_fair_exchange(&mut self, new: OrderId, step: &Step, history: &mut ChainHistory) -> bool {
         let order = &self.books.orders[&new].order;
         let quote = order.replacement().unwrap();
         let old = &self.books.orders[&quote.order].order;
         if self.has_older_prices(order) {
             // The buyer agreed to a price that ignores reductions, which stay with the tickets.
             self.reached.insert("ExchangeAcrossUpgrade");
-            return step.retained <= quote.fee && step.discount == (quote.credit - step.reversed()).max(0);
+            return step.retained == quote.fee.min(step.reversed() - quote.credit).max(0)
+                && step.discount == (quote.credit - step.reversed()).max(0);
         }
         let kinds = |order: &Order, tickets: Vec<usize>| {
             let places = tickets.into_iter().map(|index| order.tickets[index].place);
@@ -423,123 +449,130 @@ impl World {
             kinds.sort_unstable();
             kinds
         };
-        let is_reseating = kinds(old, quote.indices()) == kinds(order, order.valid_ticket_indices());
-        let refundable: i64 = step.ended.iter().map(|line| self.policy_refund(line, line.open.gross())).sum();
-        let fee_max = step.reversed() - refundable + self.terms.currency.price_step() - 1;
+        let is_same_performance = old.performance == order.performance;
+        let is_reseating =
+            is_same_performance && kinds(old, quote.indices()) == kinds(order, order.valid_ticket_indices());
+        let (unit, surplus, mut fee) =
+            (self.terms.currency.price_step(), (step.reversed() - step.sold).max(0), 0);
+        if quote.by == Actor::Buyer && !self.price_request(order).has_full_refund {
+            // Canceling the new tickets must leave the seller what canceling the old ones would have.
+            let cancellation_fee = |lines: &[LineBooks]| -> i64 {
+                lines.iter().map(|line| line.open.gross() - policy_refund(old, line, line.open.gross())).sum()
+            };
+            let avoided = cancellation_fee(&step.ended) - cancellation_fee(&self.books.orders[&new].lines);
+            fee = surplus - (surplus - avoided).clamp(0, surplus) / unit * unit;
+            history.avoided_fee += avoided - fee;
+        }
+        let rounding = 2 * self.books.orders[&order.purchase_id()].tickets.len() as i64;
+        self.reached.extend((!is_same_performance).then_some("ExchangeAcrossPerformances"));
         self.reached.extend(is_reseating.then_some("Reseated"));
         [step.on_sold, step.on_reversed, step.discount] == [0; 3]
             && (step.retained, step.reversed()) == (quote.fee, quote.credit + quote.refund + quote.fee)
-            && step.retained <= if quote.by == Actor::Buyer { fee_max } else { 0 }
+            && step.retained == fee
+            && history.avoided_fee <= rounding
             && (!is_reseating || (step.sold, step.retained) == (step.reversed(), 0))
     }
 
     /// Refunds that no gateway is working on stay owed less the chargeback, and used tickets stay valid.
     fn is_plain_chargeback(&mut self, before: &[&OrderBooks], after: &[OrderBooks], step: &Step) -> bool {
-        let debts: i64 = before.iter().flat_map(|books| books.order.debts()).map(|debt| debt.amount).sum();
+        let debts: i64 = before.iter().map(|books| books.debts()).sum();
+        let Some((old, payer)) = before.iter().zip(after).find(|(old, new)| old.money != new.money) else {
+            return step.lowers_only() && step.lowered() == 0 && step.balances == OpenBalances::default();
+        };
+        // A refund that the gateway is working on will fail, and then covers its part.
+        let uncovered =
+            (-step.money - debts - (payer.balances.owed - old.balances.charged_back).max(0)).max(0);
+        let is_used = |order: OrderId, ticket: usize| {
+            self.admissions
+                .iter()
+                .any(|one| one.is_reported && !one.is_undone && one.scan.ticket == order.ticket(ticket as u8))
+        };
+        let mut paid_for = after
+            .iter()
+            .filter(|books| predecessors(after, books.order.id).any(|old| old.order.id == payer.order.id));
+        let leaves_unused = paid_for
+            .any(|books| books.order.valid_tickets().any(|(index, _ticket)| !is_used(books.order.id, index)));
         let cancels_used =
-            self.admissions.iter().filter(|one| one.is_reported && !one.is_undone).any(|one| {
-                before.iter().zip(after).any(|(old, new)| {
-                    old.order.id == one.scan.ticket.order()
-                        && old.order.tickets[one.ticket].status != new.order.tickets[one.ticket].status
-                })
-            });
+            ended_tickets(before, after).into_iter().any(|(order, ticket)| is_used(order, ticket));
         self.reached.extend((step.retained > 0).then_some("PartialChargeback"));
         self.reached.extend((step.balances.owed < 0).then_some("ChargebackPaidRefund"));
         step.balances.owed == -debts.min(-step.money)
-            && step.returned() <= step.balances.owed - step.money
+            && step.returned() == if leaves_unused { uncovered } else { uncovered.min(step.reversed()) }
+            && (uncovered > 0 || step.ended.is_empty())
             && [step.on_sold, step.on_reversed, step.sold] == [0; 3]
             && !cancels_used
     }
+}
 
-    /// Apart from the amounts granted, the seller has at least the best offer for the valid tickets, and at least the fee
-    /// for canceling the first order. Each rounding may favor the buyer by one unit.
-    fn check_lowest_price(&mut self, chain: &[OrderBooks], shortfall: Shortfall, granted: Shortfall) {
-        let original = &chain[0].order;
-        let rounding = 2 * self.terms.currency.price_step() * original.tickets.len() as i64;
-        let (is_comp, details) = (original.total == 0, (original.id, shortfall, granted));
-        self.reached.extend((chain.len() > 2 && granted.fee == 0).then_some("BuyerExchangedTwice"));
-        self.require(
-            is_comp || shortfall.price <= granted.price + rounding,
-            Invariant::BuyerPaysOfferedPrice,
-            &details,
-        );
-        self.require(shortfall.fee <= granted.fee + rounding, Invariant::RefundFollowsPolicy, &details);
-    }
-
-    fn shortfall(&self, chain: &[&OrderBooks]) -> Shortfall {
-        let (original, rules) = (chain[0], self.terms.rules());
-        let pricing = original.order.pricing.as_ref();
-        let priced_at_ms = pricing.map_or(original.order.placed_at_ms, |pricing| pricing.priced_at_ms);
-        let is_early =
-            rules.tiers.iter().any(|tier| matches!(tier.ends, TierEnd::At(end_ms) if priced_at_ms < end_ms));
-        // The books from before a step list the tickets of a new order as valid, but not yet as sold.
-        let is_unsold = |line: &&LineBooks| !line.is_sold && line.price.gross() > 0;
-        let tickets = chain.iter().flat_map(|books| {
-            books.order.valid_tickets().filter(move |(index, _ticket)| {
-                books.lines.iter().filter(is_unsold).all(|line| line.ticket != Some(*index))
-            })
-        });
-        let mut prices: Vec<i64> = tickets
-            .map(|(_index, ticket)| {
-                let kind = (ticket.place.category, ticket.place.concession);
-                let price = self.terms.prices.iter().find(|price| (price.category, price.concession) == kind);
-                price.unwrap().amount - if is_early { TIER_DISCOUNT } else { 0 }
-            })
-            .collect();
-        prices.sort_unstable();
-
-        let group_saving = |prices: &[i64]| -> i64 {
-            let Some(group) = rules.group_discounts.first() else { return 0 };
-            let (size, percent) = (usize::from(group.min_tickets), i64::from(group.percent.0));
-            let all: i64 = prices.iter().sum();
-            match (group.allows_partial_returns && original.order.tickets.len() >= size, group.cheapest) {
-                (false, _) if prices.len() < size => 0,
-                (_, 0) => all * percent,
-                (true, _) => all * percent / size as i64,
-                (false, _) => prices[prices.len() - size] * percent,
-            }
-        };
-        let uses = pricing.and_then(|pricing| pricing.code.as_ref()).map_or(0, |code| code.tickets as usize);
-        let savings = (0..1_u32 << prices.len()).filter(|set| set.count_ones() as usize <= uses).map(|set| {
-            let others: Vec<i64> =
-                (0..prices.len()).filter(|index| set >> index & 1 == 0).map(|index| prices[index]).collect();
-            (prices.iter().sum::<i64>() - others.iter().sum::<i64>()) * i64::from(CODE_DISCOUNT.0)
-                + group_saving(&others)
-        });
-        let added_tax = chain.iter().map(|books| {
-            let tax = books.order.pricing.as_ref().and_then(|pricing| pricing.tax);
-            tax.filter(|tax| !tax.is_included).map_or(0, |tax| i64::from(tax.rate.0))
-        });
-        let offered = (prices.iter().sum::<i64>() - savings.max().unwrap() / WHOLE)
-            * (WHOLE + added_tax.min().unwrap())
-            / WHOLE;
-
-        let lines = || chain.iter().flat_map(|books| &books.lines);
-        let ordered = chain.iter().flat_map(|books| books.lines.iter().zip(books.order.lines()));
-        let extras =
-            ordered.filter(|(line, ordered)| line.is_sold && !matches!(ordered.kind, LineKind::Ticket(_)));
-        let paid = lines().map(|line| line.open.gross()).sum::<i64>()
-            - extras.map(|(line, _ordered)| line.open.gross()).sum::<i64>();
-        let fee_of = |line: &LineBooks, amount| amount - self.policy_refund(line, amount);
-        // An order that never got its tickets has no cancellation fee.
-        let was_booked = matches!(original.order.status, OrderStatus::Booked | OrderStatus::Cancelled);
-        let charged = original.lines.iter().filter(|line| was_booked || line.is_sold);
-        let fee: i64 = charged.map(|line| fee_of(line, line.price.gross())).sum();
-        let kept: i64 = lines()
-            .map(|line| if line.is_sold { fee_of(line, line.open.gross()) } else { line.open.gross() })
-            .sum();
-        // The older rules did not spread a group's discount, so it may stay with a single ticket.
-        let older = chain.iter().filter(|books| self.has_older_prices(&books.order));
-        let grouped = older.flat_map(|books| books.order.lines()).filter(|line| line.name == "Group");
-        let unspread: i64 = grouped.map(|line| line.discount).sum();
-        Shortfall { price: (offered - unspread).max(0) - paid, fee: fee - kept }
+/// Returns what an order's policy refunds of an amount, before rounding to the currency's step.
+fn policy_refund(order: &Order, line: &LineBooks, amount: i64) -> i64 {
+    let half = if order.refund_policy.halves_up { 5_000 } else { 0 };
+    match line.refund {
+        LineRefund::ByPolicy => (amount * i64::from(order.refund_policy.share_basis_points) + half) / 10_000,
+        LineRefund::Refunded => amount,
+        LineRefund::Retained => 0,
     }
 }
 
-/// Returns whether the order has a valid ticket of a group that forbids partial returns.
-fn is_group(books: &OrderBooks) -> bool {
-    books.order.valid_tickets().next().is_some()
-        && books.order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns)
+/// Returns the tickets that a command canceled or replaced, including those that it also booked.
+pub(super) fn ended_tickets(before: &[&OrderBooks], after: &[OrderBooks]) -> Vec<(OrderId, usize)> {
+    let is_void =
+        |books: &OrderBooks, index: usize| books.order.tickets[index].status == TicketStatus::Cancelled;
+    let mut tickets = Vec::new();
+    for (old, new) in before.iter().zip(after).filter(|(_old, new)| new.was_booked()) {
+        let ended = (0..new.tickets.len()).filter(|index| !is_void(old, *index) && is_void(new, *index));
+        tickets.extend(ended.map(|index| (new.order.id, index)));
+    }
+    tickets
+}
+
+/// Returns an order, followed by those that it replaced directly or indirectly.
+fn predecessors(chain: &[OrderBooks], order: OrderId) -> impl Iterator<Item = &OrderBooks> {
+    let find = move |id| chain.iter().find(|books| books.order.id == id);
+    std::iter::successors(find(order), move |books| find(books.order.replacement()?.order))
+}
+
+/// Returns the orders over which exchanges have spread an order's group, if that forbids partial returns.
+fn group_of(chain: &[OrderBooks], order: OrderId) -> Vec<&OrderBooks> {
+    let is_group = |books: &&OrderBooks| {
+        books.order.pricing.as_ref().is_some_and(|pricing| pricing.forbids_partial_returns)
+    };
+    let first = |id| predecessors(chain, id).take_while(is_group).last().map(|books| books.order.id);
+    chain.iter().filter(|books| first(order).is_some() && first(books.order.id) == first(order)).collect()
+}
+
+/// Returns the canceled tickets' share of a group's free tickets that stay valid. Only the older rules did not spread
+/// such a discount.
+fn free_ticket_share(before: &OrderBooks, after: &OrderBooks) -> i64 {
+    let lines = ticket_lines(&after.order);
+    let free = after
+        .order
+        .valid_tickets()
+        .filter(|(index, _ticket)| lines.get(*index).is_some_and(|line| line.amount() == 0));
+    let free: i64 = free.map(|(index, _ticket)| after.tickets[index].group_discount).sum();
+    let total: i64 = lines.iter().map(|line| line.list_price).sum();
+    let ended = before
+        .lines
+        .iter()
+        .zip(&after.lines)
+        .filter(|(old, new)| old.is_ticket && old.is_sold && !new.is_sold);
+    ended.map(|(_old, line)| line.reversed * free / total.max(1)).sum()
+}
+
+/// An add-on ends only with the last ticket of its performance, and an order fee or donation with that of the purchase.
+fn keeps_extras(before: &[&OrderBooks], after: &[OrderBooks]) -> bool {
+    before.iter().zip(after).all(|(old, new)| {
+        let mut ended = new.order.lines().iter().enumerate().filter(|(index, line)| {
+            line.ticket().is_none() && old.lines[*index].is_sold && !new.lines[*index].is_sold
+        });
+        ended.all(|(_index, line)| {
+            let mut valid = after.iter().filter(|books| books.order.valid_tickets().next().is_some());
+            valid.all(|books| {
+                matches!(line.kind, LineKind::AddOn { .. })
+                    && books.order.performance != new.order.performance
+            })
+        })
+    })
 }
 
 /// The money first pays the chargeback balance. Each ticket that a chargeback canceled is then valid at its earlier value,

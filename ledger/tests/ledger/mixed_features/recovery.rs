@@ -19,11 +19,11 @@ use super::books::{Books, OpenBalances, OrderBooks};
 use super::checkout::Shop;
 use super::counter::Counters;
 use super::gateway::{GatewayItem, ItemKind, Stage};
-use super::oracle::Invariant;
+use super::lost_refunds::LostRefunds;
+use super::oracle::{Identifier, Invariant};
 use super::world::{Admission, Message, Method, Purchase, World};
 use crate::fixture::{NAMESPACE, PERFORMANCE, TestLedger, sandbox_payment};
 use crate::migration_coordinator::TestCoordinator;
-use crate::waitlists::seat_statuses;
 
 #[derive(Default)]
 pub(super) struct Recovery {
@@ -32,6 +32,12 @@ pub(super) struct Recovery {
     pub(super) are_sales_paused: bool,
     /// Whether the gateway's events have yet to be replayed after the latest rollback.
     needs_replay: bool,
+    /// The lost refunds in the last command.
+    pub(super) submitted: LostRefunds,
+    /// The exchanges that waited for a card in a restored backup. Their ids are not lost.
+    pub(super) restored_exchanges: Vec<OrderId>,
+    /// The books of the history that is being adopted.
+    discarded: Books,
 }
 
 /// The ledger's storage, and the model at the same moment.
@@ -52,15 +58,15 @@ struct Backup {
 }
 
 impl World {
-    /// Takes a backup, unless a recovery is in progress or a refund waits for a dispute. Both histories would send such
-    /// a refund with the same key, and the model of the gateway does not merge requests.
+    /// Takes a backup, unless a recovery is in progress. Below feature level 15, no refund may wait for a dispute.
     pub(super) fn take_backup(&mut self) -> Option<()> {
-        // The model cannot confirm one card payment in two histories.
-        while self.finish_card_exchange().is_some() {}
         let orders = self.purchases.iter().filter_map(|purchase| purchase.order.as_ref());
         let is_held =
             orders.flat_map(|order| &order.refunds).any(|refund| refund.status == RefundStatus::Held);
-        if is_held || self.recovery.are_sales_paused || !self.lost_payments().is_empty() {
+        if (is_held && !self.has_transactions())
+            || self.recovery.are_sales_paused
+            || !self.lost_payments().is_empty()
+        {
             return None;
         }
         self.recovery.backup = Some(Backup {
@@ -98,6 +104,7 @@ impl World {
             has_rolled_back: true,
             are_sales_paused: is_restore || self.ledger.level >= marquee_ledger::levels::ROLLBACK_PAUSES,
             needs_replay: true,
+            ..std::mem::take(&mut self.recovery)
         };
         let cause = if is_restore { RollbackCause::Restore } else { RollbackCause::Recovery };
         self.apply(Command::RecordRollback { cause, clock_ms: self.ledger.now_ms }).unwrap();
@@ -114,22 +121,37 @@ impl World {
         let (archive, discarded) = (self.ledger.snapshot(), self.books.clone());
         self.roll_back()?;
         let archive = Reader::open(&archive, NAMESPACE).unwrap();
-        for change in
-            self.ledger.read(|restored| archive.changes_missing_from(restored, PERFORMANCE)).unwrap()
-        {
-            self.submit(ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
-        }
-        let mut refused = Vec::new();
-        for change in self.ledger.read(|reader| reader.discarded_changes(None, 999)).unwrap() {
-            if change.orders.is_empty() {
-                continue;
-            }
-            if let Err(refusal) = self.submit(ExtendedCommand::Discarded(DiscardedCommand::Adopt(change.id)))
+        self.recovery.discarded = discarded.clone();
+        for performance in self.performances() {
+            for change in
+                self.ledger.read(|restored| archive.changes_missing_from(restored, performance)).unwrap()
             {
+                self.submit(ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
+            }
+        }
+        let (mut refused, mut changes) =
+            (Vec::new(), self.ledger.read(|reader| reader.discarded_changes(None, 999)).unwrap());
+        changes.retain(|change| !change.orders.is_empty());
+        self.rng.shuffle(&mut changes);
+        for change in &changes {
+            let mut result = self.submit(ExtendedCommand::Discarded(DiscardedCommand::Adopt(change.id)));
+            if result.is_err() {
+                self.require(
+                    self.lacks_seat(&discarded, &change.orders),
+                    Invariant::AdoptionRestoresPurchase,
+                    &result,
+                );
+                let partners = changes.iter().map(|partner| partner.id).collect();
+                result =
+                    self.submit(ExtendedCommand::Discarded(DiscardedCommand::AdoptWith(change.id, partners)));
+                self.reached.extend(result.is_ok().then_some("AdoptedWithPartner"));
+            }
+            if let Err(refusal) = result {
+                let all: Vec<_> = changes.iter().flat_map(|change| change.orders.clone()).collect();
                 let is_taken = refusal == ExtendedRefusal::Discarded(DiscardedRefusal::SeatUnavailable)
-                    && self.lacks_seat(&discarded, &change.orders);
+                    && self.lacks_seat(&discarded, &all);
                 self.require(is_taken, Invariant::AdoptionRestoresPurchase, &refusal);
-                refused.extend(change.orders);
+                refused.extend_from_slice(&change.orders);
             } else {
                 self.reached.insert("Adopted");
             }
@@ -151,6 +173,17 @@ impl World {
         Some(())
     }
 
+    pub(super) fn adopt_code_uses(&mut self, chain: &[OrderBooks]) {
+        for id in chain.iter().map(|books| books.order.id) {
+            self.books
+                .orders
+                .get_mut(&id)
+                .unwrap()
+                .returned_uses
+                .clone_from(&self.recovery.discarded.orders[&id].returned_uses);
+        }
+    }
+
     /// Returns whether the discarded versions of `orders` need a seat that is neither free nor already theirs.
     fn lacks_seat(&self, discarded: &Books, orders: &[OrderId]) -> bool {
         let seats_in = |books: &Books| {
@@ -164,7 +197,7 @@ impl World {
             }
             seats
         };
-        let (kept, statuses) = (seats_in(&self.books), seat_statuses(&self.ledger));
+        let (kept, statuses) = (seats_in(&self.books), self.seat_statuses());
         seats_in(discarded)
             .iter()
             .any(|seat| !kept.contains(seat) && statuses[*seat as usize] != SeatStatus::Free)
@@ -274,17 +307,34 @@ impl World {
                 restored.collected = purchase.collected;
                 restored.lost_fees = purchase.lost_fees + purchase.fees - restored.fees;
                 restored.goodwill = purchase.goodwill;
+                // The gateway may have refunded a bank payment that the ledger has lost.
+                self.agreed.entry(purchase.first_order).or_default().reductions +=
+                    purchase.transferred_in - restored.transferred_in;
             }
             *purchase = restored;
         }
+        let exchanges = &self.counters.card_exchanges;
+        self.recovery
+            .restored_exchanges
+            .extend(exchanges.iter().filter_map(|exchange| exchange.receipt.ticket_order_id()));
+        self.reached.extend(exchanges.first().map(|_exchange| "BackupWithCardExchange"));
         let mut later = self.gateway.split_off(backup.delivered.len());
         self.gateway.iter_mut().zip(&backup.delivered).for_each(|(item, stage)| item.delivered = *stage);
+        for item in &mut later {
+            item.delivered = None;
+            let Some((refund, epoch)) = item.metadata.key else { continue };
+            let purchase = &self.purchases[item.purchase];
+            item.is_held =
+                purchase.order.as_ref().is_some_and(|order| order.requested_refund(refund, epoch).is_some());
+            if !item.is_held {
+                item.kind = ItemKind::LostRefund;
+            } else if item.stage == Stage::Open {
+                self.issued.remove(&Identifier::RefundKey(purchase.id, refund, epoch));
+            }
+        }
         // The model treats an unanswered refund request as never sent, so no lost refund is pending.
         later.retain(|item| item.stage != Stage::Open || item.kind == ItemKind::Dispute);
-        self.gateway.extend(later.into_iter().map(|item| {
-            let kind = if let ItemKind::Refund(_) = item.kind { ItemKind::LostRefund } else { item.kind };
-            GatewayItem { kind, delivered: None, ..item }
-        }));
+        self.gateway.extend(later);
     }
 
     /// Returns the web purchases that the ledger lacks and that the gateway has not fully refunded. Below feature level
@@ -363,7 +413,8 @@ impl World {
     pub(super) fn submit_lost_refunds(&mut self, index: usize) -> Vec<GatewayRefund> {
         let books_failures = self.has_transactions();
         let has_failed = |item: &GatewayItem| {
-            let is_known = matches!(item.kind, ItemKind::Refund(_)) || item.delivered.is_some();
+            let is_known =
+                (matches!(item.kind, ItemKind::Refund(_)) && !item.is_held) || item.delivered.is_some();
             books_failures && is_known && item.kind != ItemKind::Dispute && item.stage == Stage::Reversed
         };
         for item in self.gateway.iter_mut().filter(|item| item.purchase == index && has_failed(item)) {

@@ -1,24 +1,21 @@
-//! Compares the transactions with the money, and with the journal's lines, sales totals, till reports and documents.
+//! Compares the transactions with the money, and with the journal's lines, sales totals and documents.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::{Account, JournalRow, TaxClass};
-use marquee_ledger::commerce::{Amount, ChargeKind, Initiator, Tender, Transaction, TransactionCause};
-use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session};
+use marquee_ledger::commerce::{Amount, Tender, TransactionCause};
 use marquee_ledger::pricing::Percent;
-use marquee_ledger::sales_totals::Day;
-use marquee_ledger::{Order, OrderId, TillId};
+use marquee_ledger::sales_totals::{Day, SalesTotals};
+use marquee_ledger::{Order, OrderId};
 
 use super::books::journal_rows;
-use super::counter::TillContents;
 use super::oracle::Invariant;
 use super::world::{Method, Purchase, World};
-use crate::fixture::PERFORMANCE;
 
 /// The venue's day ends after 45 steps.
 pub(super) const UTC_OFFSET_S: i32 = -(8 * 60 + 45) * 60;
 
-type ByRate = BTreeMap<Option<Percent>, Amount>;
+pub(super) type ByRate = BTreeMap<Option<Percent>, Amount>;
 
 pub(super) const fn local_day(at_ms: u64) -> Day {
     ((at_ms as i64 / 1_000 + UTC_OFFSET_S as i64) / 86_400) as Day
@@ -62,73 +59,21 @@ impl World {
         );
     }
 
-    /// Checks a receipt of the venue's tills. If it settles exactly its own charges, it has their tax. A return without
-    /// a payout has none, even if it moves an earlier gateway refund to lines with another tax.
-    pub(super) fn check_receipt(&mut self, till: TillId, receipt: &Receipt) {
-        let own = self.till_transactions(till, |number| number == receipt.number);
-        let (paid, moved) = (receipt.payment_totals(), cash_and_card(&own));
-        let charges = || own.iter().flat_map(|transaction| &transaction.charges);
-        let is_settled = own.iter().map(|transaction| transaction.balances.owed).sum::<i64>() == 0
-            && charges().all(|charge| charge.line.is_some())
-            && charges().map(|charge| charge.amount.gross()).sum::<i64>() == receipt.amount;
-        let recorded = charges().filter(|charge| charge.rate != TaxClass::NotRecorded);
-        let charged = by_rate(recorded.map(|charge| (percent(charge.rate), charge.amount)));
-        let reported = self.receipt_tax(till, receipt);
-        let sells = charges().any(|charge| charge.kind == ChargeKind::Sale && charge.amount != Amount::ZERO);
-        let has_right_tax = if receipt.amount == 0 && !sells {
-            reported.is_empty()
-        } else if is_settled {
-            reported == charged
-        } else {
-            // The report leaves out the lines whose tax was not recorded.
-            let orders = own
-                .iter()
-                .filter_map(|transaction| transaction.order)
-                .map(|order| self.books.orders[&order.id].order.purchase_id());
-            let chains =
-                orders.collect::<BTreeSet<_>>().into_iter().flat_map(|first| self.books.chain(first));
-            let unrecorded: i64 =
-                chains.filter(|books| books.order.pricing.is_none()).map(|books| books.order.total).sum();
-            (reported.values().map(|amount| amount.gross()).sum::<i64>() - receipt.amount).abs() <= unrecorded
-        };
-        let is_right = moved == [paid.cash + paid.rounding, paid.card] && has_right_tax;
-        self.require(is_right, Invariant::ReportsAgree, &(moved, paid, &charged, &reported));
-    }
-
-    /// A branch sells and voids whole orders, so its receipt has the tax of the lines that it reports to the venue.
-    pub(super) fn check_branch_receipt(&mut self, till: TillId, receipt: &Receipt) {
-        let ReceiptEvent::Traded { sold, returned, .. } = &receipt.event else {
-            panic!("the receipt is not a trade")
-        };
-        let (order, sign) =
-            sold.as_ref().map_or_else(|| (returned.as_ref().unwrap().order, -1), |sold| (sold.order, 1));
-        let lines = self.branch_lines(order);
-        let taxed = lines.iter().map(|line| (line.tax_rate, Amount::new(sign * line.net, sign * line.tax)));
-        // Without sales rules, the branch reports no lines, and the sale is untaxed.
-        let is_new =
-            sold.is_some() || self.purchases[self.index_of(order)].placed_at_ms >= self.upgraded_at_ms;
-        let untaxed = (lines.is_empty() && is_new).then(|| (None, Amount::new(receipt.amount, 0)));
-        let sums = (by_rate(taxed.chain(untaxed)), self.receipt_tax(till, receipt));
-        self.require(sums.0 == sums.1, Invariant::ReportsAgree, &sums);
-    }
-
-    fn receipt_tax(&self, till: TillId, receipt: &Receipt) -> ByRate {
-        let totals =
-            self.ledger.read(|reader| reader.receipts_tax(till, receipt.number, receipt.number)).unwrap();
-        by_rate(totals.iter().map(|total| (total.rate, Amount::new(total.net, total.tax))))
-    }
-
-    /// Checks that a session's transactions, and its trades from before the upgrade, leave the drawer empty.
-    pub(super) fn check_closing(&mut self, till: &TillContents, session: &Session) {
-        let moved = cash_and_card(&self.till_transactions(till.id, |number| number >= session.first_receipt));
-        let [cash, card] = till.before_upgrade;
-        self.require(moved == [-cash, session.card - card], Invariant::ReportsAgree, &(moved, session));
-    }
-
     pub(super) fn daily_sales(&self) -> BTreeMap<Day, i64> {
-        let totals = self.ledger.read(|reader| reader.sales_totals(PERFORMANCE)).unwrap().unwrap();
-        let days = totals.sales.values().flat_map(|sales| &sales.days);
-        days.map(|(day, sales)| (*day, sales.sold - sales.refunded)).filter(|day| day.1 != 0).collect()
+        let totals = self.sales_totals();
+        let mut days = BTreeMap::new();
+        for (day, sales) in
+            totals.iter().flat_map(|totals| totals.sales.values()).flat_map(|sales| &sales.days)
+        {
+            *days.entry(*day).or_default() += sales.sold - sales.refunded;
+        }
+        days.retain(|_day, amount| *amount != 0);
+        days
+    }
+
+    fn sales_totals(&self) -> Vec<SalesTotals> {
+        self.ledger
+            .read(|reader| self.performances().map(|id| reader.sales_totals(id).unwrap().unwrap()).collect())
     }
 
     /// Checks the money of each purchase once all messages have arrived. `listed` are the orders with an open balance.
@@ -173,8 +118,9 @@ impl World {
         let days = (self.daily_sales(), self.books.days.clone());
         self.require(days.0 == days.1, Invariant::SalesTotalsMatch, &days);
         self.reached.extend((days.0.len() > 1).then_some("SoldOnTwoDays"));
-        let totals = self.ledger.read(|reader| reader.sales_totals(PERFORMANCE)).unwrap().unwrap();
-        let net: i64 = totals.sales.values().map(|sales| sales.sums.net).sum();
+        let totals = self.sales_totals();
+        let net: i64 =
+            totals.iter().flat_map(|totals| totals.sales.values()).map(|sales| sales.sums.net).sum();
         let held =
             self.books.orders.values().map(|books| {
                 books.money.values().sum::<i64>() + books.balances.receivable - books.balances.owed
@@ -211,22 +157,6 @@ impl World {
         let bank: i64 = lines.filter(|line| line.account == Account::Bank).map(|line| line.amount).sum();
         self.require(bank == self.books.statements.values().sum::<i64>(), Invariant::BooksMatchMoney, &bank);
     }
-
-    fn till_transactions(&self, till: TillId, includes: impl Fn(u64) -> bool) -> Vec<&Transaction> {
-        let is_own =
-            |by| matches!(by, Initiator::Clerk(Some((id, number))) if id == till && includes(number));
-        self.books.transactions.iter().filter(|transaction| is_own(transaction.by)).collect()
-    }
-}
-
-fn cash_and_card(transactions: &[&Transaction]) -> [i64; 2] {
-    [Tender::Cash, Tender::Terminal].map(|tender| {
-        let movements = transactions.iter().flat_map(|transaction| &transaction.movements);
-        movements
-            .filter(|movement| movement.tender == tender)
-            .map(|movement| movement.amount + movement.rounding)
-            .sum()
-    })
 }
 
 fn journal_revenue<'r>(rows: impl IntoIterator<Item = &'r JournalRow>) -> ByRate {
@@ -239,13 +169,13 @@ fn journal_revenue<'r>(rows: impl IntoIterator<Item = &'r JournalRow>) -> ByRate
     }))
 }
 
-fn by_rate(amounts: impl Iterator<Item = (Option<Percent>, Amount)>) -> ByRate {
+pub(super) fn by_rate(amounts: impl Iterator<Item = (Option<Percent>, Amount)>) -> ByRate {
     let mut sums = ByRate::new();
     amounts.for_each(|(rate, amount)| *sums.entry(rate).or_default() += amount);
     sums.retain(|_rate, amount| *amount != Amount::ZERO);
     sums
 }
 
-const fn percent(class: TaxClass) -> Option<Percent> {
+pub(super) const fn percent(class: TaxClass) -> Option<Percent> {
     if let TaxClass::Rate(rate) = class { Some(rate) } else { None }
 }

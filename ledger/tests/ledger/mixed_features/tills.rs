@@ -36,7 +36,9 @@ impl World {
             self.charge_card(till, &receipt);
         }
         if self.books.orders.contains_key(&order) {
-            let index = self.add_purchase(order, method, seats);
+            // A discarded history may have confirmed the payment too.
+            let known = self.purchases.iter().position(|purchase| purchase.id == order);
+            let index = known.unwrap_or_else(|| self.add_purchase(order, method, seats));
             let mut due = self.purchases[index].due();
             if let ReceiptEvent::Traded { returned: Some(old), .. } = &receipt.event
                 && self.purchases[index].replaces.is_none()
@@ -65,7 +67,7 @@ impl World {
 
     /// Takes cash out, counts the drawer, which may be short, and opens a new session.
     pub(super) fn close_till(&mut self) -> Option<()> {
-        let till = self.rng.usize(..BRANCH_TILL);
+        let till = self.rng.usize(..=BRANCH_TILL);
         self.operate(till, Operation::Move(-500, "Safe".to_owned()))?;
         self.counters.tills[till].drawer -= 500;
         let shortage = if self.chance(30) { 20 } else { 0 };
@@ -79,7 +81,13 @@ impl World {
         let contents = self.counters.tills[till].clone();
         let is_right = (session.drawer_balance(), session.card) == (contents.drawer, contents.terminal);
         self.require(is_right, Invariant::BooksMatchMoney, &session);
-        self.check_closing(&contents, &session);
+        if till == BRANCH_TILL {
+            // The venue's journal has a branch's sales, but not its drawer.
+            self.reached.insert("BranchTillClosed");
+        } else {
+            self.check_closing(&contents, &session);
+        }
+        self.check_session_tax(contents.id, &session);
         self.counters.tills[till].before_upgrade = [0; 2];
         self.reached.insert("TillClosed");
         self.operate(

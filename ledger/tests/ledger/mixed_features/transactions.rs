@@ -1,14 +1,15 @@
-//! The sequences at feature level 16. Some start at a lower level, and in some only buyers act.
+//! The sequences at the newest feature level. Some start at a lower level, and in some only buyers act.
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::levels;
+use marquee_ledger::{Level, levels};
 
 use super::world::World;
 use super::{
     ACTIONS, Action, ORDER_LINE_ACTIONS, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps,
 };
 
+pub(super) const NEWEST_LEVEL: Level = levels::BOUNDED_WORK;
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[
@@ -49,6 +50,7 @@ const GATEWAY_ACTIONS: &[(u32, Action)] = &[
     (3, World::open_dispute),
     (14, World::advance_gateway),
     (2, World::win_dispute_late),
+    (8, World::time_out_refund),
     (2, World::settle_debt),
     (2, World::scan_ticket),
     (2, World::issue_document),
@@ -56,7 +58,7 @@ const GATEWAY_ACTIONS: &[(u32, Action)] = &[
     (1, World::convert_purchase),
 ];
 
-/// The states that the sequences must reach at feature level 16.
+/// The states that the sequences must reach.
 const STATES: &str = "
     USD JPY KWD TaxIncluded TaxExcluded TaxRoundedPerLine TaxRoundedPerOrder SoldOnTwoDays ImpossibleAmount
     UpgradedWithHold UpgradedWithRefundTask UpgradedWithDispute UpgradedWithExchange UpgradedWithTransfer
@@ -66,7 +68,8 @@ const STATES: &str = "
     CanceledWithChosenRefund TicketReduced TransferPartlyPaid TransferWrittenOff PartlyPaidTransferExpired
     CardExchangeConfirmed CardExchangeDeclined CardExchangeRefunded TillClosed PaidOutTwice
     CodeEdited CodeUseReturned StatementRecorded StatementReversed InvoiceReissued PeriodClosed GuestPeriodClosed
-    Rebooked LostExchangeRebooked LostExchangeRefunded Adopted VenueMoved TakenOver";
+    Rebooked LostExchangeRebooked LostExchangeRefunded Adopted AdoptedWithPartner VenueMoved TakenOver
+    ExchangeAcrossPerformances BranchTillClosed BackupWithCardExchange HeldRefundSentAgain UnconfirmedRefundRetried";
 
 /// Runs all selected seeds, even after a failure. If they pass, runs further seeds until every listed state has occurred.
 #[test]
@@ -99,7 +102,7 @@ fn run_sequence(seed: u64) -> World {
     let level = match seed % 7 {
         0 => [levels::WAITING_ROOMS, levels::ORGANIZATIONS, levels::ROLLBACK_PAUSES][(seed % 3) as usize],
         1 | 2 => levels::ORDER_LINES,
-        _ => levels::BOUNDED_WORK,
+        _ => NEWEST_LEVEL,
     };
     let (mut world, mut first_step) = (World::new(seed, level, true), 0);
     let is_online = seed % 5 < 2;
@@ -121,7 +124,11 @@ fn run_sequence(seed: u64) -> World {
         world.upgrade();
         world.convert_purchase();
         world.check_out();
-    } else if seed % 7 == 3 {
+    }
+    if seed % 11 < 4 {
+        world.open_later_performance();
+    }
+    if seed % 7 == 3 {
         (world.is_buyers_only, first_step) = (true, 60);
         take_steps(&mut world, &[BUYER_ACTIONS], 0..first_step);
     }

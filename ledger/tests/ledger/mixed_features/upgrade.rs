@@ -1,4 +1,4 @@
-//! Raising the feature level to 16 in the middle of a sequence.
+//! Raising the feature level to the newest one in the middle of a sequence.
 
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::order::GatewayRefundState;
@@ -6,9 +6,12 @@ use marquee_ledger::terms::Terms;
 use marquee_ledger::{Command, Order, levels};
 
 use super::books::{OpenBalances, OrderBooks, journal_rows};
-use super::checkout::{create_codes, sales_rules};
+use super::checkout::sales_rules;
+use super::codes::create_codes;
 use super::counter::OPENING_FLOAT;
 use super::oracle::Invariant;
+use super::policy::Intent;
+use super::transactions::NEWEST_LEVEL;
 use super::world::World;
 use crate::fixture::PERFORMANCE;
 
@@ -16,7 +19,7 @@ impl World {
     /// Opens the books with the converted amounts. The final comparison with the money covers these too.
     pub(super) fn upgrade(&mut self) {
         let (orders, tasks) = (self.all_orders(), self.all_tasks());
-        let earlier = std::mem::replace(&mut self.ledger.level, levels::BOUNDED_WORK);
+        let earlier = std::mem::replace(&mut self.ledger.level, NEWEST_LEVEL);
         self.upgraded_at_ms = self.ledger.now_ms;
         for till in &mut self.counters.tills {
             till.before_upgrade = [till.drawer - OPENING_FLOAT, till.terminal];
@@ -25,7 +28,7 @@ impl World {
         self.books.last_row = journal_rows(&self.ledger, 0).into_keys().next_back().unwrap_or(0);
         orders.iter().for_each(|order| self.open_books(order));
         orders.iter().for_each(|order| self.check_chain(order.purchase_id()));
-        orders.iter().for_each(|order| self.open_chain(order.purchase_id()));
+        self.check_code_usage(Intent::Ordinary);
         let is_disputed = |order: &Order| {
             order
                 .refunds
@@ -81,11 +84,12 @@ impl World {
     fn open_books(&mut self, order: &Order) {
         let purchase = self.ledger.read(|reader| reader.purchase_state(order.id)).unwrap().unwrap().purchase;
         let (account, mut books) = (purchase.account(order.id).unwrap(), OrderBooks::new(order.clone()));
+        books.tickets = self.check_prices(order);
         let history = self.books.chains.entry(order.purchase_id()).or_default();
         for (line, converted) in books.lines.iter_mut().zip(&account.lines) {
             (line.is_sold, line.open) = (converted.is_sold, converted.open());
             line.value = if line.is_sold { line.open.gross() } else { line.value };
-            history.unassigned += converted.reduced.gross();
+            history.reduced += converted.reduced.gross();
         }
         let payments = purchase.payments.iter().filter(|payment| payment.order == order.id);
         books.money = payments.map(|payment| (payment.tender, payment.held)).collect();
@@ -108,7 +112,11 @@ impl World {
     }
 
     pub(super) fn all_orders(&self) -> Vec<Order> {
-        self.ledger.read(|reader| reader.performance_orders(PERFORMANCE, None, usize::MAX)).unwrap()
+        self.ledger.read(|reader| {
+            self.performances()
+                .flat_map(|id| reader.performance_orders(id, None, usize::MAX).unwrap())
+                .collect()
+        })
     }
 
     pub(super) fn all_tasks(&self) -> Vec<(u64, OutboxTask)> {

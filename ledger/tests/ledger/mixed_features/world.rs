@@ -22,11 +22,14 @@ use marquee_ledger::{
 
 use super::bookkeeping::Records;
 use super::books::Books;
-use super::checkout::{Shop, create_codes, sales_rules};
+use super::checkout::{Shop, sales_rules};
+use super::codes::create_codes;
 use super::counter::{BRANCH_SEATS, Counters};
 use super::gateway::{GatewayItem, RefundMetadata, Stage};
+use super::lost_refunds::Cancellations;
 use super::oracle::{Identifier, Invariant, Violation};
 use super::policy::{Agreed, Intent};
+use super::prices::{PriceRequest, TicketOffer};
 use super::recovery::Recovery;
 use super::reports::UTC_OFFSET_S;
 use super::waiting_room::schedule_room;
@@ -43,6 +46,12 @@ pub(super) struct World {
     /// Hosts both the venue and its branch.
     pub(super) ledger: TestLedger,
     pub(super) terms: Terms,
+    /// The terms that the branch sells by.
+    pub(super) allotted_terms: Terms,
+    pub(super) later_terms: Option<Terms>,
+    /// By the time of pricing. Rollbacks leave these and the offers in place.
+    pub(super) price_requests: BTreeMap<u64, PriceRequest>,
+    pub(super) offers: BTreeMap<OrderId, Vec<TicketOffer>>,
     pub(super) is_cancelled: bool,
     pub(super) purchases: Vec<Purchase>,
     pub(super) gateway: Vec<GatewayItem>,
@@ -69,6 +78,8 @@ pub(super) struct World {
     /// 0 without an upgrade.
     pub(super) upgraded_at_ms: u64,
     pub(super) books: Books,
+    /// Each history that the gateway has received, with the cancellations at that time.
+    pub(super) recovery_histories: Vec<(lost_payments::PurchaseHistory, Cancellations)>,
     /// By the first order of each chain. Rollbacks leave the amounts in place.
     pub(super) agreed: BTreeMap<OrderId, Agreed>,
     /// The history that the gateway stores with the payment of each exchange.
@@ -311,7 +322,11 @@ impl World {
             rng,
             recovery: Recovery::default(),
             ledger,
+            allotted_terms: terms.clone(),
             terms,
+            later_terms: None,
+            price_requests: BTreeMap::new(),
+            offers: BTreeMap::new(),
             is_cancelled: false,
             purchases,
             gateway,
@@ -330,6 +345,7 @@ impl World {
             is_buyers_only: false,
             upgraded_at_ms: 0,
             books: Books::default(),
+            recovery_histories: Vec::new(),
             agreed: BTreeMap::new(),
             charge_histories: BTreeMap::new(),
         };
@@ -374,7 +390,8 @@ impl World {
         let are_offers_due = !self.recovery.are_sales_paused
             && !self.is_cancelled
             && !matches!(command, Command::ReopenSales | Command::CancelPerformance { .. });
-        let intent = if result.is_ok() { Intent::of(&command) } else { Intent::Refused };
+        self.recovery.submitted = self.lost_refunds_in(&command);
+        let intent = if result.is_ok() { Intent::of(&command, &self.books) } else { Intent::Refused };
         self.log.push(Box::new((command, result.clone())));
         self.check_changes(are_offers_due, intent);
         result
@@ -383,6 +400,7 @@ impl World {
     /// Like [`try_apply`](Self::try_apply), for an extended command.
     pub(super) fn submit(&mut self, command: ExtendedCommand) -> Result<Outcome, ExtendedRefusal> {
         let result = self.ledger.apply_extended(None, &command);
+        self.recovery.submitted = self.lost_refunds_in_extended(&command);
         let intent = if result.is_ok() { Intent::of_extended(&command) } else { Intent::Refused };
         self.log.push(Box::new((command, result.clone())));
         self.check_changes(!self.recovery.are_sales_paused && !self.is_cancelled, intent);
@@ -397,7 +415,7 @@ impl World {
                 |change: &Change| if let Change::Order { order, .. } = change { Some(*order) } else { None };
             let changed: BTreeSet<_> = self.ledger.changes.iter().filter_map(order).collect();
             self.update_books(&changed, intent);
-            self.check_code_usage(&changed, intent);
+            self.check_code_usage(intent);
         }
         if intent == Intent::Adopts {
             return;
@@ -500,6 +518,11 @@ impl World {
         while self.finish_card_exchange().is_some() {}
         self.report_sales_log(0, u32::MAX);
         while self.deliver_message().or_else(|| self.answer_refund_request()).is_some() {}
+        for index in 0..self.gateway.len() {
+            if self.gateway[index].is_held {
+                self.deliver_gateway_event(index, self.gateway[index].stage);
+            }
+        }
     }
 
     /// Returns the names of the refund statuses, history entries and other states that the sequence reached.
@@ -547,7 +570,10 @@ impl World {
         if let OutboxTask::Charge { order, purchase: Some(purchase), .. } = task {
             self.charges.insert(order, *purchase);
             let history = self.ledger.read(|reader| reader.task_history(order, None)).unwrap();
-            self.charge_histories.extend(history.map(|history| (order, history)));
+            if let Some(history) = history {
+                self.recovery_histories.push((history.clone(), self.cancellations(history.orders[0].id)));
+                self.charge_histories.insert(order, history);
+            }
         } else if let OutboxTask::Refund {
             order, refund, amount, epoch, void_tickets, fees, connected, ..
         } = task
@@ -556,7 +582,13 @@ impl World {
             let purchase = self.index_of(order);
             let (key, void_tickets) = (Some((refund, epoch)), void_tickets.unwrap_or_default());
             let history = self.ledger.read(|reader| reader.task_history(order, Some(refund))).unwrap();
-            self.queue_refund(purchase, amount.amount, RefundMetadata { key, void_tickets, fees, history });
+            let cancellations = self.cancellations(order);
+            self.recovery_histories.extend(history.clone().map(|history| (history, cancellations.clone())));
+            self.queue_refund(
+                purchase,
+                amount.amount,
+                RefundMetadata { key, void_tickets, fees, history, cancellations },
+            );
             let is_payable = self.payable(amount.amount) == amount.amount;
             self.require(is_payable, Invariant::RefundIsPayable, &(order, amount));
             self.check_refund_request(purchase);
