@@ -45,7 +45,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "limit" if is_search => integer_range(1..=RESULTS_MAX),
         "limit" if is(&routes::WHATS_NEXT) => integer_range(FEED_SIZE_RANGE),
         "limit" if is(&routes::VENUE_CONFLICTS) => integer_range(cluster::CONFLICTS_LIMIT_RANGE),
-        "limit" if is(&routes::PAYMENTS) => integer_range(1..=crate::selling::payments::LISTED_PAYMENTS_MAX),
+        "limit" if is(&routes::PAYMENTS) => integer_range(1..=payments::LISTED_PAYMENTS_MAX),
         "limit" => integer_range(PAGE_SIZE_RANGE),
         "refund" => integer_range(0..=usize::from(u16::MAX)),
         "delivery" => matching_pattern("whd_[0-9a-f]{32}", "whd_0197f3a0b2c44d5e8f90a1b2c3d4e5f6"),
