@@ -9,6 +9,7 @@ use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Point, VenueDetails};
 use marquee_state::catalog::rules::{RuleChange, TaxSetting};
 use marquee_state::catalog::{Action, Actor, CreatedEntity, EventKind, VenueKind};
+use marquee_state::directory;
 use marquee_state::organizations::{self, Edit, Organizations, VenueShare};
 
 use super::{DayOffset, Generator, HOUR_MS, SampleVenue, run_batched};
@@ -54,6 +55,9 @@ impl Generator {
     pub(super) async fn create_venues(&mut self) -> anyhow::Result<()> {
         let hall_count = usize::from(self.options.halls);
         for venue in 0..usize::from(self.options.venues) {
+            // The directory and the catalog both count from 1. Later venues then get other numbers.
+            let placement = directory::Command::PlaceVenue { group: self.replica.id() };
+            self.replica.submit_directory(None, placement).await??;
             let action = Action::CreateVenue { number: None, key: None, facts: venue_details(venue) };
             let id = self.create(false, action).await?.venue().context("no venue was created")?;
             let mut halls = Vec::new();

@@ -127,11 +127,9 @@ async fn measure_chain(weeks: &str) -> Report {
     let mut scenario = Box::pin(Scenario::start(data, "active", read_sections(TABLE, "resource"))).await;
     define_resources(&mut scenario, &truth);
     let (app, node) = (scenario.node().app.clone(), Arc::clone(&scenario.node().node));
-    // The generator and the fixture reserve no venue numbers.
-    for _venue in 0..=VENUES {
-        let reservation = directory::Command::PlaceVenue { group: app.replica.id() };
-        app.replica.submit_directory(None, reservation).await.unwrap().unwrap();
-    }
+    // The fixture reserves no number for its venue.
+    let reservation = directory::Command::PlaceVenue { group: app.replica.id() };
+    app.replica.submit_directory(None, reservation).await.unwrap().unwrap();
     let mut report = Report::default();
     let measuring = Box::pin(async {
         wait_until_ready(&app).await;
