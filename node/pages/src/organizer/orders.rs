@@ -12,6 +12,7 @@ use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
 use marquee_services::selling::order_view::{OrderView, order_status_name};
 use marquee_services::selling::reports::order_list::OrderListParams;
 use marquee_services::support::parse_order_reference;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
@@ -117,12 +118,17 @@ pub(super) async fn list_orders(
     Ok(response)
 }
 
-/// Resolves a booking number, order id or ticket id to an order id.
+/// Resolves a booking number, order id or ticket id to an order id. Booking numbers can be guessed, so they resolve
+/// only to orders that the caller may view.
 async fn resolve_order_number(organizer: &OrganizerContext, text: &str) -> Result<Option<OrderId>, Problem> {
-    if let Ok(number) = text.parse() {
-        return Ok(organizer.page_context.app.selling.find_by_booking_number(number).await?);
-    }
-    Ok(parse_order_reference(text))
+    let Ok(number) = text.parse::<BookingNumber>() else { return Ok(parse_order_reference(text)) };
+    let app = &organizer.page_context.app;
+    let Some(id) = app.selling.find_by_booking_number(number).await? else { return Ok(None) };
+    let orders = app.replica.context().orders(app.replica.id(), &[id]).await?;
+    let is_visible = orders
+        .iter()
+        .any(|(order, _receipt)| organizer.is_allowed(Permission::ViewOrders, Resource::sale(order)));
+    Ok(is_visible.then_some(id))
 }
 
 /// Lists the orders of a performance.

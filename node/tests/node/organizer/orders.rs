@@ -1,10 +1,11 @@
 //! Lists of orders.
 
+use marquee_node::accounts::Role;
 use serde_json::json;
 
-use super::organizer_browser;
+use super::{organizer_browser, signed_in_browser};
 use crate::pages::{Browser, body_text};
-use crate::sales_fixture::SalesFixture;
+use crate::sales_fixture::{STRANGER, SalesFixture};
 use crate::test_node::TestResponse;
 
 #[tokio::test]
@@ -91,6 +92,11 @@ async fn order_is_found_by_its_booking_number() {
         let order = booked["id"].as_str().unwrap();
         assert_eq!(found.header("location"), format!("/organizer/orders/{order}"), "{written}");
     }
+    let mut stranger = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
+    let hidden = stranger.get(&format!("/organizer/orders?q={number}")).await;
+    assert_eq!(hidden.status, 200);
+    assert!(body_text(&hidden).contains("data-testid=\"no-orders\""));
+    assert!(!body_text(&hidden).contains(booked["id"].as_str().unwrap()));
     // A mistyped number matches nothing and does not lead to another booking.
     let slip = format!("{number}0");
     assert_eq!(browser.get(&format!("/organizer/orders?q={slip}")).await.status, 200);
