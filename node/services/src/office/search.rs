@@ -99,7 +99,7 @@ pub fn in_venue(
     if let Some(matches) = indexed_matches(&index, office.venue(), text)? {
         indexed = matches;
         // The index has no reservations.
-        for (_rank, _distance_ms, performance) in search_positions(replica, office, None, now_ms, now_ms) {
+        for performance in index.performances_open_from(office.venue(), now_ms)?.unwrap_or_default() {
             if ledger.reservations(performance)?.iter().any(|open| is_match(&words, open)) {
                 indexed.entry(performance).or_default();
             }
