@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::OrderStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, TicketId};
+use marquee_state::sales_index::views::customers::is_purchase;
 use marquee_state::sales_index::views::orders::{Recency, recency, split_recency};
 use marquee_state::sales_index::{SalesIndex, Scope, View};
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,7 @@ pub struct CustomerOrders {
     pub next: Option<CustomerCursor>,
 }
 
-/// Sums one group's orders of some customers.
+/// Fetches one group's totals of some customers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CustomerTotalsQuery {
     emails: Vec<String>,
@@ -77,26 +77,6 @@ impl Customer {
     #[must_use]
     pub fn has_consent(&self) -> bool {
         self.marketing.is_some_and(|choice| choice.is_granted)
-    }
-
-    /// Returns what one order contributes, without the e-mail address.
-    fn from_order(order: Order, as_of_ms: u64) -> Self {
-        let marketing = order.choice.marketing;
-        if !is_purchase(&order, as_of_ms) {
-            // An abandoned payment grants no consent, but a withdrawal always counts.
-            return Self { marketing: marketing.filter(|choice| !choice.is_granted), ..Self::default() };
-        }
-        let tickets = order.valid_tickets().count() as u32;
-        Self {
-            email: String::new(),
-            orders: u32::from(order.replacement().is_none()),
-            tickets,
-            net_spend: vec![(order.currency, order.net_revenue())],
-            last_purchase: Some((order.placed_at_ms, order.id)),
-            last_performance: Some(order.performance),
-            marketing,
-            name: order.buyer.name,
-        }
     }
 
     fn merge(&mut self, other: Self) {
@@ -142,8 +122,8 @@ impl CustomerOrdersQuery {
 }
 
 impl Replica {
-    /// Returns the totals of each distinct e-mail address, which must be in lowercase. Purchases after `as_of_ms` are
-    /// left out.
+    /// Returns the totals of each distinct e-mail address, which must be in lowercase. The totals end with the last
+    /// purchase as of `as_of_ms`.
     #[compile_once]
     pub async fn customer_totals(
         &self,
@@ -205,11 +185,7 @@ impl IndexQuery for CustomerTotalsQuery {
     ) -> Result<Self::Answer, Failure> {
         let (reader, mut customers) = (CustomerReader::new(selection, index, state)?, Vec::new());
         for email in self.emails {
-            let mut customer = Customer::default();
-            reader.for_each_order(&email, None, &mut |order| {
-                customer.merge(Customer::from_order(order, self.as_of_ms));
-                true
-            })?;
+            let customer = reader.totals(&email, self.as_of_ms)?;
             if customer.last_purchase.is_some() || customer.marketing.is_some() {
                 customers.push(Customer { email, ..customer });
             }
@@ -274,6 +250,32 @@ impl<'r> CustomerReader<'r> {
         Ok(Self { index, ledger: state.ledger()?, scopes })
     }
 
+    /// Returns the totals of a lowercase e-mail address, without that address. It reads no order before the last purchase.
+    fn totals(&self, email: &str, as_of_ms: u64) -> Result<Customer, FatalError> {
+        let (mut totals, marketing) = self.index.customer_sums(&self.scopes, email)?;
+        let mut customer = Customer { marketing, ..Customer::default() };
+        if totals.iter().any(|sums| sums.purchases > 0) {
+            self.for_each_order(email, None, &mut |order| {
+                if is_purchase(&order, as_of_ms) {
+                    customer.last_purchase = Some((order.placed_at_ms, order.id));
+                    customer.last_performance = Some(order.performance);
+                    customer.name = order.buyer.name;
+                    return false;
+                }
+                for sums in &mut totals {
+                    sums.subtract(&order);
+                }
+                true
+            })?;
+        }
+        for sums in totals.iter().filter(|sums| sums.purchases > 0) {
+            customer.orders += u32::try_from(sums.purchases - sums.exchanges).unwrap_or(0);
+            customer.tickets += u32::try_from(sums.tickets).unwrap_or(0);
+            customer.net_spend.push((sums.currency, sums.net_spend));
+        }
+        Ok(customer)
+    }
+
     /// Passes the orders of a lowercase e-mail address to `on_order`, newest first, until it returns `false`.
     pub(crate) fn for_each_order(
         &self,
@@ -293,10 +295,4 @@ impl<'r> CustomerReader<'r> {
 /// Without a cursor, returns a position before all orders.
 pub(crate) fn cursor_position(cursor: Option<CustomerCursor>) -> Recency {
     cursor.map(|(placed_at_ms, order)| recency(placed_at_ms, order)).unwrap_or_default()
-}
-
-/// Returns whether the order had been booked by `as_of_ms`. It may have been canceled since.
-pub(crate) fn is_purchase(order: &Order, as_of_ms: u64) -> bool {
-    matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled)
-        && order.capture_posting().map_or(order.placed_at_ms, |posting| posting.at_ms) <= as_of_ms
 }

@@ -1,19 +1,22 @@
 //! Lists customers by their last purchase, newest first.
 //!
 //! A customer can have orders in several groups, so each batch takes two steps. First, each group returns *candidates*:
-//! the next purchases that are their buyers' latest in that group. Then all groups sum these buyers' orders. A customer
+//! the next purchases that are their buyers' latest in that group. Then all groups return these buyers' sums. A customer
 //! is listed in the batch that spans their latest purchase of all.
+
+use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::FatalError;
 use marquee_state::sales_index::SalesIndex;
+use marquee_state::sales_index::views::customers::is_purchase;
 use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
 use marquee_state::sales_index::views::terms::Person;
 use serde::{Deserialize, Serialize};
 
 use super::keywords::Keywords;
 use super::name_search::NameSearch;
-use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position, is_purchase};
+use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position};
 use crate::queries::indexed::{Gaps, IndexQuery, Indexed, Selection};
 use crate::queries::order_list::CHANNELS;
 use crate::replica::{Failure, Replica, Snapshot};
@@ -24,6 +27,8 @@ const GROUP_CANDIDATES_MAX: usize = 500;
 const BATCH_CANDIDATES_MAX: usize = 2_000;
 /// How many orders a group examines for each candidate that it may return.
 const ORDERS_PER_CANDIDATE: usize = 4;
+/// Consent is *rare* if a batch lists at most one in this many of its candidates.
+const RARE_CONSENT_RATIO: usize = 8;
 /// A page that is not full after this many batches is returned as it is, with a cursor.
 const PAGE_BATCHES_MAX: usize = 20;
 /// The same for a substring search. API clients may rely on its first page covering 200,000 orders.
@@ -49,6 +54,8 @@ pub struct CustomerScan {
     query: CandidatesQuery,
     consent: Option<bool>,
     batches: usize,
+    /// The number of the batch that follows the first one in which consent was rare.
+    consents_batch: Option<usize>,
     is_finished: bool,
     gaps: Gaps,
 }
@@ -61,7 +68,7 @@ pub struct CandidatesQuery {
     after: Option<CustomerCursor>,
     limit: usize,
     as_of_ms: u64,
-    /// Requests all orders with consent instead. If they exceed the limit, the group stops without returning any.
+    /// Requests all customers with consent instead. If they exceed the limit, the group stops without returning any.
     selects_consents: bool,
 }
 
@@ -71,7 +78,7 @@ pub type IndexedCandidates = Indexed<CandidatesQuery>;
 /// The result of a [`CandidatesQuery`].
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Candidates {
-    /// The orders with their lowercase e-mail addresses, newest first.
+    /// The orders with their lowercase e-mail addresses.
     orders: Vec<(CustomerCursor, String)>,
     /// The last order that was examined, unless no other follows.
     stopped_at: Option<CustomerCursor>,
@@ -90,7 +97,16 @@ impl CustomerScan {
             as_of_ms: replica.now_ms().max(replica.last_command_ms()),
             selects_consents: false,
         };
-        Self { replica, selection, query, consent, batches: 0, is_finished: false, gaps: Gaps::default() }
+        Self {
+            replica,
+            selection,
+            query,
+            consent,
+            batches: 0,
+            consents_batch: None,
+            is_finished: false,
+            gaps: Gaps::default(),
+        }
     }
 
     /// Lets the words match anywhere in a name or e-mail address. No index has these matches, so all orders are examined.
@@ -135,6 +151,7 @@ impl CustomerScan {
     #[compile_once]
     async fn read_batch(&mut self, count: usize) -> Vec<Customer> {
         let Candidates { orders, stopped_at } = self.next_candidates(count).await;
+        let candidate_count = orders.len();
         let emails: Vec<String> = orders.into_iter().map(|(_position, email)| email).collect();
         let (totals, gaps) = self.replica.customer_totals(&self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
@@ -154,12 +171,15 @@ impl CustomerScan {
         }
         (self.query.after, self.is_finished) = (stopped_at, stopped_at.is_none());
         self.batches += 1;
+        if self.consent == Some(true) && customers.len() * RARE_CONSENT_RATIO <= candidate_count {
+            self.consents_batch = self.consents_batch.or(Some(self.batches));
+        }
         customers
     }
 
     async fn next_candidates(&mut self, count: usize) -> Candidates {
-        // If consent is rare, the orders that have it name all remaining customers at once.
-        if self.consent == Some(true) && self.batches == 1 {
+        // If consent is rare, the index names all remaining customers at once.
+        if self.consents_batch == Some(self.batches) {
             let consents = self.fetch_candidates(true, BATCH_CANDIDATES_MAX).await;
             if consents.stopped_at.is_none() {
                 return consents;
@@ -206,7 +226,7 @@ impl IndexQuery for CandidatesQuery {
     ) -> Result<Candidates, Failure> {
         let (reader, after) = (CustomerReader::new(selection, index, state)?, cursor_position(self.after));
         Ok(match self.selects_consents {
-            true => self.read_consents(&reader, &after)?,
+            true => self.read_consents(&reader)?,
             false => self.read_purchases(&reader, &after)?,
         })
     }
@@ -217,56 +237,56 @@ impl IndexQuery for CandidatesQuery {
 }
 
 impl CandidatesQuery {
-    fn read_consents(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
-        let positions = reader.index.orders_with_consent(&reader.scopes, after, self.limit + 1)?;
-        let (mut orders, stopped_at) = (Vec::new(), positions.get(self.limit).map(split_recency));
-        if stopped_at.is_none() {
-            for position in positions.iter().map(split_recency) {
-                orders.extend(
-                    reader
-                        .ledger
-                        .order(position.1)?
-                        .map(|order| (position, order.buyer.email.to_lowercase())),
-                );
-            }
+    fn read_consents(&self, reader: &CustomerReader<'_>) -> Result<Candidates, FatalError> {
+        let customers = reader.index.customers_with_consent(&reader.scopes, self.limit + 1)?;
+        if let Some((position, _email)) = customers.get(self.limit) {
+            return Ok(Candidates { orders: Vec::new(), stopped_at: Some(split_recency(position)) });
         }
-        Ok(Candidates { orders, stopped_at })
+        let orders = customers.into_iter().map(|(position, email)| (split_recency(&position), email));
+        Ok(Candidates { orders: orders.collect(), stopped_at: None })
     }
 
     fn read_purchases(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
-        let (search, count) = (Search::new(self), self.limit * ORDERS_PER_CANDIDATE);
-        let positions = match &search {
-            Search::Terms(terms) => terms.newest_matches(reader.index, &reader.scopes, after, count)?,
-            Search::All | Search::Domain(_) | Search::Substrings(_) => {
-                let lists = CHANNELS.map(OrderList::Channel);
-                reader.index.newest_orders(&reader.scopes, &lists, &(0..u64::MAX), Some(*after), count)?
+        let (search, mut after) = (Search::new(self), *after);
+        let (mut orders, mut examined) = (Vec::new(), BTreeSet::<String>::new());
+        // A search for terms is too expensive to repeat.
+        let steps = if matches!(search, Search::Terms(_)) { 1 } else { ORDERS_PER_CANDIDATE };
+        let count = self.limit * ORDERS_PER_CANDIDATE / steps;
+        for _step in 0..steps {
+            let positions = match &search {
+                Search::Terms(terms) => terms.newest_matches(reader.index, &reader.scopes, &after, count)?,
+                Search::All | Search::Domain(_) | Search::Substrings(_) => {
+                    let lists = CHANNELS.map(OrderList::Channel);
+                    reader.index.newest_orders(&reader.scopes, &lists, &(0..u64::MAX), Some(after), count)?
+                }
+            };
+            for position in positions.iter().map(split_recency) {
+                let Some(order) = reader.ledger.order(position.1)? else { continue };
+                let (email, mut latest) = (order.buyer.email.to_lowercase(), None);
+                if email.is_empty()
+                    || !is_purchase(&order, self.as_of_ms)
+                    || !search.matches(&order.buyer.name, &email)
+                    || !examined.insert(email.clone())
+                {
+                    continue;
+                }
+                reader.for_each_order(&email, None, &mut |other| {
+                    latest = is_purchase(&other, self.as_of_ms).then_some(other.id);
+                    latest.is_none()
+                })?;
+                if latest == Some(order.id) {
+                    orders.push((position, email));
+                }
+                if orders.len() == self.limit {
+                    return Ok(Candidates { orders, stopped_at: Some(position) });
+                }
             }
-        };
-        let mut orders = Vec::new();
-        for position in positions.iter().map(split_recency) {
-            let Some(order) = reader.ledger.order(position.1)? else { continue };
-            let (email, mut latest) = (order.buyer.email.to_lowercase(), None);
-            if email.is_empty()
-                || !is_purchase(&order, self.as_of_ms)
-                || !search.matches(&order.buyer.name, &email)
-            {
-                continue;
-            }
-            reader.for_each_order(&email, None, &mut |other| {
-                latest = is_purchase(&other, self.as_of_ms).then_some(other.id);
-                latest.is_none()
-            })?;
-            if latest == Some(order.id) {
-                orders.push((position, email));
-            }
-            if orders.len() == self.limit {
-                return Ok(Candidates { orders, stopped_at: Some(position) });
+            match positions.last() {
+                Some(last) if positions.len() == count => after = *last,
+                Some(_) | None => return Ok(Candidates { orders, stopped_at: None }),
             }
         }
-        Ok(Candidates {
-            orders,
-            stopped_at: positions.last().filter(|_last| positions.len() == count).map(split_recency),
-        })
+        Ok(Candidates { orders, stopped_at: Some(split_recency(&after)) })
     }
 }
 

@@ -1,7 +1,7 @@
 //! An organization's customers and their marketing consent.
 //!
-//! A customer is an e-mail address that has bought tickets. The sales index finds their orders, and totals are summed
-//! from those, so an erasure also removes the customer.
+//! A customer is an e-mail address that has bought tickets. The sales index derives their totals from their
+//! orders, so an erasure also removes the customer.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! The views of the index. Each module defines what a source row contributes, and how to read it back.
 
 pub mod books;
-mod consents;
+pub mod customers;
 pub mod disputes;
 mod door_closings;
 mod promo_codes;
@@ -17,7 +17,7 @@ use super::Sale;
 use super::entries::Entries;
 
 /// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
-pub(super) const FORMAT: [u8; 3] = [1, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+pub(super) const FORMAT: [u8; 3] = [2, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
 
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,9 +30,9 @@ pub enum View {
     BookingNumbers = 11,
     /// Orders by their hold, except those that closely follow it.
     Holds = 12,
-    /// Orders by the names and e-mail addresses in them.
+    /// Orders by the names and e-mail addresses in them, and the sums of each customer.
     Terms = 20,
-    /// Orders with marketing consent.
+    /// Marketing choices by customer.
     Consents = 30,
     /// Orders with an open dispute.
     Disputes = 35,
@@ -76,7 +76,7 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
             totals::add_totals(&mut entries, *performance, sales, sale);
         }
         (SourceRow::Order(order), Some(sale)) => {
-            consents::add_order(&mut entries, order, sale.scope);
+            customers::add_order(&mut entries, order, sale.scope);
             disputes::add_order(&mut entries, order, sale.scope);
             totals::add_order(&mut entries, order, sale);
             orders::add_order(&mut entries, order, sale.scope);

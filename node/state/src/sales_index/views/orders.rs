@@ -146,13 +146,14 @@ impl SalesIndex {
         let after = after.unwrap_or_default().max(recency(sold_ms.end, OrderId(0)));
         let (after_ms, after_id) = split_recency(&after);
         let first_block = recency(after_ms, OrderId(after_id.0 | (u128::from(BLOCK_MASK) << COUNTER_SHIFT)));
-        let mut orders = Vec::new();
+        let mut orders = Vec::<Recency>::new();
         for list in lists {
             let prefix = list.prefix();
             let key = |block: Recency| [&prefix[..], &block[..]].concat();
-            let keys = KeyRange::default()
-                .starting_at(&key(first_block))
-                .below(&key(recency(sold_ms.start, OrderId(0))));
+            // Once the result is full, a further list can only contribute newer orders.
+            let oldest = orders.last().copied().filter(|_oldest| orders.len() == limit);
+            let end = oldest.unwrap_or_else(|| recency(sold_ms.start, OrderId(0)));
+            let keys = KeyRange::default().starting_at(&key(first_block)).below(&key(end));
             let (enough, mut previous) = (orders.len() + limit, None);
             for row in self.scan(View::Orders, scopes, &keys, Direction::Ascending)? {
                 let row = row?;
@@ -165,9 +166,9 @@ impl SalesIndex {
                 let positions = block_orders(&row, last)?.into_iter().map(|id| recency(placed_at_ms, id));
                 orders.extend(positions.filter(|position| *position > after));
             }
+            orders.sort_unstable();
+            orders.truncate(limit);
         }
-        orders.sort_unstable();
-        orders.truncate(limit);
         Ok(orders)
     }
 

@@ -9,6 +9,7 @@
 //! | key | value |
 //! |---|---|
 //! | term, 0, [`Recency`], the person's number | performance, folded name, line feed, folded e-mail address |
+//! | term, 0, 0, a [customer's key](super::customers) | the customer's sums |
 
 use marquee_ledger::{FatalError, Order, PerformanceId};
 use marquee_search::fold::fold;
@@ -25,7 +26,9 @@ const KEY_TAIL_BYTES: usize = size_of::<Recency>() + size_of::<u16>();
 /// Bounds the postings of an absurd name.
 const NAME_WORDS_MAX: usize = 64;
 /// Replaces the venue in the key of an e-mail address. No venue has this number.
-const ANY_VENUE: u32 = u32::MAX;
+pub(super) const ANY_VENUE: u32 = u32::MAX;
+/// Follows the term and its zero byte in the key of a customer's sums. The [`Recency`] of an order starts with 255.
+pub(super) const SUMS_MARKER: u8 = 0;
 
 /// A buyer, ticket holder, recipient of a transfer or addressee of a bill.
 #[derive(Debug, PartialEq, Eq)]
@@ -120,7 +123,7 @@ impl Posting {
     }
 }
 
-/// The rows of [`View::Terms`] that belong to some scopes, in ascending order.
+/// The postings of [`View::Terms`] that belong to some scopes, in ascending order.
 pub struct TermRows<'s> {
     rows: IndexRows,
     scopes: &'s [Scope],
@@ -132,6 +135,9 @@ impl Iterator for TermRows<'_> {
     fn next(&mut self) -> Option<Self::Item> {
         let scopes = self.scopes;
         let select = |row: IndexRow| -> Result<Option<IndexRow>, FatalError> {
+            if row.key().iter().skip_while(|byte| **byte != 0).nth(1) == Some(&SUMS_MARKER) {
+                return Ok(None);
+            }
             let scope = Scope::new(PerformanceId(id_at(row.value(), 0)?).partition(), row.scope.seller);
             Ok((scope == row.scope || scopes.contains(&scope)).then_some(row))
         };
@@ -163,7 +169,9 @@ impl SalesIndex {
     ) -> Result<(), FatalError> {
         let email = fold(email);
         let (joined, prefix) = (join_words(&email), [term(&email), vec![0]].concat());
-        let keys = KeyRange::prefixed(&prefix).above(&[&prefix[..], &after[..], &[u8::MAX; 2][..]].concat());
+        let keys = KeyRange::prefixed(&prefix)
+            .starting_at(&[&prefix[..], &[SUMS_MARKER + 1][..]].concat())
+            .above(&[&prefix[..], &after[..], &[u8::MAX; 2][..]].concat());
         let rows = TermRows {
             rows: self.scan(View::Terms, &email_scopes(scopes), &keys, Direction::Ascending)?,
             scopes,
@@ -183,7 +191,7 @@ impl SalesIndex {
 }
 
 /// Returns the scopes under which the e-mail addresses of `scopes` are posted.
-fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
+pub(super) fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
     let mut sellers = Vec::new();
     for scope in scopes.iter().map(|scope| Scope::new(ANY_VENUE, scope.seller)) {
         if !sellers.contains(&scope) {
