@@ -30,7 +30,7 @@ impl<K: Ord, V> EntityMap<K, V> {
         self.0.range(ids).inspect(|_entry| count_visit())
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(in crate::catalog) fn len(&self) -> usize {
         self.0.len()
     }
 
