@@ -66,3 +66,6 @@ pub const HOST_REFERENCES: Level = Level(16);
 
 /// From this feature level on, the work of one log entry is bounded.
 pub const BOUNDED_WORK: Level = Level(16);
+
+/// From this feature level on, canceling some tickets of an exchange returns the promo code budget that they took.
+pub const EXCHANGE_BUDGETS: Level = Level(16);

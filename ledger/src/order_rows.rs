@@ -28,6 +28,10 @@ pub struct OrderRows {
     pub(crate) task_histories: Vec<(Option<RefundId>, PurchaseHistory)>,
     pub(crate) invoice_request: Option<InvoiceRequest>,
     pub(crate) waiting_invoice: Option<WaitingInvoice>,
+    /// See [`ReturnedUses::budget_shares`].
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub(crate) budget_shares: Vec<i64>,
 }
 
 impl Reader<'_> {
@@ -37,8 +41,10 @@ impl Reader<'_> {
     /// Fails on a storage error or a corrupt record.
     pub fn order_rows(&self, id: OrderId) -> Result<OrderRows, FatalError> {
         let office = OfficeId::for_venue(id.partition()).0;
+        let returned: ReturnedUses = self.read_office_record(office, id.0)?.unwrap_or_default();
         Ok(OrderRows {
-            returned_uses: self.read_office_record::<ReturnedUses>(office, id.0)?.unwrap_or_default().tickets,
+            returned_uses: returned.tickets,
+            budget_shares: returned.budget_shares,
             refund_tax: self.read_office_record::<RefundTax>(office, id.0)?.unwrap_or_default().0,
             payment_events: self.read_office_record::<PaymentEvents>(office, id.0)?.unwrap_or_default().0,
             task_histories: self.read_office_record::<TaskHistories>(office, id.0)?.unwrap_or_default().0,

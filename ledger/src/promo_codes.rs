@@ -236,10 +236,14 @@ pub(crate) struct HeldBackSeats(pub(crate) Vec<(u128, KillRecord)>);
 pub(crate) struct DeclinedHold;
 
 /// The tickets of an order whose uses were returned, because the seller canceled them or their replacements.
-#[derive(Default, Stored, Deserialize)]
+#[derive(Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 1)]
 pub(crate) struct ReturnedUses {
     pub(crate) tickets: Vec<u8>,
+    /// In an exchange, the budget that each of the order's tickets took. If empty, a ticket took its whole discount.
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub(crate) budget_shares: Vec<i64>,
 }
 
 impl ReturnedUses {
@@ -257,7 +261,8 @@ impl ReturnedUses {
             if line.name == taken.code {
                 unnamed_uses = unnamed_uses.saturating_sub(1);
                 named += u32::from(remains);
-                discount += if remains { line.discount } else { 0 };
+                let share = self.budget_shares.get(usize::from(index)).copied().unwrap_or(line.discount);
+                discount += if remains { share } else { 0 };
             } else {
                 unnamed += u32::from(remains);
             }

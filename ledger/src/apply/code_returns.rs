@@ -3,14 +3,21 @@
 use super::LedgerEntry;
 use super::promo_codes::code_use;
 use crate::error::FatalError;
+use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, TicketStatus};
+use crate::order_rows::OrderRows;
 use crate::promo_codes::{CodeUsage, ReturnedUses};
 
 impl LedgerEntry<'_> {
     /// Returns the uses of a booked order's tickets, and of the tickets that they replaced in exchanges. Idempotent.
     pub(super) fn return_code_uses(&mut self, order: &Order, tickets: &[usize]) -> Result<(), FatalError> {
-        self.return_own_uses(order, tickets)?;
+        let has_shares = self.level >= levels::EXCHANGE_BUDGETS
+            && order.replacement().is_some()
+            && code_use(order.pricing.as_deref()).is_some_and(|taken| taken.discount > 0);
+        let shares =
+            if has_shares { self.load_purchase(order)?.code_discount_growth(order) } else { Vec::new() };
+        self.return_own_uses(order, tickets, shares)?;
         let Some(replacement) = order.replacement() else { return Ok(()) };
         let old = self.load_linked_order(replacement.order)?;
         let origins = order.ticket_origins(&old);
@@ -20,26 +27,34 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the uses that another history has returned, for the tickets that are canceled here too. Idempotent.
-    pub(super) fn import_returned_uses(&mut self, order: &Order, returned: &[u8]) -> Result<(), FatalError> {
+    pub(super) fn import_returned_uses(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
         let known: ReturnedUses =
             self.tables.offices.one(order.performance.office().0, order.id.0)?.unwrap_or_default();
         let missing = (0..=u8::MAX).zip(&order.tickets).filter(|(index, ticket)| {
             ticket.status == TicketStatus::Cancelled
-                && returned.contains(index)
+                && rows.returned_uses.contains(index)
                 && !known.tickets.contains(index)
         });
         let tickets: Vec<usize> = missing.map(|(index, _ticket)| usize::from(index)).collect();
         if tickets.is_empty() || !order.was_booked() {
             return Ok(());
         }
-        self.return_own_uses(order, &tickets)
+        self.return_own_uses(order, &tickets, rows.budget_shares.clone())
     }
 
-    fn return_own_uses(&mut self, order: &Order, tickets: &[usize]) -> Result<(), FatalError> {
+    fn return_own_uses(
+        &mut self,
+        order: &Order,
+        tickets: &[usize],
+        budget_shares: Vec<i64>,
+    ) -> Result<(), FatalError> {
         if code_use(order.pricing.as_deref()).is_some_and(|taken| taken.tickets > 0 || taken.discount > 0) {
             let office = order.performance.office().0;
             let mut returned: ReturnedUses = self.tables.offices.one(office, order.id.0)?.unwrap_or_default();
             let before = returned.remaining(order);
+            if returned.budget_shares.is_empty() {
+                returned.budget_shares = budget_shares;
+            }
             // The cast is safe: an order has at most 200 tickets.
             returned.tickets.extend(tickets.iter().map(|index| *index as u8));
             if let Some((mut freed, after)) = before.zip(returned.remaining(order)) {

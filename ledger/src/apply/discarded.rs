@@ -58,7 +58,7 @@ impl LedgerEntry<'_> {
             if let Some(stored) = tables::read_order(&*self.tables.orders, discarded.order.id)?
                 && discarded.differences(Some(&stored)).is_empty()
             {
-                self.import_returned_uses(&stored, &discarded.rows.returned_uses)?;
+                self.import_returned_uses(&stored, &discarded.rows)?;
             }
         }
         self.note_erased(Erased::Buyer);
@@ -296,7 +296,9 @@ impl LedgerEntry<'_> {
     fn replace_code_uses(&mut self, adoption: &Adoption<'_>, order: &Order) -> Result<(), FatalError> {
         let office = order.performance.office().0;
         let before: ReturnedUses = self.tables.offices.one(office, order.id.0)?.unwrap_or_default();
-        let after = ReturnedUses { tickets: adoption.discarded.rows.returned_uses.clone() };
+        let rows = &adoption.discarded.rows;
+        let after =
+            ReturnedUses { tickets: rows.returned_uses.clone(), budget_shares: rows.budget_shares.clone() };
         let stored = adoption.stored.as_ref().filter(|stored| stored.was_booked());
         if let Some(uses) = stored.and_then(|stored| before.remaining(stored)) {
             self.update_usage(order.performance, &uses, CodeUsage::give_back)?;
@@ -304,7 +306,7 @@ impl LedgerEntry<'_> {
         if let Some(uses) = after.remaining(order).filter(|_uses| order.was_booked()) {
             self.update_usage(order.performance, &uses, CodeUsage::consume)?;
         }
-        if after.tickets != before.tickets {
+        if after != before {
             self.tables.offices.put_record(office, order.id.0, &after)?;
         }
         Ok(())

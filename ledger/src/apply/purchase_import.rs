@@ -52,7 +52,7 @@ impl LedgerEntry<'_> {
 
     /// Stores the rows of an adopted order, whose promo code uses must be counted already.
     pub(super) fn import_order_rows(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
-        self.import_returned_uses(order, &rows.returned_uses)?;
+        self.import_returned_uses(order, rows)?;
         let (office, id) = (order.performance.office().0, order.id);
         if !rows.refund_tax.is_empty() {
             self.tables.offices.put_record(office, id.0, &RefundTax(rows.refund_tax.clone()))?;

@@ -108,6 +108,18 @@ impl PurchaseCode {
     }
 }
 
+impl PurchaseState {
+    /// Returns how far the exchange `order` raised the code's discount on each of its tickets.
+    pub(crate) fn code_discount_growth(&self, order: &Order) -> Vec<i64> {
+        let Some(old) = self.predecessor(order) else { return Vec::new() };
+        let earlier = code_discounts(self, old);
+        let growth = |(discount, origin): (Option<i64>, u8)| {
+            discount.unwrap_or(0) - earlier.get(usize::from(origin)).copied().flatten().unwrap_or(0)
+        };
+        code_discounts(self, order).into_iter().zip(order.ticket_origins(old)).map(growth).collect()
+    }
+}
+
 impl Order {
     /// Returns the ticket of `old` that each of this order's tickets replaced, for tracing a code's uses. An exchange
     /// from before feature level 15 names no code and recorded no pairs, so equal discounts are paired first.

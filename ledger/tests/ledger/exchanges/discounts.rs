@@ -20,12 +20,16 @@ fn three_for_two(allows_partial_returns: bool) -> Terms {
 
 /// Buys seats with a new code that halves the price of one ticket, and has a budget of 12.00.
 fn buy_with_code(theater: &mut Theater, seats: &[u32]) -> OrderId {
+    buy_with_limits(theater, seats, 1, 1_200)
+}
+
+fn buy_with_limits(theater: &mut Theater, seats: &[u32], uses: u32, budget: i64) -> OrderId {
     let Terms { event, currency, .. } = fixture::default_terms();
     let code = PromoCode {
         reduction: Some(Reduction::Percent(Percent(500_000))),
         currency: Some(currency),
-        max_uses: Some(1),
-        budget: Some(1_200),
+        max_uses: Some(uses),
+        budget: Some(budget),
         venue: Some(VenueId::from_parts(1, VENUE, 1)),
         is_active: true,
         ..PromoCode::default()
@@ -174,5 +178,20 @@ fn a_waived_difference_is_not_withheld_as_a_group_discount() {
         theater.exchange(ExchangeRequest { by: SUPPORT, waives_difference: true, ..upgrade });
         theater.cancel(old, &[], Buyer);
         assert_eq!(theater.cost(old), 600 + withheld);
+    }
+}
+
+#[test]
+fn canceling_one_upgraded_ticket_returns_its_whole_discount() {
+    for (level, spent) in [(levels::TRANSACTIONS, 1_500), (levels::EXCHANGE_BUDGETS, 1_000)] {
+        let mut theater = Theater::new();
+        theater.0.level = level;
+        let old = buy_with_limits(&mut theater, &[0, 1], 2, 5_000);
+        let new = theater.exchange(request(old, PERFORMANCE, &[10, 11]));
+        assert_eq!(usage(&theater), (2, 2_000));
+        theater.cancel(new, &[0], Seller);
+        assert_eq!(usage(&theater), (1, spent));
+        theater.cancel(new, &[1], Seller);
+        assert_eq!(usage(&theater), (0, 0));
     }
 }
