@@ -132,6 +132,10 @@ pub struct ExchangeHistory {
     pub replacement: Replacement,
     /// The gateway's id for the payment of the difference, if one was captured.
     pub intent: Option<String>,
+    /// The [inherited reductions](crate::commerce::Line::inherited) of each new ticket. Empty if there are none.
+    #[stored(since = 16)]
+    #[serde(default)]
+    pub reductions: Vec<i64>,
 }
 
 /// One step in recovering a purchase with exchanges. Money that it grants the buyer is a debt until the lost refund that
@@ -155,6 +159,9 @@ pub enum RecoveryCommand {
         /// The history of the latest refund. If the ledger lacks one of its exchanges, the old tickets stay valid.
         history: PurchaseHistory,
     },
+    /// Like [`Exchange`](Self::Exchange), with [`ExchangeHistory::reductions`].
+    #[stored(since = 16, fields = 3)]
+    ReducedExchange(Box<PaymentRecovery>, Replacement, Vec<i64>),
 }
 
 /// The histories that an order's charge (`None`) and refunds send. They are stored so that every retry sends the same.
@@ -182,9 +189,19 @@ impl PurchaseHistory {
 }
 
 impl RecoveryCommand {
+    /// Returns the command for an [`ExchangeHistory`]. It needs feature level 16 only to rebook reduced tickets.
+    #[must_use]
+    pub fn for_exchange(payment: PaymentRecovery, replacement: Replacement, reductions: Vec<i64>) -> Self {
+        if reductions.is_empty() || !payment.rebooks {
+            Self::Exchange(Box::new(payment), replacement)
+        } else {
+            Self::ReducedExchange(Box::new(payment), replacement, reductions)
+        }
+    }
+
     pub(crate) fn venue(&self) -> u32 {
         match self {
-            Self::Exchange(lost, _replacement) => lost.order.partition(),
+            Self::Exchange(lost, ..) | Self::ReducedExchange(lost, ..) => lost.order.partition(),
             Self::Refunds { order, .. } => order.partition(),
         }
     }

@@ -200,7 +200,8 @@ pub struct Ticket {
     #[stored(since = 6)]
     #[serde(default)]
     pub comes_ms: u64,
-    /// Whether a lost dispute canceled the ticket. It may be reissued if the dispute is won after all.
+    /// Whether a lost dispute canceled the ticket. It may be reissued if the dispute is won after all. A win that
+    /// refunds the ticket clears this, even while another chargeback stands.
     #[stored(since = 9)]
     #[serde(default)]
     pub is_charged_back: bool,

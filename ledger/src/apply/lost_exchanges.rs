@@ -1,16 +1,18 @@
 //! Recording a purchase's [history](PurchaseHistory) for the gateway, and booking its exchanges again after a rollback.
 
 use super::commit::SeatRelease;
+use super::gateway_updates::AMOUNT_MAX;
 use super::history::Cause;
 use super::lost_payments::LOST_ORDER_REASON;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::PricedSeat;
-use crate::commerce::PurchaseChange;
+use crate::commerce::{Item, PurchaseChange, read_purchase};
 use crate::error::FatalError;
 use crate::exchange::{ExchangeRefusal, Replacement};
 use crate::history::Actor;
 use crate::ids::TicketId;
+use crate::levels;
 use crate::lost_payments::{
     ExchangeHistory, OrderHistory, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand, TaskHistories,
 };
@@ -22,7 +24,10 @@ use crate::rules::Party;
 impl LedgerEntry<'_> {
     pub(super) fn apply_recovery(&mut self, command: &RecoveryCommand) -> CommandResult {
         match command {
-            RecoveryCommand::Exchange(lost, replacement) => self.recover_exchange(lost, replacement),
+            RecoveryCommand::Exchange(lost, replacement) => self.recover_exchange(lost, replacement, &[]),
+            RecoveryCommand::ReducedExchange(lost, replacement, reductions) => {
+                self.recover_exchange(lost, replacement, reductions)
+            }
             RecoveryCommand::Refunds { order, intent, refunds, history } => {
                 let order = if refunds.is_empty() {
                     self.load_order(*order)?
@@ -96,10 +101,39 @@ impl LedgerEntry<'_> {
             replaces: Some(replacement.order),
         };
         let intent = order.intent.clone().filter(|_intent| !order.is_paid_without_gateway());
-        Ok(Some(ExchangeHistory { purchase, replacement, intent }))
+        Ok(Some(ExchangeHistory {
+            purchase,
+            replacement,
+            intent,
+            reductions: self.inherited_reductions(order)?,
+        }))
     }
 
-    fn recover_exchange(&mut self, lost: &PaymentRecovery, replacement: &Replacement) -> CommandResult {
+    /// Returns [`ExchangeHistory::reductions`], also for an order that still awaits its payment.
+    fn inherited_reductions(&mut self, order: &Order) -> Result<Vec<i64>, FatalError> {
+        if self.level < levels::REFUND_RECOVERY {
+            return Ok(Vec::new());
+        }
+        let purchase = match read_purchase(&*self.tables.offices, order)? {
+            Some(stored) if stored.account(order.id).is_some() => stored,
+            _ if order.was_booked() => return Ok(Vec::new()),
+            _ => self.plan_checked(order, PurchaseChange::Sale, &Cause::by(Actor::System))?.state.purchase,
+        };
+        let tickets = purchase
+            .account(order.id)
+            .into_iter()
+            .flat_map(|account| &account.lines)
+            .filter(|line| line.item == Item::Ticket);
+        let reductions: Vec<i64> = tickets.map(|line| line.inherited).collect();
+        Ok(if reductions.iter().all(|amount| *amount == 0) { Vec::new() } else { reductions })
+    }
+
+    fn recover_exchange(
+        &mut self,
+        lost: &PaymentRecovery,
+        replacement: &Replacement,
+        reductions: &[i64],
+    ) -> CommandResult {
         let old = self.load_order(replacement.order)?;
         let mut lost = lost.clone();
         lost.purchase.buyer = old.buyer.clone();
@@ -108,6 +142,8 @@ impl LedgerEntry<'_> {
         let amounts = [replacement.price, replacement.refund, replacement.fee];
         if old.id.partition() != order.id.partition()
             || !amounts.iter().all(|amount| (0..=old.total).contains(amount))
+            || ![0, order.tickets.len()].contains(&reductions.len())
+            || !reductions.iter().all(|amount| (0..=AMOUNT_MAX).contains(amount))
             || !lost.refunds.is_empty()
             || (lost.paid.amount == 0 && !lost.rebooks)
         {
@@ -128,7 +164,10 @@ impl LedgerEntry<'_> {
             self.take_lost_seats(&mut order, hold.as_ref(), &seats)?;
             self.retire_staff_secret(&mut order)?;
             let cause = Cause::by(replacement.by.clone());
-            let plan = self.plan_checked(&order, PurchaseChange::Sale, &cause)?.without_sending_refunds();
+            let plan = self
+                .plan_checked(&order, PurchaseChange::Sale, &cause)?
+                .without_sending_refunds()
+                .with_inherited_reductions(reductions);
             self.commit(&mut order, plan, SeatRelease::Checked { frees_used: false }, &cause)?;
             self.inherit_door_note(&old, &order)?;
         } else {

@@ -213,7 +213,8 @@ impl Draft<'_> {
                 true => !self.lines_where(|_order, line| line.is_sold).is_empty(),
                 false => restorable.contains(&self.order(order).id),
             };
-            let is_refunded = lines.iter().any(|id| self.line(*id).reduced != Amount::ZERO);
+            let is_refunded = lines.iter().any(|id| self.line(*id).reduced != Amount::ZERO)
+                || (self.context.has_refund_recovery && self.has_final_cancellation(order));
             let is_restored = has_seats && !is_refunded && needed <= amount;
             if !is_restored && !is_last {
                 continue;
@@ -239,7 +240,43 @@ impl Draft<'_> {
                 self.add_effect(order, Effect::Reissue(tickets));
             }
         }
+        if self.context.has_refund_recovery {
+            self.finalize_uncovered_tickets(payer);
+        }
         self.credit(payer, amount + returned, WON_REASON);
+    }
+
+    /// Cancels charged-back tickets for good if winning the remaining disputes could no longer pay for them. Refunds then
+    /// name them, so that a recovery cancels them too. Their remainder still waits for staff or for the last win.
+    fn finalize_uncovered_tickets(&mut self, payer: usize) {
+        let paid_for = self.orders_paid_by(payer);
+        let mut orders: Vec<usize> = (0..self.changes.len()).rev().collect();
+        orders.sort_by_key(|order| paid_for.contains(order));
+        let mut covered = self.lost_in_disputes();
+        for order in orders {
+            let needed: i64 = self.account(order).lines.iter().filter_map(|line| line.charged_back).sum();
+            if needed <= covered && !self.has_final_cancellation(order) {
+                covered -= needed;
+            } else {
+                self.order_mut(order).tickets.iter_mut().for_each(|ticket| ticket.is_charged_back = false);
+            }
+        }
+    }
+
+    /// Returns whether a ticket that a chargeback canceled can no longer be reissued.
+    fn has_final_cancellation(&self, order: usize) -> bool {
+        let lines = self.state.purchase.accounts[order].lines.iter();
+        let mut tickets = lines.filter_map(|line| line.charged_back.and(line.ticket));
+        tickets.any(|ticket| !self.order(order).tickets[usize::from(ticket)].is_charged_back)
+    }
+
+    /// Returns the sum of the purchase's chargebacks that stand.
+    pub(super) fn lost_in_disputes(&self) -> i64 {
+        let entries = self.state.orders.iter().flat_map(|order| &order.refunds);
+        entries
+            .filter(|entry| entry.status.gateway_state() == Some(DisputeLost))
+            .map(|entry| entry.amount)
+            .sum()
     }
 
     /// Sends the refunds that waited, unless another dispute is open.

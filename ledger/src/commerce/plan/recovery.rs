@@ -6,7 +6,7 @@ use super::refunds::take;
 use super::{Effect, Plan};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
-use crate::commerce::{Movement, Tender, TransactionCause};
+use crate::commerce::{Item, Movement, Tender, TransactionCause};
 use crate::history::OrderAction;
 use crate::lost_payments::{GatewayRefund, PurchaseHistory, UNSENT_REFUND_MESSAGE, extra_marker};
 use crate::money::PostingAccount;
@@ -295,9 +295,6 @@ impl Draft<'_> {
 
     /// Returns the refund for winning all lost disputes, if the tickets for which `is_void` holds are not reissued.
     fn refund_after_late_win(&self, is_void: impl Fn(TicketIndex) -> bool) -> i64 {
-        let entries = self.state.orders.iter().flat_map(|order| &order.refunds);
-        let lost =
-            entries.filter(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeLost));
         let unpaid =
             self.state.purchase.accounts.iter().map(|account| account.charged_back + account.bad_debt);
         let lines = self.lines_where(|_order, line| line.charged_back.is_some());
@@ -307,7 +304,7 @@ impl Draft<'_> {
             true => self.open_total(&lines),
             false => -lines.iter().filter_map(|id| self.line(*id).charged_back).sum::<i64>(),
         };
-        (lost.map(|entry| entry.amount).sum::<i64>() - unpaid.sum::<i64>() + for_tickets).max(0)
+        (self.lost_in_disputes() - unpaid.sum::<i64>() + for_tickets).max(0)
     }
 
     /// Returns whether the lost history refunded the payment of an exchange that it rejected, and that this one booked.
@@ -340,6 +337,17 @@ impl Draft<'_> {
 }
 
 impl Plan {
+    /// Gives the tickets of a rebooked exchange the reductions that their prices include. The replaced tickets lack those
+    /// that the rollback lost.
+    pub(crate) fn with_inherited_reductions(mut self, reductions: &[i64]) -> Self {
+        let lines =
+            self.state.purchase.accounts.last_mut().into_iter().flat_map(|account| &mut account.lines);
+        for (line, reduction) in lines.filter(|line| line.item == Item::Ticket).zip(reductions) {
+            line.inherited = *reduction;
+        }
+        self
+    }
+
     /// Turns the plan's gateway refunds into debts, because the lost history may have sent them, or an offline box
     /// office may still do so.
     pub(crate) fn without_sending_refunds(mut self) -> Self {

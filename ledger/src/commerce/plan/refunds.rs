@@ -6,7 +6,7 @@ use crate::change::OrderNotice;
 use crate::commerce::{Initiator, Movement, Tender};
 use crate::debts::{DebtKind, OVERPAID_REASON, UNCONFIRMED_REFUND};
 use crate::history::{Actor, OrderAction};
-use crate::order::{GatewayRefundState, REFUNDS_MAX, Refund, RefundId, RefundStatus};
+use crate::order::{REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::purchase::TillMethod;
 use crate::quote::Payout;
 use crate::refusal::Refusal;
@@ -250,12 +250,8 @@ impl Draft<'_> {
         let forfeited = rest.min(self.account(payer).forfeited);
         self.add_forfeited(payer, -forfeited);
         rest -= forfeited;
-        let entries = self.state.orders.iter().flat_map(|order| &order.refunds);
-        let chargebacks =
-            entries.filter(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeLost));
-        let charged_back: i64 = chargebacks.map(|entry| entry.amount).sum();
         let listed: i64 = self.state.purchase.accounts.iter().map(|account| account.charged_back).sum();
-        let unpaid = rest.min((charged_back - listed).max(0));
+        let unpaid = rest.min((self.lost_in_disputes() - listed).max(0));
         self.account(payer).charged_back += unpaid;
         self.apply_gateway_refund(payer, rest - unpaid);
     }

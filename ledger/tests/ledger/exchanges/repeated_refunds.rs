@@ -164,6 +164,12 @@ fn an_exchange_that_followed_a_chargeback_is_rebooked_with_one_order_fee() {
     let (mut lost, mut restored, old) = two_histories(SalesRules { fees, ..exchange_rules() });
     lost.report(old, 2_000, DisputeLost);
     let order = lost.start(request(old, PERFORMANCE, &[11]));
+    rebook(&lost, &mut restored, order);
+    assert_eq!(open_amounts(&restored, old), [0, 2_000, 0]);
+}
+
+/// Rolls `restored` back, and books an exchange that awaits its payment in `lost`.
+fn rebook(lost: &Theater, restored: &mut Theater, order: OrderId) {
     let history = lost.0.read(|reader| reader.task_history(order, None)).unwrap().unwrap();
     let exchange = history.order(order).unwrap().exchange.clone().unwrap();
     let payment = PaymentRecovery {
@@ -171,13 +177,40 @@ fn an_exchange_that_followed_a_chargeback_is_rebooked_with_one_order_fee() {
         purchase: exchange.purchase,
         gateway: "sandbox".to_owned(),
         intent: format!("pi-{order}"),
-        paid: Money { amount: 1_000, currency: lost.order(order).currency },
+        paid: Money { amount: lost.order(order).amount_due(), currency: lost.order(order).currency },
         refunds: Vec::new(),
         rebooks: true,
     };
-    roll_back_and_reopen(&mut restored);
-    let command = RecoveryCommand::Exchange(Box::new(payment), exchange.replacement);
+    roll_back_and_reopen(restored);
+    let command = RecoveryCommand::for_exchange(payment, exchange.replacement, exchange.reductions);
     restored.0.apply_extended(None, &ExtendedCommand::Recovery(Box::new(command))).unwrap();
     restored.0.audit();
-    assert_eq!(open_amounts(&restored, old), [0, 2_000, 0]);
+}
+
+#[test]
+fn a_rebooked_exchange_passes_a_lost_reduction_on() {
+    let (mut lost, mut restored, old) = two_histories(exchange_rules());
+    lost.report(old, 300, Refunded);
+    let order = lost.start(request(old, LATER, &[0, 10]));
+    rebook(&lost, &mut restored, order);
+    let next = restored.exchange(request(order, PERFORMANCE, &[1, 11]));
+    assert_eq!(open_amounts(&restored, next), [900, 1_800]);
+}
+
+#[test]
+fn tickets_that_a_win_refunds_beside_another_chargeback_stay_canceled() {
+    let (mut lost, mut restored, order) = two_histories(exchange_rules());
+    let second = |act| {
+        let (intent, name) = (format!("pi-{order}"), "second".to_owned());
+        Command::NoteAtGateway { order, intent, name, amount: 3_000, act }
+    };
+    lost.report(order, 300, DisputeLost);
+    lost.apply(second(DisputeLost)).unwrap();
+    lost.apply(second(DisputeWon)).unwrap();
+    assert_eq!((lost.valid([order]), lost.sent([order])), ([0], [2_000]));
+    roll_back_and_reopen(&mut restored);
+    assert_eq!(recover(&mut restored, order, queued(&lost)), 0);
+    assert_eq!(restored.valid([order]), [0]);
+    lost.report(order, 300, DisputeWon);
+    assert_eq!((lost.valid([order]), lost.sent([order])), ([0], [3_000]));
 }

@@ -74,7 +74,7 @@ impl Outbox {
         let Some(exchange) = history.order(id).and_then(|entry| entry.exchange.clone()) else {
             return Ok(Err(UNVERIFIED));
         };
-        let ExchangeHistory { mut purchase, replacement, .. } = exchange;
+        let ExchangeHistory { mut purchase, replacement, reductions, .. } = exchange;
         let Some(old) = self.fetch_order(replacement.order).await? else {
             return Ok(Err(Refusal::UnknownOrder));
         };
@@ -119,7 +119,9 @@ impl Outbox {
             refunds: Vec::new(),
             rebooks,
         };
-        Ok(self.submit_recovery_step(RecoveryCommand::Exchange(Box::new(recovery), replacement)).await?)
+        Ok(self
+            .submit_recovery_step(RecoveryCommand::for_exchange(recovery, replacement, reductions))
+            .await?)
     }
 
     pub(super) async fn submit_recovery_step(

@@ -429,7 +429,8 @@ fn is_event_recorded(order: &Order, event: &GatewayEvent) -> bool {
                     Standing::Failed { .. } => {
                         !matches!(known.status, RefundStatus::Requested | RefundStatus::Settled)
                     }
-                    Standing::Succeeded if is_in_doubt => false,
+                    // A history that a rollback lost may have sent a held refund.
+                    Standing::Succeeded if is_in_doubt || known.status == RefundStatus::Held => false,
                     Standing::Pending | Standing::Succeeded => known.status != RefundStatus::Requested,
                 },
                 None => match refund.status {

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::accounting::Account;
-use marquee_ledger::commerce::Tender;
+use marquee_ledger::commerce::{Item, OrderAccount, Tender};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, RefundFailed, Refunded};
 use marquee_ledger::read::Reader;
@@ -53,7 +53,7 @@ pub(in crate::cluster::office) fn check_ledger(
         let totals = gateway.get(&order.id.to_string()).copied().unwrap_or_default();
         let is_listed = listed.iter().any(|other| other.id == order.id);
         violations.extend(
-            check_money(purchase, order, &journal, totals, is_listed)
+            check_money(purchase, order, &ledger.order_account(order)?, &journal, totals, is_listed)
                 .map(|flaw| format!("{} {flaw}: {order:?}", order.id)),
         );
         if !order.valid_tickets().all(|(_index, ticket)| seats.insert(ticket.place.place)) {
@@ -72,6 +72,7 @@ pub(in crate::cluster::office) fn check_ledger(
 fn check_money(
     purchase: &Purchase,
     order: &Order,
+    account: &OrderAccount,
     journal: &VenueJournal,
     totals: PaymentTotals,
     is_listed: bool,
@@ -114,7 +115,11 @@ fn check_money(
     }
     let (lost, charged_back, retained) =
         (sum(&[DisputeLost]), balance(Account::Chargebacks), -balance(Account::CancellationFees));
-    let canceled = order.tickets.iter().filter(|ticket| lost > 0 && ticket.is_charged_back).count() as i64;
+    let canceled = account
+        .lines
+        .iter()
+        .filter(|line| lost > 0 && line.item == Item::Ticket && line.charged_back.is_some())
+        .count() as i64;
     if !(0..=lost).contains(&charged_back)
         || !(0..=(PRICE - 1) * canceled).contains(&retained)
         || (charged_back > 0 && !is_listed)
