@@ -195,8 +195,13 @@ impl LedgerEntry<'_> {
         let ids: Vec<TicketId> =
             replacement.tickets.iter().map(|ticket| old.id.ticket(ticket.index)).collect();
         let current = self.check_exchange(old.clone(), &ids, Party::Seller, new.performance)?.tickets;
+        let mut quoted = replacement.tickets.clone();
+        if self.level >= levels::REFUND_RECOVERY {
+            // The quote lists them in the order of the new seats.
+            quoted.sort_by_key(|ticket| ticket.index);
+        }
         let is_unchanged = current.len() == ids.len()
-            && current.iter().zip(&replacement.tickets).all(|(now, then)| {
+            && current.iter().zip(&quoted).all(|(now, then)| {
                 now.index == then.index && now.serial <= then.serial && (then.is_used || !now.is_used)
             });
         if is_unchanged { Ok(()) } else { Err(ExchangeRefusal::TicketsChanged.into()) }
