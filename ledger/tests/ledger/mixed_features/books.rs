@@ -77,6 +77,8 @@ pub(super) struct LineBooks {
     pub(super) reversed: i64,
     pub(super) price: Amount,
     pub(super) is_sold: bool,
+    /// Whether a chargeback reversed the line, and the purchase has had a lost dispute ever since.
+    pub(super) is_charged_back: bool,
     /// The sum of the line's charges.
     pub(super) open: Amount,
     /// The open amount when the line was last sold, or else its price.
@@ -95,6 +97,7 @@ impl OrderBooks {
             reversed: 0,
             price,
             is_sold: false,
+            is_charged_back: false,
             open: Amount::ZERO,
             value: price.gross(),
         };
@@ -159,6 +162,7 @@ impl OrderBooks {
                 let line = &mut self.lines[usize::from(index)];
                 let gross = charge.amount.gross();
                 if charge.kind == ChargeKind::Reversal {
+                    line.is_charged_back = transaction.cause == TransactionCause::Dispute;
                     line.reversed = line.open.gross();
                     self.reduced += line.price.gross() - line.reversed;
                 } else if charge.kind == ChargeKind::Reduction && (is_unassigned || gross > 0) {
@@ -172,6 +176,7 @@ impl OrderBooks {
                 line.open += charge.amount;
                 line.is_sold =
                     charge.kind == ChargeKind::Sale || (line.is_sold && charge.kind != ChargeKind::Reversal);
+                line.is_charged_back &= !line.is_sold;
                 has_rates &= charge.rate == line.rate;
             } else if charge.kind == ChargeKind::BadDebt {
                 self.balances.bad_debt -= charge.amount.net;
@@ -249,6 +254,10 @@ impl World {
             self.track_refund_tax(first, &before, &transactions);
             self.check_chain(first);
             self.check_policy(first, &before, intent);
+            if !self.books.chain(first).any(|books| books.order.is_charged_back()) {
+                let chain = self.books.orders.values_mut().filter(|books| books.order.purchase_id() == first);
+                chain.flat_map(|books| &mut books.lines).for_each(|line| line.is_charged_back = false);
+            }
         }
         changed.iter().for_each(|id| self.check_billed_amounts(*id));
     }

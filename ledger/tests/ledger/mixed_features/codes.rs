@@ -108,9 +108,17 @@ impl World {
             });
             let (usage, discount) =
                 (&mut expected[position(taken)], kept.iter().map(|line| line.discount).sum::<i64>());
-            if books.order.replacement().is_some() {
+            if let Some(replacement) = books.order.replacement() {
                 // An exchange takes no further use, and only the growth of the discount.
-                usage.used_discount += taken.discount.min(discount);
+                let old = &self.books.orders[&replacement.order].tickets;
+                let offers = kept.iter().map(|line| books.tickets[line.ticket().unwrap()]);
+                let growth = offers
+                    .map(|new| new.code_discount.unwrap_or(0) - old[new.origin].code_discount.unwrap_or(0));
+                usage.used_discount += if books.returned_uses.is_empty() {
+                    taken.discount.min(discount)
+                } else {
+                    taken.discount.min(growth.sum())
+                };
             } else {
                 // A ticket that only saves its fees has the name of its group or tier.
                 usage.used +=

@@ -390,7 +390,13 @@ impl World {
         let has_code =
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
         let trade = TillTransaction { sale, back, tender, expected: None };
-        self.request_price(PriceRequest { is_comp: method == Method::Comp, ..PriceRequest::default() });
+        let old = trade.back.as_ref().and_then(|back| self.books.orders.get(&back.order));
+        let has_full_refund = old.is_some_and(|books| self.has_full_refund(&books.order));
+        self.request_price(PriceRequest {
+            is_comp: method == Method::Comp,
+            has_full_refund,
+            ..PriceRequest::default()
+        });
         let quoted = self.quote_return(till, &trade);
         let defers_return = self.ledger.level >= levels::CARD_CONFIRMATION
             && trade.back.iter().flat_map(|back| &back.tickets).any(|tickets| !tickets.is_empty());

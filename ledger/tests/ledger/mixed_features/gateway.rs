@@ -60,7 +60,8 @@ pub(super) enum Stage {
 }
 
 impl World {
-    pub(super) fn queue_refund(&mut self, purchase: usize, amount: i64, metadata: RefundMetadata) {
+    /// Returns `false` for the retry of an unconfirmed refund, which only asks for the result of a checked request.
+    pub(super) fn queue_refund(&mut self, purchase: usize, amount: i64, metadata: RefundMetadata) -> bool {
         let (refund, epoch) = metadata.key.unwrap();
         let is_same = |item: &GatewayItem| {
             (item.is_held || item.has_timed_out)
@@ -71,12 +72,13 @@ impl World {
             let was_held = std::mem::take(&mut self.gateway[index].is_held);
             self.in_transit.push(Message::Gateway(index, self.gateway[index].stage));
             self.reached.insert(if was_held { "HeldRefundSentAgain" } else { "UnconfirmedRefundRetried" });
-            return;
+            return was_held;
         }
         self.check_unique(Identifier::RefundKey(self.purchases[purchase].id, refund, epoch));
         let item = self.add_item(purchase, ItemKind::Refund(refund), amount);
         self.gateway[item].metadata = metadata;
         self.gateway[item].follows_chargeback = self.has_delivered_dispute(purchase, Stage::Paid);
+        true
     }
 
     /// Disputes a whole payment, a part of it, or slightly more, as after a currency conversion.
@@ -136,6 +138,22 @@ impl World {
             .map(drop)
     }
 
+    /// Lets the gateway answer a refund request. If the result is delayed, staff get to the debt first.
+    pub(super) fn retry_unconfirmed_refund(&mut self) -> Option<()> {
+        self.answer_refund_request();
+        self.time_out_refund()?;
+        self.settle_debt()
+    }
+
+    /// Decides all open disputes.
+    pub(super) fn decide_disputes(&mut self) {
+        for index in 0..self.gateway.len() {
+            if (self.gateway[index].kind, self.gateway[index].stage) == (ItemKind::Dispute, Stage::Open) {
+                self.advance_item(index);
+            }
+        }
+    }
+
     pub(super) fn win_dispute_late(&mut self) -> Option<()> {
         let is_lost = |item: &GatewayItem| {
             item.kind == ItemKind::Dispute && item.stage == Stage::Paid && item.delivered == Some(Stage::Paid)
@@ -159,6 +177,7 @@ impl World {
         if let (true, ItemKind::Refund(refund)) = (self.gateway[index].is_held, kind) {
             if self.purchases[purchase].order.as_ref().unwrap().refunds[usize::from(refund.0)].status
                 == RefundStatus::Held
+                && self.gateway[index].stage != Stage::Paid
             {
                 return;
             }

@@ -37,7 +37,8 @@ impl World {
         let rebooked = self.rebook_exchanges(&history);
         let (order, first) = (self.purchases[index].id, self.purchases[index].first_order);
         if !history.orders.iter().all(|entry| self.purchases[self.index_of(entry.id)].was_booked()) {
-            // The operator gives the rejected exchange up. The buyer keeps the old tickets and the refunds.
+            // The operator gives the rejected exchange up. The buyer keeps the old tickets and the refunds, which the
+            // gateway cannot take back. That decision grants a reduction, like a refund in the dashboard.
             self.agreed.entry(first).or_default().reductions +=
                 self.sum_items(index, |item| item.kind == ItemKind::LostRefund && item.delivered.is_none());
             self.reached.insert("LostExchangeGivenUp");
@@ -106,7 +107,7 @@ impl World {
             refunds: Vec::new(),
             rebooks,
         };
-        self.recover(RecoveryCommand::Exchange(Box::new(payment), exchange.replacement))
+        self.recover(RecoveryCommand::for_exchange(payment, exchange.replacement, exchange.reductions))
     }
 
     fn recover(&mut self, command: RecoveryCommand) -> Option<()> {

@@ -4,10 +4,12 @@
 //! repeat exactly these. The rest of a lost refund pays debts first, then lowers prices, and only then is a bad debt.
 
 use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
 
 use marquee_ledger::exchange::Replacement;
 use marquee_ledger::lost_payments::{GatewayRefund, PurchaseHistory, RecoveryCommand};
 use marquee_ledger::order::TicketStatus;
+use marquee_ledger::pricing::LineKind;
 use marquee_ledger::{Command, ExtendedCommand, OrderId};
 
 use super::books::OrderBooks;
@@ -16,8 +18,13 @@ use super::oracle::Invariant;
 use super::policy::{Step, ended_tickets};
 use super::world::World;
 
-/// The canceled tickets of each order, and the fees for them.
-pub(super) type Cancellations = BTreeMap<OrderId, (Vec<usize>, i64)>;
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cancellations {
+    /// The canceled tickets of each order, and the fees for them.
+    orders: BTreeMap<OrderId, (Vec<usize>, i64)>,
+    /// The kinds of extras whose lines are all canceled.
+    pub(super) extras: Vec<Discriminant<LineKind>>,
+}
 
 /// The content of a recovery command, according to the model.
 #[derive(Debug, Default)]
@@ -25,7 +32,7 @@ pub(super) struct LostRefunds {
     payer: Option<OrderId>,
     /// The sum of the paid refunds that the ledger lacks.
     amount: i64,
-    cancellations: Cancellations,
+    pub(super) cancellations: Cancellations,
     /// Whether the operator refunds the remaining tickets of a lost order.
     cancels_rest: bool,
     /// Whether the history has an exchange that the operator gave up, and whose old tickets are valid.
@@ -46,7 +53,18 @@ impl World {
             });
             (order.id, (tickets.map(|(index, _ticket)| index).collect(), *fees))
         };
-        first.into_iter().flat_map(|first| self.books.chain(first)).map(describe).collect()
+        let chain = || first.into_iter().flat_map(|first| self.books.chain(first));
+        let (mut extras, mut kept) = (Vec::new(), Vec::new());
+        for (ordered, line) in chain().flat_map(|books| books.order.lines().iter().zip(&books.lines)) {
+            let kinds = if line.ticket.is_some() || line.is_sold || line.is_charged_back {
+                &mut kept
+            } else {
+                &mut extras
+            };
+            kinds.push(discriminant(&ordered.kind));
+        }
+        extras.retain(|kind| !kept.contains(kind));
+        Cancellations { orders: chain().map(describe).collect(), extras }
     }
 
     pub(super) fn lost_refunds_in(&self, command: &Command) -> LostRefunds {
@@ -81,7 +99,9 @@ impl World {
         let mut sent = self.recovery_histories.iter();
         let (_history, all) =
             sent.find(|(sent, _all)| history.orders.iter().all(|order| sent.orders.contains(order))).unwrap();
-        history.orders.iter().filter_map(|order| Some((order.id, all.get(&order.id)?.clone()))).collect()
+        let mut listed = all.clone();
+        listed.orders.retain(|id, _canceled| history.order(*id).is_some());
+        listed
     }
 
     fn lost_refunds(&self, payer: OrderId, refunds: &[GatewayRefund]) -> LostRefunds {
@@ -95,8 +115,9 @@ impl World {
                 || refund.key.is_some_and(|(number, _epoch)| usize::from(number.0) >= refunds.len());
             if item.stage == Stage::Paid && !matches!(item.kind, ItemKind::Refund(_)) {
                 lost.amount += item.amount;
-                if let Some((tickets, fees)) = item.metadata.cancellations.get(&payer) {
-                    let entry = lost.cancellations.entry(payer).or_default();
+                lost.cancellations.extras.extend(&item.metadata.cancellations.extras);
+                if let Some((tickets, fees)) = item.metadata.cancellations.orders.get(&payer) {
+                    let entry = lost.cancellations.orders.entry(payer).or_default();
                     entry.0.extend(tickets);
                     // Without its history, a refund names replaced tickets like canceled ones.
                     let orders = item.metadata.history.iter().flat_map(|history| &history.orders);
@@ -109,6 +130,21 @@ impl World {
             }
         }
         lost
+    }
+
+    /// Returns what the lost history can have refunded for chargebacks that still stand in the ledger. Only so much of a
+    /// lost refund may become a chargeback balance. `names_tickets` is whether it also refunded their tickets.
+    fn refund_for_wins(&self, chain: &[&OrderBooks], names_tickets: bool) -> i64 {
+        let disputes = self.gateway.iter().filter(|item| {
+            self.purchases[item.purchase].first_order == chain[0].order.id
+                && (item.kind, item.delivered) == (ItemKind::Dispute, Some(Stage::Paid))
+                && (names_tickets || item.stage == Stage::Reversed)
+        });
+        let lines =
+            chain.iter().flat_map(|books| &books.lines).filter(|line| names_tickets && line.is_charged_back);
+        let booked: i64 = chain.iter().map(|books| books.balances.charged_back).sum();
+        (disputes.map(|item| item.amount).chain(lines.map(|line| line.open.gross())).sum::<i64>() - booked)
+            .max(0)
     }
 
     pub(super) fn check_recovery(
@@ -128,7 +164,7 @@ impl World {
         let mut lost = std::mem::take(&mut self.recovery.submitted);
         if lost.cancels_rest && !lost.has_gap {
             // If the refunds do not cover the named tickets, those were exchanged, and the operator refunds them now.
-            lost.cancellations.retain(|_order, (tickets, fees)| {
+            lost.cancellations.orders.retain(|_order, (tickets, fees)| {
                 let is_named = |ticket| tickets.contains(&ticket);
                 let named = after[0].lines.iter().filter(|line| {
                     line.ticket.map_or_else(|| (0..after[0].tickets.len()).all(is_named), is_named)
@@ -138,7 +174,7 @@ impl World {
         }
         if lost.lacks_exchange && after.iter().flat_map(|books| books.money.values()).all(|held| *held <= 0) {
             // The buyer has all money back, and keeps no ticket.
-            lost.cancellations = before
+            lost.cancellations.orders = before
                 .iter()
                 .map(|books| (books.order.id, (books.order.valid_ticket_indices(), books.fees)))
                 .collect();
@@ -150,7 +186,10 @@ impl World {
                 Some((books.order.replacement()?.order, books.tickets[*ticket].origin))
             });
             lineage.any(|(order, ticket)| {
-                lost.cancellations.get(&order).is_some_and(|(tickets, _fees)| tickets.contains(&ticket))
+                lost.cancellations
+                    .orders
+                    .get(&order)
+                    .is_some_and(|(tickets, _fees)| tickets.contains(&ticket))
             })
         };
         let ended = ended_tickets(before, after);
@@ -165,7 +204,8 @@ impl World {
 
         let (mut lost_fee, mut fee, mut reversed) = (0, 0, 0);
         for (old, new) in before.iter().zip(after) {
-            lost_fee += lost.cancellations.get(&old.order.id).map_or(0, |(_tickets, fees)| fees - old.fees);
+            lost_fee +=
+                lost.cancellations.orders.get(&old.order.id).map_or(0, |(_tickets, fees)| fees - old.fees);
             fee += new.fees - old.fees;
             let lines = old
                 .lines
@@ -179,17 +219,14 @@ impl World {
         // The books balance, so the amounts are right if each of them starts only where the previous one ends.
         let has_debt = after.iter().any(|books| books.debts() > 0);
         let reduced: i64 = before.iter().zip(after).map(|(old, new)| new.reduced - old.reduced).sum();
-        let is_won = self.gateway.iter().any(|item| {
-            self.purchases[item.purchase].first_order == first
-                && (item.kind, item.stage, item.delivered)
-                    == (ItemKind::Dispute, Stage::Reversed, Some(Stage::Paid))
-        });
         let repays_chargeback = after.iter().any(|books| {
             let mut tickets = books.order.tickets.iter().enumerate();
             tickets.any(|(index, ticket)| ticket.is_charged_back && is_named(&(books.order.id, index)))
         });
+        let unpaid_max =
+            if is_rejected_exchange { lost.amount } else { self.refund_for_wins(before, repays_chargeback) };
         let is_in_order = (reduced == 0 || (reduced > 0 && !has_debt))
-            && (step.balances.charged_back <= 0 || is_won || repays_chargeback || is_rejected_exchange);
+            && step.balances.charged_back <= unpaid_max.min(lost.amount);
         let checks = [has_tickets, has_fee, is_in_order];
         self.require(
             checks == [true; 3],

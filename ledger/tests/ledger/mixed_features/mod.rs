@@ -19,7 +19,7 @@
 //! | [`transactions`] | the sequences at the newest feature level |
 //! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
-//! | [`prices`], [`lost_refunds`], [`receipts`] | its expected ticket prices, recovered amounts and receipt tax |
+//! | [`prices`], [`fees`], [`lost_refunds`], [`receipts`] | its expected ticket prices, booking fees, recovered amounts and receipt tax |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 
@@ -29,6 +29,7 @@ mod books;
 mod checkout;
 mod codes;
 mod counter;
+mod fees;
 mod gateway;
 mod lost_exchanges;
 mod lost_refunds;

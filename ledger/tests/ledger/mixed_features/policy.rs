@@ -1,6 +1,7 @@
 //! The seller's rules from feature level 15 on: what each command does to the charges.
 
 use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
 
 use marquee_ledger::command::{Cancellation, CancellingParty};
 use marquee_ledger::commerce::RefundCommand;
@@ -50,7 +51,6 @@ pub(super) struct ChainHistory {
 pub(super) struct Agreed {
     pub(super) reductions: i64,
     pub(super) fees: i64,
-    has_ended_extras: bool,
 }
 
 /// One command's changes to a chain.
@@ -189,7 +189,7 @@ impl World {
             exchange = exchange.or(successor.map(|successor| successor.order));
         }
         let mut history = self.books.chains.get(&first).copied().unwrap_or_default();
-        let lowered = step.lowered();
+        let (lowered, lost_extras) = (step.lowered(), self.recovery.submitted.cancellations.extras.clone());
         let fees = step.retained + step.on_reversed.max(0);
         let (holds, invariant) = match (intent, exchange) {
             (Intent::Adopts, _) => return self.adopt_code_uses(&after),
@@ -236,8 +236,7 @@ impl World {
         };
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
-        let repeats_history = intent == Intent::Recovers && self.recovery_limits(first).has_ended_extras;
-        let keeps_extras = exchange.is_some() || repeats_history || keeps_extras(&before, &after);
+        let keeps_extras = exchange.is_some() || keeps_extras(&before, &after, &lost_extras);
         self.require(keeps_extras, Invariant::RefundFollowsPolicy, &(first, &step));
 
         self.check_bad_debt(&before, &after, &step, intent);
@@ -247,8 +246,6 @@ impl World {
         if intent != Intent::Recovers {
             let agreed = self.agreed.entry(first).or_default();
             agreed.reductions += lowered.max(0);
-            let ends_extras = exchange.is_none() && step.ended.iter().any(|line| line.ticket.is_none());
-            agreed.has_ended_extras |= ends_extras && intent != Intent::Gateway(DisputeLost);
             agreed.fees += fees;
         }
         history.reduced += match exchange.and_then(|new| self.books.orders[&new].order.replacement()) {
@@ -267,7 +264,7 @@ impl World {
             None => 0,
         };
         if let Some(new) = after.iter().map(|books| &books.order).find(|order| Some(order.id) == exchange)
-            && (intent == Intent::Recovers || self.has_older_prices(new))
+            && self.has_older_prices(new)
         {
             self.inherit_reductions(&earlier[&new.replacement().unwrap().order], new.id);
         }
@@ -560,17 +557,19 @@ fn free_ticket_share(before: &OrderBooks, after: &OrderBooks) -> i64 {
 }
 
 /// An add-on ends only with the last ticket of its performance, and an order fee or donation with that of the purchase.
-fn keeps_extras(before: &[&OrderBooks], after: &[OrderBooks]) -> bool {
+/// A recovery also ends the `lost` kinds, which had ended by this rule when its refunds were requested.
+fn keeps_extras(before: &[&OrderBooks], after: &[OrderBooks], lost: &[Discriminant<LineKind>]) -> bool {
     before.iter().zip(after).all(|(old, new)| {
         let mut ended = new.order.lines().iter().enumerate().filter(|(index, line)| {
             line.ticket().is_none() && old.lines[*index].is_sold && !new.lines[*index].is_sold
         });
         ended.all(|(_index, line)| {
             let mut valid = after.iter().filter(|books| books.order.valid_tickets().next().is_some());
-            valid.all(|books| {
-                matches!(line.kind, LineKind::AddOn { .. })
-                    && books.order.performance != new.order.performance
-            })
+            lost.contains(&discriminant(&line.kind))
+                || valid.all(|books| {
+                    matches!(line.kind, LineKind::AddOn { .. })
+                        && books.order.performance != new.order.performance
+                })
         })
     })
 }
@@ -583,7 +582,9 @@ fn undoes_chargeback(before: &[&OrderBooks], after: &[OrderBooks], step: &Step) 
             old.order.tickets[ticket].is_charged_back
                 && new.order.tickets[ticket].status != TicketStatus::Valid
         };
-        new.lines.iter().all(|line| line.open.gross() == 0 || !line.ticket.is_some_and(is_lost))
+        new.lines
+            .iter()
+            .all(|line| line.open.gross() == 0 || !(line.is_charged_back || line.ticket.is_some_and(is_lost)))
     };
     let has_other = after.iter().any(|books| books.order.is_charged_back());
     let unpaid: i64 = before.iter().map(|books| books.balances.charged_back).sum();

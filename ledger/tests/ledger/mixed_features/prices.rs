@@ -10,12 +10,13 @@ use marquee_ledger::{Order, OrderId};
 use super::books::OrderBooks;
 use super::checkout::TIER_DISCOUNT;
 use super::codes::{CODE_DISCOUNT, code_use};
+use super::fees::{has_order_fee, has_ticket_fee};
 use super::oracle::Invariant;
 use super::world::World;
 use crate::fixture::sandbox_payment;
 
 /// 100 % in millionths.
-const WHOLE: i64 = 1_000_000;
+pub(super) const WHOLE: i64 = 1_000_000;
 
 /// The choices and circumstances of a sale or exchange that its order does not show.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,11 +33,11 @@ pub(super) struct PriceRequest {
 pub(super) struct TicketOffer {
     list: i64,
     /// The price after discounts and before reductions.
-    price: i64,
+    pub(super) price: i64,
     /// The reductions of the tickets that this one replaced.
-    inherited: i64,
+    pub(super) inherited: i64,
     /// If the ticket has a use of a code, the highest discount that it has had.
-    code_discount: Option<i64>,
+    pub(super) code_discount: Option<i64>,
     /// Whether the price depends on the buyer keeping the whole group.
     pub(super) needs_group: bool,
     /// The discount that is withheld if the buyer cancels another order of the group.
@@ -160,7 +161,10 @@ impl World {
         let is_waived =
             request.waives_difference && order.replacement().is_some_and(|quote| quote.refund == 0);
         is_right &= !request.waives_difference || order.amount_due() == 0;
+        is_right &= has_order_fee(terms, order, request);
         for index in repriced {
+            let replaced = old.map(|old| (old, offers[index].origin));
+            is_right &= has_ticket_fee(terms, order, request, index, &offers[index], replaced);
             let (offer, amount) = (&mut offers[index], lines[index].amount());
             let missing = (offer.price - offer.inherited).max(0) - amount;
             // A waiver makes the order cost what the old tickets did, and takes no ticket below the one that it replaces.
@@ -223,7 +227,7 @@ impl World {
         self.require(holds, Invariant::BuyerPaysOfferedPrice, &(first, paid, reduced, valid));
     }
 
-    /// Passes reductions on in an exchange that other rules or another history priced. The new tickets get those that both the
+    /// Passes reductions on in an exchange that the frozen rules priced. The new tickets get those that both the
     /// quote and the `old` order have.
     pub(super) fn inherit_reductions(&mut self, old: &OrderBooks, new: OrderId) {
         let (step, books) = (self.terms.currency.price_step(), self.books.orders.get_mut(&new).unwrap());

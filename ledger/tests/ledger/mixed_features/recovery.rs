@@ -307,7 +307,8 @@ impl World {
                 restored.collected = purchase.collected;
                 restored.lost_fees = purchase.lost_fees + purchase.fees - restored.fees;
                 restored.goodwill = purchase.goodwill;
-                // The gateway may have refunded a bank payment that the ledger has lost.
+                // The gateway may have refunded a bank payment that the ledger has lost. Only the bank statement shows that
+                // payment, so the rule is to book its refund like one from the dashboard.
                 self.agreed.entry(purchase.first_order).or_default().reductions +=
                     purchase.transferred_in - restored.transferred_in;
             }

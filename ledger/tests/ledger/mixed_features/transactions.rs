@@ -51,6 +51,7 @@ const GATEWAY_ACTIONS: &[(u32, Action)] = &[
     (14, World::advance_gateway),
     (2, World::win_dispute_late),
     (8, World::time_out_refund),
+    (4, World::retry_unconfirmed_refund),
     (2, World::settle_debt),
     (2, World::scan_ticket),
     (2, World::issue_document),
@@ -139,8 +140,17 @@ fn run_sequence(seed: u64) -> World {
     };
     let backup_step = world.rng.usize(first_step..STEPS - 25).max(world.rng.usize(..STEPS - 20));
     take_steps(&mut world, &actions, first_step..backup_step);
+    let has_disputes = seed % 8 == 7;
+    if has_disputes {
+        // Otherwise a backup rarely has a held refund that is sent before the rollback.
+        take_steps(&mut world, &[&[(1, World::open_dispute)]], 0..3);
+        take_steps(&mut world, &[&[(1, World::cancel_as_seller), (1, World::refund_as_goodwill)]], 0..4);
+    }
     if seed % 4 >= 2 {
         world.take_backup();
+    }
+    if has_disputes {
+        world.decide_disputes();
     }
     take_steps(&mut world, &actions, backup_step..STEPS - 10);
     if seed % 4 == 3 {

@@ -88,6 +88,7 @@ impl World {
         let history = self.books.chains.entry(order.purchase_id()).or_default();
         for (line, converted) in books.lines.iter_mut().zip(&account.lines) {
             (line.is_sold, line.open) = (converted.is_sold, converted.open());
+            line.is_charged_back = converted.charged_back.is_some();
             line.value = if line.is_sold { line.open.gross() } else { line.value };
             history.reduced += converted.reduced.gross();
         }

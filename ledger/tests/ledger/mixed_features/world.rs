@@ -584,14 +584,16 @@ impl World {
             let history = self.ledger.read(|reader| reader.task_history(order, Some(refund))).unwrap();
             let cancellations = self.cancellations(order);
             self.recovery_histories.extend(history.clone().map(|history| (history, cancellations.clone())));
-            self.queue_refund(
+            let is_new = self.queue_refund(
                 purchase,
                 amount.amount,
                 RefundMetadata { key, void_tickets, fees, history, cancellations },
             );
             let is_payable = self.payable(amount.amount) == amount.amount;
             self.require(is_payable, Invariant::RefundIsPayable, &(order, amount));
-            self.check_refund_request(purchase);
+            if is_new {
+                self.check_refund_request(purchase);
+            }
         }
     }
 
