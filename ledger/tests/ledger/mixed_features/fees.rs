@@ -15,16 +15,18 @@ pub(super) fn has_ticket_fee(
     order: &Order,
     request: PriceRequest,
     ticket: usize,
-    offer: &TicketOffer,
+    offers: &[TicketOffer],
     replaced: Option<(&OrderBooks, usize)>,
 ) -> bool {
-    let kind = LineKind::TicketFee(ticket as u8);
-    let charged = listed(order, &kind);
+    let fee_of = |index: usize| listed(order, &LineKind::TicketFee(index as u8));
+    let (offer, charged) = (offers[ticket], fee_of(ticket));
     let rule = applicable_fee(terms, order, request, FeeScope::Ticket);
-    let is_waived = waived_tickets(order).is_some()
-        && if replaced.is_some() { offer.code_discount.is_some() } else { charged == 0 };
-    let base = shared_fee_base(order, terms, ticket).unwrap_or(offer.price);
-    let expected = rule.filter(|_fee| !is_waived).map_or(0, |fee| amount(fee, order, base));
+    let is_waived = |index: usize| {
+        waived_tickets(order).is_some()
+            && if replaced.is_some() { offers[index].code_discount.is_some() } else { fee_of(index) == 0 }
+    };
+    let base = shared_fee_base(order, terms, ticket, is_waived).unwrap_or(offer.price);
+    let expected = rule.filter(|_fee| !is_waived(ticket)).map_or(0, |fee| amount(fee, order, base));
     let rounding = if expected == 0 { 0 } else { 2 * terms.currency.price_step() };
     // A nonrefundable fee moves to the new ticket, unless that has a higher one.
     if let Some((old, origin)) = replaced.filter(|_old| !request.has_full_refund) {
@@ -59,13 +61,17 @@ pub(super) fn has_order_fee(terms: &Terms, order: &Order, request: PriceRequest)
 
 /// Returns the price that a group's ticket pays its fee on, if a code waives the fees of others. The discount on the
 /// cheapest ticket saves a fee only if that ticket pays one, and the paying tickets share the saving.
-fn shared_fee_base(order: &Order, terms: &Terms, ticket: usize) -> Option<i64> {
-    waived_tickets(order).filter(|uses| *uses > 0)?;
+fn shared_fee_base(
+    order: &Order,
+    terms: &Terms,
+    ticket: usize,
+    is_waived: impl Fn(usize) -> bool,
+) -> Option<i64> {
     let rule = terms.rules().group_discounts.first().filter(|rule| rule.cheapest > 0)?;
     let lines = ticket_lines(order);
     let members = || (0..lines.len()).filter(|index| lines[*index].name == rule.name);
-    let paying =
-        Vec::from_iter(members().filter(|index| listed(order, &LineKind::TicketFee(*index as u8)) > 0));
+    members().find(|index| is_waived(*index))?;
+    let paying = Vec::from_iter(members().filter(|index| !is_waived(*index)));
     let cheapest = members().min_by_key(|index| lines[*index].list_price)?;
     let discount = lines[cheapest].list_price * i64::from(rule.percent.0) / WHOLE;
     let total: i64 = paying.iter().map(|index| lines[*index].list_price).sum();

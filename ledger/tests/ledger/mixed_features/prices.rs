@@ -164,7 +164,7 @@ impl World {
         is_right &= has_order_fee(terms, order, request);
         for index in repriced {
             let replaced = old.map(|old| (old, offers[index].origin));
-            is_right &= has_ticket_fee(terms, order, request, index, &offers[index], replaced);
+            is_right &= has_ticket_fee(terms, order, request, index, &offers, replaced);
             let (offer, amount) = (&mut offers[index], lines[index].amount());
             let missing = (offer.price - offer.inherited).max(0) - amount;
             // A waiver makes the order cost what the old tickets did, and takes no ticket below the one that it replaces.

@@ -52,11 +52,17 @@ impl World {
                 .iter()
                 .map(|line| (percent(line.rate), if is_awaited { line.price } else { line.open })),
         );
-        self.require(
-            documents.is_empty() || billed == charged,
-            Invariant::ReportsAgree,
-            &(id, &billed, &charged),
-        );
+        // The books open with the converted amounts, which are rounded to the currency's step. The journal gets that
+        // correction only with the conversion, so until then an older order's documents may equal its older rows.
+        let equals_older_rows = || {
+            let rows = journal_rows(&self.ledger, 0);
+            let own = || rows.values().filter(|row| row.order().is_some_and(|order| order.id == id));
+            !self.ledger.read(|reader| reader.purchase_state(id)).unwrap().unwrap().is_stored
+                && own().all(|row| row.transaction().is_none())
+                && billed == journal_revenue(own())
+        };
+        let holds = documents.is_empty() || billed == charged || equals_older_rows();
+        self.require(holds, Invariant::ReportsAgree, &(id, &billed, &charged));
     }
 
     pub(super) fn daily_sales(&self) -> BTreeMap<Day, i64> {
