@@ -118,6 +118,10 @@ impl World {
             (Vec::new(), Vec::new(), Vec::new(), true);
         for (index, line) in lines.iter().enumerate() {
             let (list, has_code) = (self.list_price(terms, order, index), code == Some(&line.name));
+            // A branch without sales rules reports only the paid price, so its comp has no list price.
+            let is_unlisted =
+                request.is_comp && terms.rules.is_none() && self.counters.is_branch_order(order.id);
+            let list = if is_unlisted { 0 } else { list };
             let mut offer = TicketOffer { list, ..TicketOffer::default() };
             if let Some((old, replacement)) = old.zip(order.replacement()) {
                 let origin = usize::from(replacement.tickets[index].index);
