@@ -31,8 +31,13 @@ async fn generated_chain_matches_its_truth_and_shares_recent_days_with_a_shorter
         for performance in ledger.performances(None, 100).unwrap() {
             let totals = ledger.sales_totals(performance).unwrap().unwrap();
             assert!(totals.is_complete());
-            stored
-                .extend(totals.days.values().map(|day| [day.tickets, day.sold, day.cancelled, day.refunded]));
+            stored.extend(
+                totals
+                    .sales
+                    .values()
+                    .flat_map(|sales| sales.days.values())
+                    .map(|day| [day.tickets, day.sold, day.cancelled, day.refunded]),
+            );
         }
         let days = long.chain.days.values().chain(long.guest.days.values());
         let counted: Vec<_> = days.map(|day| [day.tickets, day.sold, day.canceled, day.refunded]).collect();
