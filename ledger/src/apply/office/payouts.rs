@@ -102,14 +102,26 @@ impl LedgerEntry<'_> {
         receipt: u64,
         priced: &PricedReturn,
     ) -> Result<(), FatalError> {
-        let Some(mut tax) = priced.tax.clone().filter(|_tax| priced.lines.amount != 0) else { return Ok(()) };
+        let Some(tax) = self.tax_of_return(till, priced)? else { return Ok(()) };
+        self.tables.offices.put_record(till.0, receipt.into(), &tax)
+    }
+
+    /// Includes the earlier refunds that the return pays out. Returns `None` if no plan returns money through the till.
+    pub(super) fn tax_of_return(
+        &self,
+        till: TillId,
+        priced: &PricedReturn,
+    ) -> Result<Option<TaxShares>, FatalError> {
+        let Some(mut tax) = priced.tax.clone().filter(|_tax| priced.lines.amount != 0) else {
+            return Ok(None);
+        };
         for refund in &priced.earlier_refunds {
             let stored: RefundTax =
                 self.tables.offices.one(till.office().0, refund.order.0)?.unwrap_or_default();
             let own = stored.0.iter().find(|(id, _tax)| *id == refund.id);
             tax.add(own.map_or(&refund.average_tax, |(_id, tax)| tax));
         }
-        self.tables.offices.put_record(till.0, receipt.into(), &tax)
+        Ok(Some(tax))
     }
 
     fn commit_paid_refunds(

@@ -1,12 +1,14 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
 use marquee_ledger::accounting::JournalAccount;
+use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
     DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, Till, TillCommand, TillTransaction,
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::pricing::{Donation, Percent, Tax, TaxRounding};
 
 use super::*;
 
@@ -283,6 +285,34 @@ fn independent_sale_is_voided_if_its_return_is_no_longer_possible() {
     theater.confirm_cards();
     assert_eq!(theater.take_back(new, Tender::Card), Ok(-3_000));
     assert_eq!((theater.confirm_cards(), theater.sent([old])), (vec![-3_000], [1_000]));
+}
+
+#[test]
+fn independent_sale_is_voided_if_the_tax_of_its_return_has_changed() {
+    for is_refunded in [false, true] {
+        let mut theater = Theater::with_till(0);
+        theater.0.level = levels::CARD_CONFIRMATION;
+        let tax = Some(Tax { rate: Percent(70_000), is_included: true, rounding: TaxRounding::Line });
+        let donation = Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() });
+        let taxed = theater.open_third(terms_with(SalesRules { tax, donation, ..exchange_rules() }));
+        let options = Some(HoldOptions { donation: 500, ..HoldOptions::default() }.into());
+        let with_donation = trade(Some(Sale { options, ..sale(taxed, &[0]) }), None, Tender::Card);
+        let first = theater.ring(Operation::Trade(with_donation)).unwrap().1.unwrap();
+        theater.confirm_cards();
+        let old = theater.exchange(ExchangeRequest { by: SUPPORT, ..request(first, taxed, &[10]) });
+        let both = trade(Some(sale(LATER, &[0])), Some(old), Tender::Card);
+        let new = theater.ring(Operation::Trade(both)).unwrap().1.unwrap();
+        if is_refunded {
+            // The till still refunds 15.00, but the untaxed donation is now a larger part of it.
+            theater.report(old, 400, GatewayRefundState::Refunded);
+        }
+        assert_eq!(theater.confirm_cards(), [1_500]);
+        assert_eq!(theater.valid([old]), [usize::from(is_refunded)]);
+        if is_refunded {
+            assert_eq!(theater.take_back(new, Tender::Card), Ok(-1_500));
+            assert_eq!((theater.confirm_cards(), theater.takings(&[first, old])), (vec![-1_500], [0, 1_500]));
+        }
+    }
 }
 
 #[test]

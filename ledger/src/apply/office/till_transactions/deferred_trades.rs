@@ -80,9 +80,12 @@ impl LedgerEntry<'_> {
         Ok(sold)
     }
 
-    /// Returns the old order and its return, unless the tickets or the till's refund have changed since the receipt.
+    /// Returns the old order and its return, unless the tickets, the till's refund or its tax have changed since the
+    /// receipt. The receipt may be signed already, so it cannot follow such a change.
     pub(super) fn reprice_deferred_return(
         &mut self,
+        till: TillId,
+        receipt: u64,
         pending: &PendingExchange,
     ) -> Result<Option<(Order, PricedReturn)>, FatalError> {
         let (old, chosen) =
@@ -93,12 +96,14 @@ impl LedgerEntry<'_> {
         {
             return Ok(None);
         }
-        let priced = PricedReturn::new(&old, self.refund_source(&old)?, &chosen, NO_ROUNDING).ok();
-        let is_unchanged = |priced: &PricedReturn| {
-            priced.lines.amount == pending.replacement.credit
-                && priced.method.as_ref().is_none_or(|method| *method == pending.sale.method)
+        let Ok(priced) = PricedReturn::new(&old, self.refund_source(&old)?, &chosen, NO_ROUNDING) else {
+            return Ok(None);
         };
-        Ok(priced.filter(is_unchanged).map(|priced| (old, priced)))
+        let is_unchanged = priced.lines.amount == pending.replacement.credit
+            && priced.method.as_ref().is_none_or(|method| *method == pending.sale.method)
+            && self.tax_of_return(till, &priced)?
+                == self.tables.offices.one::<TaxShares>(till.0, receipt.into())?;
+        Ok(is_unchanged.then_some((old, priced)))
     }
 
     /// Books the return and the sale. The caller has checked both, and has removed the hold's record.
@@ -110,7 +115,7 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let event = self.tables.offices.one::<Receipt>(till.0, receipt.into())?.map(|stored| stored.event);
         let (Some(ReceiptEvent::Traded { reason, .. }), Some((mut old, priced))) =
-            (event, self.reprice_deferred_return(&pending)?)
+            (event, self.reprice_deferred_return(till, receipt, &pending)?)
         else {
             return Err(FatalError::contradiction(format!(
                 "receipt {receipt} of {till} has no pending return"

@@ -130,7 +130,7 @@ impl LedgerEntry<'_> {
         let Some(pending) = self.tables.offices.one::<PendingExchange>(office.0, order.0)? else {
             return Ok(true);
         };
-        let Some(hold) = self.recheck_pending_exchange(&pending)? else {
+        let Some(hold) = self.recheck_pending_exchange(till, receipt, &pending)? else {
             self.tables.offices.put_record(
                 office.0,
                 order.0,
@@ -196,7 +196,12 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the exchange's hold, if its seats can be sold and the old tickets are as they were when it was priced.
-    fn recheck_pending_exchange(&mut self, pending: &PendingExchange) -> Result<Option<Hold>, FatalError> {
+    fn recheck_pending_exchange(
+        &mut self,
+        till: TillId,
+        receipt: u64,
+        pending: &PendingExchange,
+    ) -> Result<Option<Hold>, FatalError> {
         let Some(hold) = self.pending_exchange_hold(pending)? else { return Ok(None) };
         let offer = &self.inventory_mut(pending.performance)?.offer;
         let mut order = pending.sale.to_order(pending.performance, &offer.terms);
@@ -205,7 +210,7 @@ impl LedgerEntry<'_> {
             // A takeover's conflict list can adopt the order from the node that completed the exchange.
             && tables::read_order(&*self.tables.orders, order.id)?.is_none()
             && match pending.is_independent {
-                true => self.reprice_deferred_return(pending)?.is_some(),
+                true => self.reprice_deferred_return(till, receipt, pending)?.is_some(),
                 false => self.exchange_obstacle(&order, false)?.is_none(),
             };
         Ok(is_possible.then_some(hold))
