@@ -5,7 +5,7 @@ use crate::history::Actor;
 use crate::history::OrderAction;
 use crate::money::PostingAccount;
 use crate::office::rows::OfficeRows;
-use crate::order::{Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
+use crate::order::{GatewayRefundState, Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
 use crate::rules::{DisputeState, PaymentState};
 
 /// Describes each inconsistency in an order's balances and statuses. `rows` is the office table.
@@ -85,8 +85,11 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     // Banks and the gateway's dashboard can return money that Marquee refunds too, so only Marquee's own refunds
     // are limited.
     let is_crossed = order.refunds.iter().any(|refund| refund.status.gateway_state().is_some());
+    // A bank transfer that replaces a failed dashboard refund can draw on another payment of the purchase.
+    let failed = refunds(|status| status.gateway_state() == Some(GatewayRefundState::RefundFailed));
+    let replaced = if order.has_exchanges() { failed.min(paid_otherwise) } else { 0 };
     let own = refunds(|status| *status == RefundStatus::Settled)
-        + paid_otherwise
+        + (paid_otherwise - replaced)
         + if is_crossed { 0 } else { owed };
     // A branch's void returns the whole payment without knowing the venue's refunds, so each side has its own limit.
     let by_branch = order.refunds.iter().filter(|refund| match refund.actor {
