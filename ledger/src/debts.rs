@@ -150,6 +150,21 @@ impl Order {
         })
     }
 
+    /// Sums the unconfirmed refunds that were dropped, less their remainders that are still owed.
+    pub(crate) fn offset_unconfirmed_amount(&self) -> i64 {
+        let was_sent =
+            |id| self.remarks().any(|(_at_ms, remark)| remark.deed == OrderAction::RefundFailed(id));
+        let mut amount = 0;
+        for (id, refund) in (0..=u16::MAX).map(RefundId).zip(&self.refunds) {
+            if refund.status == RefundStatus::Dropped && was_sent(id) && self.may_have_paid(id) {
+                amount += refund.amount;
+            } else if refund.is_unconfirmed() && !was_sent(id) {
+                amount -= refund.amount;
+            }
+        }
+        amount.max(0)
+    }
+
     /// Returns whether the order was sold on invoice at feature level 9 or later. Earlier invoices count as paid. An
     /// order by bank transfer is one even before it is paid, unless it was placed below feature level 15.
     #[must_use]

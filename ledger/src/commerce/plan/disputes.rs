@@ -67,9 +67,12 @@ impl Draft<'_> {
                 return Ok(TransactionCause::Reduction);
             }
             RefundFailed => {
-                if moved > 0 {
-                    let owed = self.push_refund(payer, moved, RefundStatus::Requested, "");
+                let rest = self.restore_unconfirmed_refunds(payer, moved);
+                if rest > 0 {
+                    let owed = self.push_refund(payer, rest, RefundStatus::Requested, "");
                     self.fail_refund(payer, owed, FAILED_REFUND_MESSAGE);
+                } else if moved > 0 {
+                    self.offset_refunds(payer);
                 }
                 return Ok(TransactionCause::Refund);
             }
@@ -243,7 +246,9 @@ impl Draft<'_> {
         if self.context.has_refund_recovery {
             self.finalize_uncovered_tickets(payer);
         }
-        self.credit(payer, amount + returned, WON_REASON);
+        let owed = self.settle_unpaid(payer, amount + returned);
+        let rest = self.restore_unconfirmed_refunds(payer, owed);
+        self.refund(payer, rest, WON_REASON);
     }
 
     /// Cancels charged-back tickets for good if winning the remaining disputes could no longer pay for them. Refunds then

@@ -23,7 +23,7 @@ impl Draft<'_> {
     }
 
     /// Settles invoices, chargebacks and bad debts with `amount`, and returns the rest.
-    fn settle_unpaid(&mut self, first: usize, mut amount: i64) -> i64 {
+    pub(super) fn settle_unpaid(&mut self, first: usize, mut amount: i64) -> i64 {
         for order in self.orders_from(first) {
             let account = self.account(order);
             let credited = take(&mut amount, &mut account.receivable);
@@ -152,6 +152,28 @@ impl Draft<'_> {
                 if rest > 0 {
                     self.push_refund(payer, rest, status, &reason);
                 }
+            }
+        }
+        amount
+    }
+
+    /// Lists up to `amount` of the dropped unconfirmed refunds as debts again, because the money that offset them has come
+    /// back. A new refund could pay them twice. Returns the rest of `amount`.
+    pub(super) fn restore_unconfirmed_refunds(&mut self, first: usize, mut amount: i64) -> i64 {
+        if !self.context.has_refund_recovery {
+            return amount;
+        }
+        for payer in self.orders_from(first) {
+            let order = self.order(payer);
+            let part = amount.min(order.offset_unconfirmed_amount()).min(self.state.funds(order));
+            if part > 0 && !self.state.surrendered.contains(&order.id) {
+                amount -= part;
+                self.push_refund(
+                    payer,
+                    part,
+                    RefundStatus::Unpaid { message: UNCONFIRMED_REFUND.to_owned() },
+                    "",
+                );
             }
         }
         amount

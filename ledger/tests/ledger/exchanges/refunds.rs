@@ -2,14 +2,14 @@
 
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::CancellingParty::{Buyer, Seller};
-use marquee_ledger::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::lost_payments::GatewayRefund;
-use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::{Percent, SalesRules, Tax, TaxRounding};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{AccountId, Command, OrderId, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::{SUPPORT, Theater, exchange_rules, request, request_one, terms_with};
 use crate::fixture::{PERFORMANCE, sandbox_payment};
@@ -45,6 +45,67 @@ fn a_converted_reduction_leaves_multiples_of_the_currencys_step() {
     theater.0.level = levels::TRANSACTIONS;
     theater.cancel(order, &[0], Seller);
     assert_eq!((theater.sent([order]), open_amounts(&theater, order)), ([1_060], vec![0, 970, 970]));
+}
+
+#[test]
+fn audit_accepts_a_transfer_for_a_failed_dashboard_refund_of_an_upgrade() {
+    let mut theater = Theater::at_level_15(terms_with(exchange_rules()));
+    let old = theater.buy(&[0, 1]);
+    let order = theater.exchange(request_one(old, 0, PERFORMANCE, 10));
+    theater.cancel(order, &[], Seller);
+    theater.report(order, 400, Refunded);
+    theater.report(order, 400, RefundFailed);
+    let (action, by) = (DebtAction::PaidOtherwise(RefundId(2)), AccountId(5));
+    theater.apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })).unwrap();
+    theater.apply(Command::SettleRefund { order, refund: RefundId(0), result: Ok(()) }).unwrap();
+    assert_eq!((theater.sent([old]), open_amounts(&theater, old)), ([1_000], vec![0, 600]));
+}
+
+#[test]
+fn a_lost_retry_and_a_chargeback_leave_the_same_balance_in_either_order() {
+    for is_recovered_first in [true, false] {
+        let mut terms = terms_with(exchange_rules());
+        terms.refund.share_basis_points = 5_000;
+        let mut theater = Theater::with_terms(terms);
+        theater.0.level = levels::BOUNDED_WORK;
+        let order = theater.buy(&[0]);
+        theater.cancel(order, &[], Buyer);
+        let result = Err("declined".to_owned());
+        theater.apply(Command::SettleRefund { order, refund: RefundId(0), result }).unwrap();
+        if !is_recovered_first {
+            theater.report(order, 1_000, DisputeLost);
+        }
+        let (name, key, void_tickets) = ("re_1".to_owned(), Some((RefundId(1), 0)), Some(vec![0]));
+        let refunds =
+            vec![GatewayRefund { name, key, amount: 500, has_failed: false, void_tickets, fees: 500 }];
+        theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
+        theater.report(order, 1_000, DisputeLost);
+        let account = theater.0.read(|reader| reader.order_account(&theater.order(order))).unwrap();
+        assert_eq!((account.charged_back, open_amounts(&theater, order)), (1_000, vec![500]));
+    }
+}
+
+#[test]
+fn an_unconfirmed_refund_is_not_sent_again_when_its_offset_is_reversed() {
+    for (offset, reversal) in [(DisputeLost, DisputeWon), (Refunded, RefundFailed)] {
+        let mut theater = Theater::new();
+        theater.0.level = levels::REFUND_RECOVERY;
+        let order = theater.buy(&[0]);
+        let settle = |result| Command::SettleRefund { order, refund: RefundId(0), result };
+        theater.apply(goodwill(order, 460)).unwrap();
+        theater.apply(settle(Err(UNCONFIRMED_REFUND.to_owned()))).unwrap();
+        theater.report(order, 300, offset);
+        theater.report(order, 300, reversal);
+        let debts = theater.order(order).debts();
+        assert_eq!((theater.sent([order]), debts.iter().map(|debt| debt.amount).sum::<i64>()), ([0], 460));
+        for debt in debts {
+            let (action, by) = (DebtAction::Retry(debt.refund), AccountId(5));
+            let retry = DebtSettlement { order, action, reason: String::new(), by };
+            assert_eq!(theater.apply(Command::SettleDebt(retry)), Err(Refusal::NoDebt));
+        }
+        theater.apply(settle(Ok(()))).unwrap();
+        assert_eq!((theater.order(order).debts().len(), open_amounts(&theater, order)), (0, vec![540]));
+    }
 }
 
 #[test]
