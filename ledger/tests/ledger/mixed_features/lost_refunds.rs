@@ -132,7 +132,7 @@ impl World {
         lost
     }
 
-    /// Returns what the lost history can have refunded for chargebacks that still stand in the ledger. Only so much of a
+    /// Returns what the lost history can have refunded for chargebacks that still stand in the ledger. So much of a
     /// lost refund may become a chargeback balance. `names_tickets` is whether it also refunded their tickets.
     fn refund_for_wins(&self, chain: &[&OrderBooks], names_tickets: bool) -> i64 {
         let disputes = self.gateway.iter().filter(|item| {
@@ -223,8 +223,13 @@ impl World {
             let mut tickets = books.order.tickets.iter().enumerate();
             tickets.any(|(index, ticket)| ticket.is_charged_back && is_named(&(books.order.id, index)))
         });
-        let unpaid_max =
-            if is_rejected_exchange { lost.amount } else { self.refund_for_wins(before, repays_chargeback) };
+        // Booked before the chargeback, the refund would have paid these debts, and left the same balance.
+        let paid_twice = self.books.chains.get(&first).map_or(0, |history| history.offset_debts);
+        let unpaid_max = if is_rejected_exchange {
+            lost.amount
+        } else {
+            self.refund_for_wins(before, repays_chargeback).max(paid_twice)
+        };
         let is_in_order = (reduced == 0 || (reduced > 0 && !has_debt))
             && step.balances.charged_back <= unpaid_max.min(lost.amount);
         let checks = [has_tickets, has_fee, is_in_order];

@@ -219,8 +219,12 @@ impl World {
         }
     }
 
-    pub(super) fn check_refund_request(&mut self, index: usize) {
+    pub(super) fn check_refund_request(&mut self, index: usize, is_new: bool) {
         self.check(!self.has_delivered_dispute(index, Stage::Open), Invariant::RefundWaitsForDispute, index);
+        if !is_new {
+            // The gateway knows the idempotency key, so the request moves no money.
+            return;
+        }
         let returned = self.sum_items(index, |item| match item.kind {
             // The ledger knows an unconfirmed refund as a debt.
             ItemKind::Refund(_) if item.has_timed_out => item.delivered == Some(Stage::Paid),

@@ -44,6 +44,8 @@ pub(super) struct ChainHistory {
     /// How far the buyer's exchanges have lowered the fee for canceling everything.
     avoided_fee: i64,
     recovered: Agreed,
+    /// The debts that standing chargebacks have paid since the last rollback. The lost history may have paid them too.
+    pub(super) offset_debts: i64,
 }
 
 /// The amounts that a chain's seller gave up or kept. A recovery may book no others.
@@ -165,6 +167,20 @@ impl Step {
             - self.balances.forfeited.min(0)
     }
 
+    /// Returns the change to [`ChainHistory::offset_debts`].
+    fn offset_debts(&self, intent: Intent) -> i64 {
+        let OpenBalances { owed, charged_back, .. } = self.balances;
+        if matches!(intent, Intent::Gateway(GatewayRefundState::DisputeLost | GatewayRefundState::DisputeWon))
+        {
+            -owed
+        } else if charged_back > 0 {
+            -charged_back
+        } else {
+            // The balance of an earlier chargeback pays a refund when that fails.
+            (-owed).clamp(0, -charged_back)
+        }
+    }
+
     const fn lowers_only(&self) -> bool {
         self.ended.is_empty() && self.sold == 0 && self.on_sold <= 0 && self.on_reversed <= 0
     }
@@ -234,6 +250,7 @@ impl World {
             }
             _ => (self.follows_policy(&before, &after, &step, intent), Invariant::RefundFollowsPolicy),
         };
+        history.offset_debts = (history.offset_debts + step.offset_debts(intent)).max(0);
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
         let keeps_extras = exchange.is_some() || keeps_extras(&before, &after, &lost_extras);
@@ -313,11 +330,10 @@ impl World {
             let is_voided =
                 self.purchases.iter().any(|purchase| purchase.id == first && purchase.is_voided_at_branch);
             self.reached.extend(is_voided.then_some("PaidOutTwice"));
-            let has_cause = match intent {
-                Intent::Recovers | Intent::PaysDroppedRefund => {
-                    after.iter().all(|books| books.open() == 0 && books.debts() == 0)
-                }
-                _ => is_voided && step.balances.charged_back <= 0 && booked().all(|books| books.debts() == 0),
+            let has_cause = if matches!(intent, Intent::Recovers | Intent::PaysDroppedRefund) {
+                after.iter().all(|books| books.open() == 0 && books.debts() == 0)
+            } else {
+                is_voided && step.balances.charged_back <= 0 && booked().all(|books| books.debts() == 0)
             };
             has_cause && lost <= -step.money
         } else {

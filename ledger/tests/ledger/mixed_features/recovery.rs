@@ -164,6 +164,19 @@ impl World {
             (open, OpenBalances { owed, ..books.balances }, kept, books.order.valid_ticket_indices())
         };
         for (id, lost) in discarded.orders.iter().filter(|(id, _books)| !refused.contains(id)) {
+            // A chargeback that only takes the place of a pending refund changes nothing for the buyer. The archive does not
+            // list it, and the reconciliation books it.
+            let is_listed = changes.iter().any(|change| change.orders.contains(id));
+            let lacks_only_chargeback = self.books.orders.get(id).is_some_and(|restored| {
+                let mut expected = summary(restored);
+                let missing = lost.balances.charged_back - restored.balances.charged_back;
+                expected.1.charged_back += missing;
+                expected.1.bad_debt -= missing;
+                missing > 0 && expected == summary(lost)
+            });
+            if !is_listed && lacks_only_chargeback {
+                self.replay_events(self.index_of(*id));
+            }
             let unsold = OrderBooks::new(lost.order.clone());
             let versions = (summary(lost), summary(self.books.orders.get(id).unwrap_or(&unsold)));
             self.require(versions.0 == versions.1, Invariant::AdoptionRestoresPurchase, &(id, &versions));
@@ -295,6 +308,7 @@ impl World {
         (self.terms, self.is_cancelled) = (backup.terms.clone(), backup.is_cancelled);
         (self.counters, self.shop) = (backup.counters.clone(), backup.shop.clone());
         self.books = backup.books.clone();
+        self.books.chains.values_mut().for_each(|history| history.offset_debts = 0);
         (self.admissions, self.in_transit) = (backup.admissions.clone(), backup.in_transit.clone());
         for (index, purchase) in self.purchases.iter_mut().enumerate() {
             let mut restored = backup

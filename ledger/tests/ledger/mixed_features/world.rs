@@ -591,9 +591,7 @@ impl World {
             );
             let is_payable = self.payable(amount.amount) == amount.amount;
             self.require(is_payable, Invariant::RefundIsPayable, &(order, amount));
-            if is_new {
-                self.check_refund_request(purchase);
-            }
+            self.check_refund_request(purchase, is_new);
         }
     }
 
