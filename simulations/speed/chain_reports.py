@@ -4,8 +4,8 @@ import random
 import re
 import tempfile
 import time
-import zipfile
 import unicodedata
+import zipfile
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from datetime import date, timedelta
