@@ -257,9 +257,10 @@ fn unfinished_schedules_list_a_long_sale_once_until_it_ends() {
 fn changing_a_venue_reindexes_only_events_with_upcoming_performances() {
     let (mut fixture, venue, hall, _past, _performance) = oakland_fixture();
     let upcoming = fixture.create_event(EventKind::Concert, "Encore");
-    fixture.create_performance(upcoming, hall, 100);
+    fixture.create_performance(upcoming, hall, 500);
     let mut changed = Arc::clone(fixture.copy.read().venue(venue).unwrap());
-    Arc::make_mut(&mut changed).stamp.updated_ms = NOW_MS + 50 * HOUR_MS;
+    // The first event has been over for more than the margin of a week.
+    Arc::make_mut(&mut changed).stamp.updated_ms = NOW_MS + 400 * HOUR_MS;
     fixture.copy.drain_dirty();
     fixture.copy.publish([Change::Venue(changed)]);
     assert_eq!(fixture.copy.drain_dirty().events, BTreeSet::from([upcoming]));
