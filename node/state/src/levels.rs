@@ -26,7 +26,7 @@
 //! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. Limits count people. Erasure is per purchase and field. Waitlist offers of wheelchair spaces. |
 //! | 14 | 16 | The directory has extended commands and named records, such as the replicated settings. Every rollback pauses online sales. Exchanges can be kept after a takeover. An organization records that the gateway rejects its payments. |
 //! | 15 | 17 | Money is recorded as transactions, and a purchase owns its lines and payments. |
-//! | 16 | 18 | The work of one log entry is bounded: waitlists are closed and webhook endpoints and scheduled messages removed in steps. Confirmations overtake notices to all ticket holders. |
+//! | 16 | 18 | The work of one log entry is bounded: waitlists are closed and webhook endpoints and scheduled messages removed in steps. Confirmations overtake notices to all ticket holders. Lost refunds replace repeated ones, and a till's card sale takes effect once it is confirmed. |
 //!
 //! # Changing a stored type or a rule
 //!
