@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, default_offer, default_seat_map, event_facts,
 };
+use crate::test_cluster::with_timeout;
 use crate::test_node::TestNode;
 
 const HOLD_TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
@@ -161,6 +162,13 @@ async fn sold_out_events_are_found_unless_filtered_by_availability() {
     wait_for_index(&show, async || !result_titles(&search_page(&show, "q=harbour").await).is_empty()).await;
     assert_eq!(result_titles(&search_page(&show, "q=harbour&available=true").await), ["Harbour Lights"]);
     let (spread, group) = (&show.house.app.replica.context().spread, show.house.app.replica.id());
+    // The node publishes the real counts once, which must not replace the ones below.
+    let is_published = async {
+        while [show.performance, show.other_performance].iter().any(|id| spread.availability(*id).is_none()) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    with_timeout("the availability is published", is_published).await;
     for performance in [show.performance, show.other_performance] {
         let free = marquee_node::cluster::public_cache::SeatAvailability {
             free: 0,
