@@ -13,7 +13,7 @@
 //! | 0 | format, the ledger's hash, and the position of the build |
 //! | 1, performance | event, seller |
 //! | 1, performance, 0 | the legend under which its ticket types are summed |
-//! | 2, performance, name of a source row | none; the row is not indexed, because its seller is not known yet |
+//! | 2, performance, name of a source row | its event, if it names one; the row is not indexed, because its seller is not known yet |
 //! | [`View`], venue, seller, the view's own key | defined by the view |
 
 mod entries;
@@ -131,6 +131,10 @@ fn stored_legend(
     performance: PerformanceId,
 ) -> Result<Option<Vec<u8>>, FatalError> {
     Ok(table.get(legend_key(performance).as_slice())?.map(|legend| legend.value().to_vec()))
+}
+
+fn waiting_value(event: Option<EventId>) -> Vec<u8> {
+    event.map(|event| event.0.to_be_bytes().to_vec()).unwrap_or_default()
 }
 
 /// Returns the first row that waits for its seller, from the performance `from` on.

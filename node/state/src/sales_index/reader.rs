@@ -11,7 +11,7 @@ use redb::{AccessGuard, ReadOnlyTable, ReadTransaction};
 use super::entries::{Batch, Entries};
 use super::{
     Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, performance_key,
-    stored_legend, table_name, views,
+    stored_legend, table_name, views, waiting_value,
 };
 use crate::tables::read_table;
 
@@ -249,10 +249,10 @@ impl SalesIndex {
                 return Ok(());
             }
             let row = SourceRow::decode(name, bytes)?;
-            if let Some((performance, _event)) = row.performance() {
+            if let Some((performance, event)) = row.performance() {
                 let key = performance_key(WAITING_PREFIX, performance, name);
                 if table.get(key.as_slice())?.is_some() {
-                    waiting.push((key, Vec::new()));
+                    waiting.push((key, waiting_value(event)));
                     return Ok(());
                 }
             }

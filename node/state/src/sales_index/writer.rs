@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use marquee_ledger::sources::{SourceChanges, SourceRow, SourceTables};
 use marquee_ledger::{EventId, FatalError, Ledger, PerformanceId};
-use redb::{Table, TableDefinition, WriteTransaction};
+use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 
 use super::entries::{Batch, Entries};
 use super::{
-    Bytes, SALE_PREFIX, STATUS_KEY, Sale, Scope, Status, WAITING_PREFIX, legend_key, next_waiting,
-    performance_key, stored_legend, table_name, views,
+    Bytes, SALE_PREFIX, STATUS_KEY, Sale, Scope, Status, WAITING_PREFIX, id_at, legend_key, next_waiting,
+    performance_key, stored_legend, table_name, views, waiting_value,
 };
 use crate::machine::ChangePublisher;
 
@@ -205,7 +205,10 @@ impl<'u, 't> Update<'u, 't> {
         if let Some(sale) = self.sale(performance, event)? {
             return self.sale_entries(row, sale);
         }
-        self.table.insert(performance_key(WAITING_PREFIX, performance, name).as_slice(), &[][..])?;
+        self.table.insert(
+            performance_key(WAITING_PREFIX, performance, name).as_slice(),
+            waiting_value(event).as_slice(),
+        )?;
         self.writer.may_have_waiting = true;
         Ok(Entries::default())
     }
@@ -272,15 +275,15 @@ impl<'u, 't> Update<'u, 't> {
         while count < limit
             && let Some((performance, name)) = next_waiting(&self.table, from)?
         {
-            let row =
-                self.sources.get()?.get(&name)?.map(|bytes| SourceRow::decode(&name, &bytes)).transpose()?;
-            let event = row.as_ref().and_then(|row| row.performance()?.1);
-            let Some((row, sale)) = row.zip(self.sale(performance, event)?) else {
+            let key = performance_key(WAITING_PREFIX, performance, &name);
+            let event = self.table.get(key.as_slice())?.and_then(|value| id_at(value.value(), 0).ok());
+            let sale = self.sale(performance, event.map(EventId))?;
+            let Some((sale, bytes)) = sale.zip(self.sources.get()?.get(&name)?) else {
                 from = PerformanceId(performance.0 + 1);
                 continue;
             };
-            self.table.remove(performance_key(WAITING_PREFIX, performance, &name).as_slice())?;
-            let entries = self.sale_entries(&row, sale)?;
+            self.table.remove(key.as_slice())?;
+            let entries = self.sale_entries(&SourceRow::decode(&name, &bytes)?, sale)?;
             self.batch.replace(Entries::default(), entries);
             count += 1;
         }
