@@ -9,6 +9,7 @@ mod workers;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use jiff::Timestamp;
 use marquee_ledger::rows_read::{RowCounter, WORKER_SCOPE};
@@ -66,6 +67,11 @@ async fn rows_read_grow_only_with_the_result() {
         let report = Box::pin(measure_chain(weeks)).await;
         std::fs::write(file, serde_json::to_vec(&report).unwrap()).unwrap();
         return;
+    }
+    // Both chains must be generated and measured on one UTC day.
+    let seconds_left = 86_400 - Timestamp::now().as_second().unsigned_abs() % 86_400;
+    if seconds_left < 600 {
+        tokio::time::sleep(Duration::from_secs(seconds_left)).await;
     }
     let (small, large) = tokio::join!(run_child(SMALL_WEEKS), run_child(10 * SMALL_WEEKS));
     let mut failures = large.failures.clone();
