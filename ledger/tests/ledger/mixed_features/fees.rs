@@ -9,7 +9,7 @@ use super::books::OrderBooks;
 use super::codes::code_use;
 use super::prices::{PriceRequest, TicketOffer, WHOLE, ticket_lines};
 
-/// Checks the fee of a ticket that was priced anew, possibly in exchange for the `replaced` one.
+/// Checks the fee of a ticket that was priced again, possibly in exchange for the `replaced` one.
 pub(super) fn has_ticket_fee(
     terms: &Terms,
     order: &Order,

@@ -132,7 +132,7 @@ impl World {
         lost
     }
 
-    /// Returns what the lost history can have refunded for chargebacks that still stand in the ledger. So much of a
+    /// Returns what the lost history can have refunded for chargebacks that still stand in the ledger. That part of a
     /// lost refund may become a chargeback balance. `names_tickets` is whether it also refunded their tickets.
     fn refund_for_wins(&self, chain: &[&OrderBooks], names_tickets: bool) -> i64 {
         let disputes = self.gateway.iter().filter(|item| {

@@ -40,7 +40,7 @@ impl Selection {
     }
 }
 
-/// What a result lacks. The default is nothing.
+/// The sales that a result lacks. The default is none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Gaps {

@@ -1,4 +1,4 @@
-//! What source rows contribute to the index, and the net change of several rows.
+//! The contributions of source rows to the index, and the net change of several rows.
 
 use std::collections::BTreeMap;
 

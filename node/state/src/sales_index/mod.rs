@@ -71,7 +71,7 @@ impl Scope {
     }
 }
 
-/// Who sells a performance, and as part of which event. It never changes.
+/// A performance's seller and event, which never change.
 #[derive(Debug, Clone, Copy)]
 struct Sale {
     scope: Scope,
