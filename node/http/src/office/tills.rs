@@ -27,9 +27,6 @@ use crate::selling::bookings::{validate_contact, validate_line};
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, kinds, routes, selling::guest_tokens};
 
-/// Maximum number of queued print jobs reported.
-const LISTED_PRINT_JOBS_MAX: usize = 100;
-
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::TILL, routes!(read_till))
@@ -56,7 +53,7 @@ struct TillBody {
     has_printer: bool,
     /// Whether the node is connected to the till's card terminal.
     has_terminal: bool,
-    /// Numbers of the oldest receipts that are waiting to be printed.
+    /// Numbers of the receipts that are waiting to be printed, oldest first.
     unprinted: Vec<u64>,
     /// Device faults that need attention.
     troubles: Vec<DeviceFault>,
@@ -317,7 +314,7 @@ impl TillContext {
 async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
     let TillContext { app, till: id, texts, .. } = at;
     let (till, jobs) = read_ledger(&app.replica, |ledger| {
-        Ok((ledger.till(id)?, ledger.pending_device_jobs(id, 0, LISTED_PRINT_JOBS_MAX)?))
+        Ok((ledger.till(id)?, ledger.pending_device_jobs(id, 0, usize::MAX)?))
     })?;
     let unpaid = till.unpaid.iter().map(|unpaid| TillReceiptBody::load(&app, id, unpaid.receipt, texts));
     let devices = configured_devices(&app, id);

@@ -144,3 +144,25 @@ async fn queued_receipt_does_not_print_a_replaced_code() {
     assert_eq!(printed(expect_str(&handout["booking"]["tickets"][0]["code"])), 1);
     show.close().await;
 }
+
+#[tokio::test]
+async fn a_long_print_queue_is_listed_completely() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let devices = TillDevices {
+        id: OfficeId::for_venue(1).till(1).to_string(),
+        printer: Some(listener.local_addr().unwrap()),
+        drawer: CashDrawer::None,
+        terminal: None,
+        signer: None,
+    };
+    tokio::spawn(run_mock_printer(listener, PrinterOutput::default()));
+    let (show, office, _organizer, clerk) =
+        set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
+    for _receipt in 0..100 {
+        clerk.post(&till_path(office, "/movements"), json!({"amount": 100, "reason": "Change"})).await;
+    }
+    // The first receipt opened the till.
+    let receipts: Vec<u64> = (1..=101).collect();
+    assert_eq!(clerk.get(&till_path(office, "")).await["unprinted"], json!(receipts));
+    show.close().await;
+}
