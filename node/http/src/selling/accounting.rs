@@ -283,6 +283,8 @@ struct GatewayComparisonBody {
     totals: Vec<GatewayAmountsBody>,
     /// Up to 1,000 orders whose amounts differ, mismatches first.
     differences: Vec<GatewayDifferenceBody>,
+    /// Whether more orders differ than `differences` lists. The totals still cover all of them.
+    is_truncated: bool,
 }
 
 /// The journal's and the gateway's amount.
@@ -558,6 +560,27 @@ impl From<GatewayComparison> for GatewayComparisonBody {
                 cause: found.cause(),
                 amounts: amounts(found.currency, found.journal, found.gateway),
             });
-        Self { totals: totals.collect(), differences: differences.collect() }
+        let is_truncated = comparison.differences.len() > DIFFERENCES_MAX;
+        Self { totals: totals.collect(), differences: differences.collect(), is_truncated }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use marquee_services::outbox::GatewayDifference;
+
+    use super::*;
+
+    #[test]
+    fn a_shortened_list_of_differences_is_marked() {
+        let currency: Currency = "USD".parse().unwrap();
+        let difference =
+            GatewayDifference { order: OrderId(1), currency, journal: 100, gateway: 0, is_timing: false };
+        for (count, is_truncated) in [(DIFFERENCES_MAX, false), (DIFFERENCES_MAX + 1, true)] {
+            let comparison =
+                GatewayComparison { differences: vec![difference; count], ..GatewayComparison::default() };
+            let body = GatewayComparisonBody::from(comparison);
+            assert_eq!((body.differences.len(), body.is_truncated), (DIFFERENCES_MAX, is_truncated));
+        }
     }
 }
