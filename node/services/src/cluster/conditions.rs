@@ -32,7 +32,7 @@ const EXTENDED_GOSSIP_KEY: &str = "extended-conditions";
 const BACKUP_GOSSIP_KEY: &str = "last-backup";
 /// Maximum number of conditions accepted from one node.
 const CONDITIONS_MAX: usize = 64;
-/// Further extended conditions of a kind are dropped, so that they cannot displace the other kinds.
+/// Further extended conditions of a kind are only counted, so that they cannot displace the other kinds.
 const CONDITIONS_PER_KIND_MAX: usize = 10;
 /// The time for which a group that has shrunk to two voters is expected to get a replacement.
 const REPLACEMENT_WINDOW_MS: u64 = 3_600_000;
@@ -150,7 +150,11 @@ impl HealthBoard {
     /// the next [`Self::publish`], which the health monitor calls every few seconds.
     pub fn report(&self, kind: ExtendedConditionKind, mut conditions: Vec<ExtendedCondition>) {
         debug_assert!(conditions.iter().all(|condition| condition.kind == kind));
+        let omitted = conditions.len().saturating_sub(CONDITIONS_PER_KIND_MAX);
         conditions.truncate(CONDITIONS_PER_KIND_MAX);
+        if let Some(last) = conditions.last_mut() {
+            last.omitted = omitted;
+        }
         let mut extended = self.extended.lock();
         for condition in &mut conditions {
             if let Some(known) = extended.iter().find(|known| known.is_same_problem(condition)) {
@@ -231,6 +235,7 @@ impl HealthBoard {
         }
         for (node, condition) in collect_conditions(services, cluster, EXTENDED_GOSSIP_KEY, extended) {
             findings.push(condition.to_finding(node));
+            findings.extend(condition.omission_finding(node));
         }
         // A box office cannot back up the cluster, and continuous backup has its own condition.
         if !services.is_confined_box_office() && services.settings().cluster.archive.location.is_none() {
@@ -377,6 +382,29 @@ mod tests {
             parse_conditions::<Condition>(&serde_json::to_string(&vec![known; 100]).unwrap()).len(),
             CONDITIONS_MAX
         );
+    }
+
+    #[test]
+    fn conditions_beyond_the_limit_are_counted() {
+        let (board, kind) = (HealthBoard::default(), ExtendedConditionKind::PayoutImportFailing);
+        let omissions = |count: usize| -> Vec<HealthFinding> {
+            let condition = |seller: usize| ExtendedCondition::new(kind, 5).with_subject(&seller.to_string());
+            board.report(kind, (0..count).map(condition).collect());
+            let gossip = serde_json::to_string(&*board.extended.lock()).unwrap();
+            let received = parse_conditions::<ExtendedCondition>(&gossip);
+            received
+                .iter()
+                .filter_map(|condition| condition.omission_finding(&NodeStatusBody::default()))
+                .collect()
+        };
+        let findings = omissions(CONDITIONS_PER_KIND_MAX + 37);
+        assert_eq!((findings.len(), findings[0].code.as_str()), (1, "payout-import-failing"));
+        assert!(findings[0].words.contains("37"), "{}", findings[0].words);
+        assert!(omissions(CONDITIONS_PER_KIND_MAX).is_empty());
+
+        let from_older_node =
+            r#"[{"kind":"payout-import-failing","since_ms":5,"amount":0,"group":null,"subject":""}]"#;
+        assert_eq!(parse_conditions::<ExtendedCondition>(from_older_node), [ExtendedCondition::new(kind, 5)]);
     }
 
     #[test]

@@ -76,6 +76,9 @@ pub struct ExtendedCondition {
     amount: u64,
     group: Option<GroupId>,
     subject: String,
+    /// The number of further conditions of this kind that the node has dropped.
+    #[serde(default)]
+    pub(super) omitted: usize,
 }
 
 impl ExtendedCondition {
@@ -83,7 +86,7 @@ impl ExtendedCondition {
     /// condition that is reported again keeps its first time.
     #[must_use]
     pub const fn new(kind: ExtendedConditionKind, since_ms: u64) -> Self {
-        Self { kind, since_ms, amount: 0, group: None, subject: String::new() }
+        Self { kind, since_ms, amount: 0, group: None, subject: String::new(), omitted: 0 }
     }
 
     /// Sets the size of the problem, in the unit that its kind defines.
@@ -124,5 +127,16 @@ impl ExtendedCondition {
         let finding = new_finding(code, key, &named);
         let since = Some(format_timestamp(self.since_ms));
         HealthFinding { node: Some(node.id.clone()), group, since, ..finding }
+    }
+
+    /// Returns a finding with the same code that counts the dropped conditions, if there are any.
+    pub(super) fn omission_finding(&self, node: &NodeStatusBody) -> Option<HealthFinding> {
+        if self.omitted == 0 {
+            return None;
+        }
+        let (code, amount) = (self.kind.code_and_key().0, self.omitted.to_string());
+        let named = [("id", node.id.as_str()), ("name", &node.name), ("code", code), ("amount", &amount)];
+        let finding = new_finding(code, "finding-omitted", &named);
+        Some(HealthFinding { node: Some(node.id.clone()), ..finding })
     }
 }

@@ -159,6 +159,7 @@ finding-payments-stuck = Seit über einer Stunde ausstehende Zahlungen und Ersta
 finding-refunds-failed = Fehlgeschlagene Erstattungen, die noch geschuldet sind: { $amount }. Die älteste gehört zur Bestellung { $order }.
 finding-disputes-open = Bestellungen mit angefochtener Zahlung: { $amount }. Die älteste Anfechtung betrifft die Bestellung { $order }.
 finding-sales-indexing = Die Gruppe { $group } indiziert noch ältere Verkäufe. Offene Anfechtungen, Suchen und Berichte können unvollständig sein.
+finding-omitted = Weitere nicht aufgeführte Probleme der Art { $code } auf { $id } ({ $name }): { $amount }.
 advice-start-node = Starten Sie die ausgefallenen Knoten oder stellen Sie ihre Netzwerkverbindung wieder her. Ersetzen Sie einen verlorenen Knoten.
 advice-check-node = Falls das anhält, prüfen Sie Netzwerk, Festplatte und CPU-Last der Knoten dieser Gruppe.
 advice-wait = Warten Sie, bis die Daten kopiert sind. Falls das anhält, lesen Sie das Log des Leaders der Gruppe.

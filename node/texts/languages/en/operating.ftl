@@ -156,6 +156,7 @@ finding-payments-stuck = Payments and refunds pending for more than an hour: { $
 finding-refunds-failed = Failed refunds that are still owed: { $amount }. The oldest belongs to order { $order }.
 finding-disputes-open = Orders with an open dispute: { $amount }. The oldest dispute concerns order { $order }.
 finding-sales-indexing = Group { $group } is still indexing older sales. Open disputes, searches and reports may be incomplete.
+finding-omitted = Further { $code } problems on { $id } ({ $name }) that are not listed: { $amount }.
 advice-start-node = Start the nodes that are down, or restore their network connection. Replace a node that is lost.
 advice-check-node = If this persists, check the network, disk and CPU load of the group’s nodes.
 advice-wait = Wait until the data has been copied. If this persists, read the log of the group’s leader.

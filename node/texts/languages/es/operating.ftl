@@ -159,6 +159,7 @@ finding-payments-stuck = Pagos y reembolsos pendientes desde hace más de una ho
 finding-refunds-failed = Reembolsos fallidos que aún se deben: { $amount }. El más antiguo es del pedido { $order }.
 finding-disputes-open = Pedidos con una disputa abierta: { $amount }. La disputa más antigua es del pedido { $order }.
 finding-sales-indexing = El grupo { $group } todavía está indexando ventas anteriores. Las disputas abiertas, las búsquedas y los informes pueden estar incompletos.
+finding-omitted = Otros problemas de tipo { $code } en { $id } ({ $name }) que no aparecen en la lista: { $amount }.
 advice-start-node = Inicie los nodos caídos o restablezca su conexión de red. Sustituya un nodo que se haya perdido.
 advice-check-node = Si persiste, compruebe la red, el disco y la carga de CPU de los nodos del grupo.
 advice-wait = Espere a que se copien los datos. Si persiste, lea el registro del líder del grupo.
