@@ -92,10 +92,13 @@ pub struct StatementList {
     pub unreachable: Vec<(VenueBooks, Failure)>,
 }
 
+/// The result of [`ListedStatement::position`], which also serves as a cursor.
+pub type StatementPosition = (u64, VenueId, OrganizationId, String, Option<OrganizationId>);
+
 impl ListedStatement {
     /// Returns a unique sort key that starts with the value date.
     #[must_use]
-    pub fn position(&self) -> (u64, VenueId, OrganizationId, String, Option<OrganizationId>) {
+    pub fn position(&self) -> StatementPosition {
         (self.entry.value_at_ms, self.venue, self.entry.seller, self.entry.reference.clone(), self.entry.host)
     }
 }

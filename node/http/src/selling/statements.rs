@@ -1,7 +1,7 @@
 //! Routes for the journal's entries from the statement of a bank, gateway or reseller.
 
 use axum::http::StatusCode;
-use marquee_ledger::{Currency, OrganizationId, VenueId};
+use marquee_ledger::Currency;
 use marquee_services::RequestContext;
 use marquee_services::report_params::ReportPeriod;
 use marquee_services::statements::{self, ListedStatement, StatementForm, StatementReversalForm};
@@ -70,8 +70,7 @@ async fn list_statement_entries(
     Query(days): Query<ReportPeriod>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<StatementEntryBody>>, Problem> {
-    let cursor: Option<(u64, VenueId, OrganizationId, String, Option<OrganizationId>)> =
-        page.decode_cursor()?;
+    let cursor: Option<statements::StatementPosition> = page.decode_cursor()?;
     let mut list = statements::list_entries(&context, grant.organization, &venue.venue_id, &days).await?;
     if let Some((_venue, failure)) = list.unreachable.pop() {
         return Err(failure.into());

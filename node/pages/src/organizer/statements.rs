@@ -5,13 +5,16 @@ use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use jiff::civil::Date;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
+use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_http::routing::AccessRule;
 use marquee_http::{Problem, kinds, routes};
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_services::RequestContext;
 use marquee_services::accounting::Books;
 use marquee_services::report_params::{ReportPeriod, invalid_param};
-use marquee_services::statements::{self, ListedStatement, StatementForm, StatementReversalForm};
+use marquee_services::statements::{
+    self, ListedStatement, StatementForm, StatementPosition, StatementReversalForm,
+};
 use marquee_state::organizations::{Grant, Permission, Resource};
 
 use super::access::OrganizerContext;
@@ -23,7 +26,7 @@ use super::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
-const ROWS_MAX: usize = 200;
+const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
 #[template(path = "organizer/statements.html")]
@@ -42,6 +45,7 @@ struct StatementsPage {
     to: Date,
     warnings: Vec<String>,
     rows: Vec<StatementRow>,
+    next_href: Option<String>,
 }
 
 struct StatementRow {
@@ -61,13 +65,17 @@ struct StatementContext {
 }
 
 /// Shows the entries. The query string can fill in the form.
-pub(super) async fn show_statements(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+pub(super) async fn show_statements(
+    page_context: PageContext,
+    uri: Uri,
+    page: Pagination,
+) -> Result<Response, Problem> {
     let query = FormValues::from_query(&uri);
     if !query.contains("organization") && uri.path() == routes::OPERATOR_SELLER_PAYMENTS.path {
         return Ok(redirect_to("/operator/seller-balances"));
     }
     let context = StatementContext::authorize(page_context, &query)?;
-    context.render(StatusCode::OK, &FormState::from_fields(query)).await
+    context.render(StatusCode::OK, &FormState::from_fields(query), page.decode_cursor()?).await
 }
 
 /// Records or reverses an entry, and shows the month of its value date.
@@ -84,7 +92,7 @@ pub(super) async fn submit_statement(
         return Ok(redirect_to(&format!("{path}?organization={organization}&from={from}&to={to}&saved")));
     }
     let status = filled.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
-    context.render(status, &filled).await
+    context.render(status, &filled, None).await
 }
 
 async fn apply_form(
@@ -141,19 +149,26 @@ impl StatementContext {
         }
     }
 
-    async fn render(&self, status: StatusCode, filled: &FormState) -> Result<Response, Problem> {
+    async fn render(
+        &self,
+        status: StatusCode,
+        filled: &FormState,
+        first: Option<StatementPosition>,
+    ) -> Result<Response, Problem> {
         let (caller, localizer, organization) =
             (self.page_context.context(), &self.localizer, self.grant.organization);
         let days =
             ReportPeriod { from: filled.fields.get_non_empty("from"), to: filled.fields.get_non_empty("to") };
-        let list = statements::list_entries(&caller, organization, &None, &days).await?;
+        let mut list = statements::list_entries(&caller, organization, &None, &days).await?;
+        list.entries.retain(|listed| first.as_ref().is_none_or(|first| listed.position() <= *first));
+        let next = list.entries.get(PAGE_SIZE).map(ListedStatement::position).and_then(encode_cursor);
+        let (path, from, to) = (self.path(), list.from, list.to);
         let books = Books::new(caller.replica(), &self.grant);
-        let mut warnings: Vec<String> = list
+        let warnings: Vec<String> = list
             .unreachable
             .iter()
             .map(|(venue, _failure)| localizer.with("accounting-venue-unavailable", "venue", &venue.name))
             .collect();
-        warnings.extend((list.entries.len() > ROWS_MAX).then(|| localizer.t("statement-truncated")));
         let (section, parent) = if self.is_operator_page {
             (
                 NavItem::Cluster,
@@ -168,15 +183,18 @@ impl StatementContext {
             trail: vec![parent],
             heading: localizer.t("statement-title"),
             problem: filled.problem_view(),
-            here: self.path(),
+            here: path,
             organization,
             seller_name: organization_name(&self.page_context, organization),
             is_saved: filled.fields.contains("saved"),
             entry_form: (may_record && !books.venues.is_empty()).then(|| self.entry_form(&books, filled)),
-            from: list.from,
-            to: list.to,
+            from,
+            to,
             warnings,
-            rows: list.entries.into_iter().take(ROWS_MAX).map(|listed| self.row(&books, listed)).collect(),
+            rows: list.entries.into_iter().take(PAGE_SIZE).map(|listed| self.row(&books, listed)).collect(),
+            next_href: next.map(|cursor| {
+                format!("{path}?organization={organization}&from={from}&to={to}&cursor={cursor}")
+            }),
         };
         self.page_context.render_with_status(status, &page)
     }

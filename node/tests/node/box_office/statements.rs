@@ -229,3 +229,22 @@ async fn the_pages_record_and_reverse_entries() {
     assert_eq!(balances(&seller).await, json!({"bank": 4_340, "gateway_fees": 160, "tickets": -4_500}));
     show.close().await;
 }
+
+#[tokio::test]
+async fn the_page_reaches_every_entry_of_one_day() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let seller = OfficeClient { at: show.house.address, bearer: show.bearer(ORGANIZER, &[Role::Organizer]) };
+    let deposit = entry(&venue_id(&show), "cash_deposit", 100);
+    for number in 0..52 {
+        seller.post(ENTRIES, with(deposit.clone(), "reference", format!("slip-{number:02}"))).await;
+    }
+    let mut browser = organizer_browser(&show.house);
+    let first = browser.get(&format!("/organizer/{ENTRIES}?{ALL_DAYS}")).await;
+    let link = body_text(&first).split_once("\" rel=\"next\"").unwrap().0.rsplit('"').next().unwrap();
+    let second = browser.get(&link.replace("&#38;", "&")).await;
+    let counts = [&first, &second].map(|page| body_text(page).matches("\"statement-entry\"").count());
+    assert_eq!(counts, [50, 2]);
+    assert!(["slip-00", "slip-01"].into_iter().all(|reference| body_text(&second).contains(reference)));
+    assert!(!body_text(&second).contains("rel=\"next\""));
+    show.close().await;
+}

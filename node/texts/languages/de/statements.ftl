@@ -4,7 +4,6 @@ statement-title = Einzahlungen, Zahlungen und Gebühren
 statement-record = Neue Buchung
 statement-hint = Eine Buchung ändert nur die Buchhaltung und bewegt kein Geld. Auszahlungen und Gebühren eines verbundenen Zahlungskontos werden automatisch importiert.
 statement-list = Buchungen nach Wertstellung
-statement-truncated = Es werden nur die neuesten Buchungen angezeigt. Wählen Sie einen kürzeren Zeitraum.
 statement-pay = Zahlung an { $seller } erfassen ({ $currency })
 statement-kind = Buchungsart
 statement-amount-hint = Geben Sie einen negativen Betrag ein, wenn das Geld in die Gegenrichtung floss.

@@ -4,7 +4,6 @@ statement-title = Deposits, payments and fees
 statement-record = New entry
 statement-hint = An entry changes only the books and moves no money. The payouts and fees of a connected gateway account are imported automatically.
 statement-list = Entries by value date
-statement-truncated = Only the latest entries are shown. Choose a shorter period.
 statement-pay = Record a payment to { $seller } ({ $currency })
 statement-kind = Kind of entry
 statement-amount-hint = Enter a negative amount for money that moved the other way.

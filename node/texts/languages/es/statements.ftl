@@ -4,7 +4,6 @@ statement-title = Depósitos, pagos y comisiones
 statement-record = Nuevo asiento
 statement-hint = Un asiento solo cambia la contabilidad y no mueve dinero. Las liquidaciones y comisiones de una cuenta conectada a la pasarela se importan automáticamente.
 statement-list = Asientos por fecha valor
-statement-truncated = Solo se muestran los asientos más recientes. Elija un periodo más corto.
 statement-pay = Registrar un pago a { $seller } ({ $currency })
 statement-kind = Tipo de asiento
 statement-amount-hint = Introduzca un importe negativo si el dinero se movió en sentido contrario.
