@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use marquee_cluster::queries::demand::ON_SALES_MAX;
 use marquee_http::cluster::onsale_plan::{OnSalePlanBody, PlannedOnSaleBody};
 use marquee_ledger::plural::counted;
 
@@ -29,7 +30,11 @@ fn format_plan(plan: &OnSalePlanBody) -> String {
         true => "No sale opens in the next 30 days.".to_owned(),
         false => format!("{}\nPast on-sales in the forecast: {}", sales.join("\n"), plan.outcomes),
     };
-    format!("{summary}\nNodes wanted now: {}\n", wanted.join(", "))
+    let notice = match sales.len() < ON_SALES_MAX {
+        true => String::new(),
+        false => format!("\nOnly the {ON_SALES_MAX} largest on-sales are listed."),
+    };
+    format!("{summary}{notice}\nNodes wanted now: {}\n", wanted.join(", "))
 }
 
 fn format_on_sale(sale: &PlannedOnSaleBody) -> String {
@@ -56,4 +61,27 @@ fn format_on_sale(sale: &PlannedOnSaleBody) -> String {
         counted(sale.seats, "seat", "seats"),
         table.render()
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_full_plan_states_its_limit() {
+        let scenario =
+            json!({"visitors": 1, "nodes_needed": 1, "email_backlog": 0, "email_drain_seconds": 0});
+        let sale = json!({
+            "opens_at": "", "event_id": "", "title": "", "venue_id": "", "venue_name": "", "performances": 1,
+            "seats": 1, "low": scenario, "expected": scenario, "high": scenario,
+        });
+        for (count, is_limited) in [(ON_SALES_MAX - 1, false), (ON_SALES_MAX, true)] {
+            let sales = vec![&sale; count];
+            let plan = json!({"on_sales": sales, "outcomes": 0, "nodes_wanted": {}});
+            let plan: OnSalePlanBody = serde_json::from_value(plan).unwrap();
+            assert_eq!(format_plan(&plan).contains("largest on-sales"), is_limited);
+        }
+    }
 }
