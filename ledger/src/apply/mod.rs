@@ -21,7 +21,7 @@
 //! | `hold_resizing` | changing the number of a hold's standing tickets |
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
-//! | `commit`, `money_rules`, `legacy` | writing the money of a purchase, by the current or the frozen rules |
+//! | `commit`, `legacy` | writing the money of a purchase, by the current or the frozen rules |
 //! | `debts`, `bank_payments` | failed refunds and invoices; recorded payments |
 //! | `bank_transfers`, `comps` | orders that are paid later, and an organizer's free tickets |
 //! | `imported_orders` | orders that another system sold |
@@ -80,12 +80,11 @@ mod holds;
 mod imported_orders;
 mod invoices;
 mod kept_imports;
-mod legacy;
+pub(crate) mod legacy;
 mod lost_exchanges;
 mod lost_payments;
 mod marketing;
 mod migration;
-mod money_rules;
 mod office;
 mod on_sales;
 mod order_recovery;

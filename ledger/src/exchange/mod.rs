@@ -11,8 +11,7 @@
 //! | new | +amount due | +credit | −total | | | |
 
 mod entitlements;
-mod legacy;
-mod lines;
+pub(crate) mod lines;
 mod pricing;
 mod refusal;
 pub(crate) mod source;

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use marquee_schema::Level;
 
 use super::code_benefits::CodeAllowance;
-use super::legacy;
 use super::lines::{CodeUse, LineKind, OrderLine, Pricing, are_within_limits};
 use super::percent::{Percent, scale};
 use super::quantity_limits::QuantityLimits;
@@ -14,6 +13,7 @@ use super::refusal::PricingRefusal;
 use super::rules::{
     AddOn, Fee, FeeScope, LineRefund, Reduction, SalesRules, TaxRounding, Tier, TierEnd, is_amount,
 };
+use crate::apply::legacy;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::levels;
 use crate::money::Currency;
@@ -72,21 +72,21 @@ pub struct CodeDiscount {
 
 /// A ticket's configured amounts, before any tax is added.
 #[derive(Clone, Copy)]
-pub(super) struct TicketPrice<'n> {
-    pub(super) list: i64,
+pub(crate) struct TicketPrice<'n> {
+    pub(crate) list: i64,
     /// The price before a group's discount is spread.
-    pub(super) paid: i64,
+    pub(crate) paid: i64,
     /// Name of the tier or discount.
-    pub(super) name: &'n str,
-    pub(super) pays_fees: bool,
-    pub(super) is_covered_by_code: bool,
-    pub(super) is_discounted_by_code: bool,
-    pub(super) is_code_use: bool,
+    pub(crate) name: &'n str,
+    pub(crate) pays_fees: bool,
+    pub(crate) is_covered_by_code: bool,
+    pub(crate) is_discounted_by_code: bool,
+    pub(crate) is_code_use: bool,
     /// Whether a discount has used the ticket, so that no other one can.
-    pub(super) is_used: bool,
+    pub(crate) is_used: bool,
     /// Tickets with the same number share their discount.
-    pub(super) group: Option<usize>,
-    pub(super) forbids_partial_returns: bool,
+    pub(crate) group: Option<usize>,
+    pub(crate) forbids_partial_returns: bool,
 }
 
 impl CodeDiscount {
@@ -134,7 +134,7 @@ impl<'r> PriceList<'r> {
     ) -> Result<Pricing, PricingRefusal> {
         let listed = self.at_list_prices(seats, basket, available);
         let tickets = if level < levels::TRANSACTIONS {
-            legacy::apply_discounts(self, listed, basket.code)
+            legacy::discounts::apply_discounts(self, listed, basket.code)
         } else {
             self.apply_discounts(listed, basket, allowance)
         };
@@ -305,7 +305,7 @@ impl<'r> PriceList<'r> {
         tickets
     }
 
-    pub(super) fn reduce(&self, price: i64, reduction: Reduction) -> i64 {
+    pub(crate) fn reduce(&self, price: i64, reduction: Reduction) -> i64 {
         let reduced = match reduction {
             Reduction::Percent(off) => {
                 scale(price, (WHOLE - i64::from(off.0)).max(0), WHOLE, self.currency.price_step())

@@ -18,7 +18,6 @@
 mod calculation;
 mod code_benefits;
 mod group_discounts;
-mod legacy;
 mod lines;
 mod percent;
 mod quantity_limits;
@@ -26,6 +25,7 @@ mod refusal;
 mod replacements;
 mod rules;
 
+pub(crate) use calculation::TicketPrice;
 pub use calculation::{Basket, CodeDiscount, PriceList, SaleKind};
 pub(crate) use code_benefits::CodeAllowance;
 pub use lines::{CodeUse, LineKind, OrderLine, Pricing, TaxTotal, tax_totals};

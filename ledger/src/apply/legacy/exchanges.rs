@@ -6,22 +6,22 @@
 //! 4. The replaced tickets pay for the new ones, up to the money that the old order still holds.
 //! 5. Any surplus is refunded: in full for the seller, and as in a cancellation for the buyer.
 
-use super::Replacement;
-use super::lines::{renumber, set_amount, waive};
-use super::source::{ExchangeSource, ExchangeTerms};
 use crate::command::PricedSeat;
+use crate::exchange::Replacement;
+use crate::exchange::lines::{renumber, set_amount, waive};
+use crate::exchange::source::{ExchangeSource, ExchangeTerms};
 use crate::history::Actor;
 use crate::pricing::{Basket, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal};
 use crate::terms::Terms;
 
 impl ExchangeSource {
     /// Returns the tickets' price, and the part of it that the order still holds.
-    pub(super) fn legacy_value(&self) -> (i64, i64) {
+    pub(crate) fn legacy_value(&self) -> (i64, i64) {
         let price = self.order.price_of(&self.indices());
         (price, price.min(self.order.refundable()).max(0))
     }
 
-    pub(super) fn legacy_price(
+    pub(crate) fn legacy_price(
         &self,
         seats: &mut [PricedSeat],
         exchange: ExchangeTerms<'_>,

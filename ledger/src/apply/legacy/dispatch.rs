@@ -1,12 +1,12 @@
-//! Chooses between the [frozen](super::legacy) and the current rules for money. Each `by_level!` line defines a method
+//! Chooses between the [frozen](super) and the current rules for money. Each `by_level!` line defines a method
 //! that calls the first of two others below feature level 15, and the second from then on.
 
-use super::commit::SeatRelease;
-use super::gateway_updates::GatewayUpdate;
-use super::history::Cause;
-use super::payments::CaptureTiming;
-use super::refunds::Refunded;
-use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::apply::commit::SeatRelease;
+use crate::apply::gateway_updates::GatewayUpdate;
+use crate::apply::history::Cause;
+use crate::apply::payments::CaptureTiming;
+use crate::apply::refunds::Refunded;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::debts::{Debt, DebtAction};
@@ -22,7 +22,7 @@ macro_rules! by_level {
     ($($(#[$doc:meta])* $name:ident($($argument:ident: $type:ty),*) -> $result:ty = $legacy:ident | $current:ident;)*) => {
         impl LedgerEntry<'_> {$(
             $(#[$doc])*
-            pub(super) fn $name(&mut self, $($argument: $type),*) -> $result {
+            pub(in crate::apply) fn $name(&mut self, $($argument: $type),*) -> $result {
                 if self.level < levels::TRANSACTIONS { self.$legacy($($argument),*) } else { self.$current($($argument),*) }
             }
         )*}
@@ -34,7 +34,7 @@ macro_rules! added_rules {
     ($($(#[$doc:meta])* $name:ident;)*) => {
         impl LedgerEntry<'_> {$(
             $(#[$doc])*
-            pub(super) fn $name(&self) -> bool {
+            pub(in crate::apply) fn $name(&self) -> bool {
                 self.level >= levels::TRANSACTIONS
             }
         )*}

@@ -3,10 +3,9 @@
 //! Group discounts are tried in their configured order and stay on the cheapest tickets. Every ticket that a code
 //! covers is a use.
 
-use super::calculation::{CodeDiscount, PriceList, TicketPrice};
-use super::rules::Reduction;
+use crate::pricing::{CodeDiscount, PriceList, Reduction, TicketPrice};
 
-pub(super) fn apply_discounts<'n>(
+pub(crate) fn apply_discounts<'n>(
     list: &PriceList<'n>,
     mut without_code: Vec<TicketPrice<'n>>,
     code: Option<&'n CodeDiscount>,
