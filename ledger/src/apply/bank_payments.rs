@@ -152,7 +152,7 @@ impl LedgerEntry<'_> {
     ) -> Result<Option<RefundId>, FatalError> {
         let mut plan =
             self.plan_checked(order, PurchaseChange::Payment { tender: Tender::Bank, amount }, cause)?;
-        if self.may_lack_repayment(order) {
+        if self.steps.may_lack_repayment(self, order) {
             // The excess is a debt until the reconciliation books the chargeback or the refund that explains it.
             plan = plan.without_sending_refunds();
         }

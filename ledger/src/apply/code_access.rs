@@ -106,12 +106,7 @@ impl LedgerEntry<'_> {
         }
         let after =
             code_use(repriced).filter(|after| after.code == own.code).ok_or(PromoRefusal::Required)?;
-        // If uses count benefits, the pricing has checked that the code covers each unlocked seat.
-        if after.tickets < own.tickets && !self.counts_code_benefits() {
-            Err(PromoRefusal::NotCovered.into())
-        } else {
-            Ok(())
-        }
+        Ok(self.steps.check_legacy_code_uses(own, after)?)
     }
 
     /// Returns whether a validated hold does not compete with the public sale, and so needs no waiting room pass.

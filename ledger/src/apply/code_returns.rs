@@ -3,7 +3,6 @@
 use super::LedgerEntry;
 use super::promo_codes::code_use;
 use crate::error::FatalError;
-use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, TicketStatus};
 use crate::order_rows::OrderRows;
@@ -12,11 +11,7 @@ use crate::promo_codes::{CodeUsage, ReturnedUses};
 impl LedgerEntry<'_> {
     /// Returns the uses of a booked order's tickets, and of the tickets that they replaced in exchanges. Idempotent.
     pub(super) fn return_code_uses(&mut self, order: &Order, tickets: &[usize]) -> Result<(), FatalError> {
-        let has_shares = self.level >= levels::EXCHANGE_BUDGETS
-            && order.replacement().is_some()
-            && code_use(order.pricing.as_deref()).is_some_and(|taken| taken.discount > 0);
-        let shares =
-            if has_shares { self.load_purchase(order)?.code_discount_growth(order) } else { Vec::new() };
+        let shares = self.steps.budget_shares(self, order)?;
         self.return_own_uses(order, tickets, shares)?;
         let Some(replacement) = order.replacement() else { return Ok(()) };
         let old = self.load_linked_order(replacement.order)?;
@@ -24,6 +19,13 @@ impl LedgerEntry<'_> {
         let replaced: Vec<usize> =
             tickets.iter().filter_map(|index| origins.get(*index).copied()).map(usize::from).collect();
         self.return_code_uses(&old, &replaced)
+    }
+
+    /// Returns the part of the code's budget that each ticket of an exchange took. Empty for another order.
+    pub(super) fn budget_shares(&self, order: &Order) -> Result<Vec<i64>, FatalError> {
+        let has_shares = order.replacement().is_some()
+            && code_use(order.pricing.as_deref()).is_some_and(|taken| taken.discount > 0);
+        Ok(if has_shares { self.load_purchase(order)?.code_discount_growth(order) } else { Vec::new() })
     }
 
     /// Returns the uses that another history has returned, for the tickets that are canceled here too. Idempotent.

@@ -8,13 +8,14 @@ use super::{ApplyError, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::CancellingParty;
 use crate::commerce::{
-    self, ChangeContext, Effect, OrderAccount, Plan, PurchaseChange, PurchaseState, TransactionCause, plan,
+    self, ChangeContext, Effect, OrderAccount, Plan, PurchaseChange, PurchaseState, Transaction,
+    TransactionCause, plan,
 };
 use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::ids::OrderId;
 use crate::order::{Order, OrderStatus, RefundStatus, TicketStatus};
-use crate::{levels, tables};
+use crate::tables;
 
 /// The treatment of the seats of the tickets that a plan cancels or replaces.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,9 +54,6 @@ impl LedgerEntry<'_> {
 
     /// Returns the [markers](crate::lost_payments::extra_marker) that a refund of the order's purchase sends.
     pub(super) fn ended_extras(&self, order: &Order) -> Result<Vec<u8>, FatalError> {
-        if self.level < levels::REFUND_RECOVERY {
-            return Ok(Vec::new());
-        }
         let purchase = commerce::read_purchase(&*self.tables.offices, order)?;
         Ok(purchase.map(|purchase| purchase.ended_extras()).unwrap_or_default())
     }
@@ -97,7 +95,6 @@ impl LedgerEntry<'_> {
             false => self.load_purchase(order)?,
         };
         let (now_ms, epoch) = (self.at.now_ms, self.rollback_epoch(order.id.partition()));
-        let has_refund_recovery = self.level >= levels::REFUND_RECOVERY;
         let imported_rate = match state.predecessor(order) {
             Some(old) => self.imported_rate(old)?,
             None => None,
@@ -107,9 +104,7 @@ impl LedgerEntry<'_> {
             now_ms,
             reason: cause.reason,
             epoch,
-            has_refund_recovery,
-            has_exact_voids: self.level >= levels::EXACT_VOIDS,
-            has_exact_recovery: self.level >= levels::LOST_CANCELLATIONS,
+            steps: self.steps,
             imported_rate,
         };
         Ok(plan(state, order.id, change, context)?)
@@ -163,16 +158,7 @@ impl LedgerEntry<'_> {
         for (index, refund) in sent {
             self.record_task_history(&orders[index], Some(refund), &orders)?;
         }
-        if self.level >= levels::CONVERTED_DOCUMENTS
-            && transactions.iter().any(|transaction| transaction.cause == TransactionCause::Correction)
-        {
-            for (index, other) in orders.iter().enumerate() {
-                // Saving a changed order amends its documents.
-                if changed.iter().all(|change| change.0 != index) {
-                    self.bill_charges(other)?;
-                }
-            }
-        }
+        self.steps.bill_conversion(self, &transactions, &orders, &changed)?;
         for (index, was_blocked) in changed {
             let changed = &mut orders[index];
             for refund in changed.refunds.iter_mut().filter(|refund| refund.status != RefundStatus::Requested)
@@ -202,6 +188,24 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         if self.commit(order, plan, SeatRelease::All, cause)? {
             self.save_order(order)?;
+        }
+        Ok(())
+    }
+
+    /// Amends the documents of the unchanged `orders` if `transactions` convert their purchase. Saving a changed order
+    /// amends its own.
+    pub(super) fn bill_conversion(
+        &mut self,
+        transactions: &[Transaction],
+        orders: &[Order],
+        changed: &[(usize, bool)],
+    ) -> Result<(), FatalError> {
+        if transactions.iter().any(|transaction| transaction.cause == TransactionCause::Correction) {
+            for (index, other) in orders.iter().enumerate() {
+                if changed.iter().all(|change| change.0 != index) {
+                    self.bill_charges(other)?;
+                }
+            }
         }
         Ok(())
     }

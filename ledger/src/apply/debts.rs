@@ -9,7 +9,6 @@ use crate::debts::{Debt, DebtAction, DebtSettlement};
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::ids::TICKETS_PER_ORDER_MAX;
-use crate::levels;
 use crate::office::rows::OpenBalance;
 use crate::order::{Order, PaymentStatus, REFUNDS_MAX, Refund, RefundId};
 use crate::refusal::Refusal;
@@ -65,8 +64,7 @@ impl LedgerEntry<'_> {
 
     /// Returns whether a rollback may have lost a chargeback of the order, and the bank transfer that repaid it.
     pub(super) fn may_lack_repayment(&self, order: &Order) -> bool {
-        self.level >= levels::LOST_REPAYMENTS
-            && matches!(order.payment, PaymentStatus::Captured { .. })
+        matches!(order.payment, PaymentStatus::Captured { .. })
             && !order.is_paid_without_gateway()
             && (order.recovered_refunds() > 0 || self.check_sales_open(order.id.partition()).is_err())
     }
@@ -75,7 +73,7 @@ impl LedgerEntry<'_> {
     pub(super) fn check_bank_payment(&self, order: &Order, amount: Option<i64>) -> Result<i64, ApplyError> {
         let account = self.order_account(order)?;
         let open = account.receivable + account.charged_back;
-        let accepts_excess = order.is_on_invoice() || self.may_lack_repayment(order);
+        let accepts_excess = order.is_on_invoice() || self.steps.may_lack_repayment(self, order);
         if open == 0 && (amount.is_none() || !accepts_excess) {
             return Err(Refusal::NoDebt.into());
         }

@@ -23,7 +23,7 @@ pub(super) struct PricedHold {
 impl LedgerEntry<'_> {
     /// Records that the payment of a hold was declined, if the hold uses a limited code.
     pub(super) fn mark_declined(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
-        if self.counts_code_benefits() && self.limited_code(hold)?.is_some() {
+        if self.limited_code(hold)?.is_some() {
             let scope = self.code_scope(hold.performance)?;
             self.tables.offices.put_record(scope, id.0, &DeclinedHold)?;
         }
@@ -32,7 +32,7 @@ impl LedgerEntry<'_> {
 
     /// Removes the mark of a hold that ends or drops its code.
     pub(super) fn unmark_declined(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
-        if code_use(hold.pricing.as_deref()).is_none() || !self.counts_code_benefits() {
+        if code_use(hold.pricing.as_deref()).is_none() {
             return Ok(());
         }
         let scope = self.code_scope(hold.performance)?;

@@ -142,7 +142,7 @@ impl LedgerEntry<'_> {
         let mut freed = Vec::new();
         for Adoption { discarded, stored, hold } in adoptions {
             if let Some(stored) = stored
-                && (!discarded.includes(stored, self.level)
+                && (!discarded.includes(stored, self.steps)
                     || self.cancels_newly_used_ticket(discarded, stored)?)
             {
                 return Ok(Some(DiscardedRefusal::ChangedSinceRestore));
@@ -210,7 +210,7 @@ impl LedgerEntry<'_> {
         adoptions: &[Adoption<'_>],
     ) -> Result<(), FatalError> {
         let mut orders: Vec<Order> = adoptions.iter().map(Adoption::new_version).collect();
-        self.import_purchase(change.purchase.as_ref(), &orders)?;
+        self.steps.import_purchase(self, change.purchase.as_ref(), &orders)?;
         for (adoption, order) in adoptions.iter().zip(&mut orders) {
             self.insert_final_version(adoption, order)?;
             self.import_order_rows(order, &adoption.discarded.rows)?;

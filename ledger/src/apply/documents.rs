@@ -15,7 +15,7 @@ use crate::ids::{OfficeId, OrderId};
 use crate::office::rows::OfficeRows;
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::refusal::Refusal;
-use crate::{levels, tables};
+use crate::tables;
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 
@@ -45,15 +45,21 @@ impl LedgerEntry<'_> {
         if amounts::nonzero_by_rate(&billable) == amounts::nonzero_by_rate(&known.billed) {
             return Ok(());
         }
-        if self.level >= levels::CONVERTED_DOCUMENTS
-            && !known.follows_charges
-            && order.was_booked()
-            && read_purchase(&*self.tables.offices, order)?.is_none()
-        {
-            // No money has moved since the upgrade, so the journal still has the older amounts.
+        if self.steps.awaits_conversion(self, order, &known)? {
             return Ok(());
         }
         self.amend_documents(order, OrderDocuments { follows_charges: true, ..known }, billable)
+    }
+
+    /// Returns whether no money of the order has moved since the upgrade, so that the journal still has the older amounts.
+    pub(super) fn awaits_conversion(
+        &self,
+        order: &Order,
+        known: &OrderDocuments,
+    ) -> Result<bool, FatalError> {
+        Ok(!known.follows_charges
+            && order.was_booked()
+            && read_purchase(&*self.tables.offices, order)?.is_none())
     }
 
     /// Issues a credit note for the difference to `billable`. If the order is worth more than before, as after a late
@@ -204,15 +210,7 @@ impl LedgerEntry<'_> {
         details: Option<DocumentDetails>,
     ) -> Result<(), FatalError> {
         self.forget_unissued_invoice(order.id)?;
-        let mut known = OrderDocuments {
-            numbers: Vec::new(),
-            current: document.number,
-            tickets: request.tickets.clone(),
-            billed: document.lines.clone(),
-            corrections: 0,
-            named_at_ms: None,
-            follows_charges: self.has_current_document_rules(),
-        };
+        let mut known = self.steps.first_documents(request, &document);
         known.current = self.store_document(order, &mut known, document, details)?;
         self.save_order_documents(order.id, &known)?;
         self.update_documents(order)?;
@@ -288,9 +286,7 @@ impl LedgerEntry<'_> {
         mut document: Document,
         details: Option<DocumentDetails>,
     ) -> Result<DocumentNumber, FatalError> {
-        if self.has_current_document_rules() {
-            document.heading.utc_offset_s = self.utc_offset_s(order, &document, self.at.now_ms)?;
-        }
+        document.heading.utc_offset_s = self.steps.utc_offset_s(self, order, &document, self.at.now_ms)?;
         let (venue, organization) = (document.order.partition(), document.heading.organization);
         let (office, now_ms) = (OfficeId::for_venue(venue).0, self.at.now_ms);
         let mut series = self.tables.offices.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
@@ -355,12 +351,28 @@ impl LedgerEntry<'_> {
             payment.due_at_ms = Some(self.at.now_ms.saturating_add(u64::from(pay_later.days) * DAY_MS));
         }
         if order.awaits_transfer() {
-            payment.due_at_ms = match self.has_current_document_rules() {
-                true => order.transfer_due().map(|due| due.due_at_ms),
-                false => tables::read_hold(&*self.tables.holds, order.hold.0)?.map(|hold| hold.expires_at_ms),
-            };
+            payment.due_at_ms = self.steps.transfer_due_ms(self, order)?;
         }
         Ok(payment)
+    }
+
+    pub(super) fn transfer_due_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
+        Ok(order.transfer_due().map(|due| due.due_at_ms))
+    }
+}
+
+impl DocumentRequest {
+    /// Returns the record of an order's documents that starts with `document`.
+    pub(super) fn first_documents(&self, document: &Document) -> OrderDocuments {
+        OrderDocuments {
+            numbers: Vec::new(),
+            current: document.number,
+            tickets: self.tickets.clone(),
+            billed: document.lines.clone(),
+            corrections: 0,
+            named_at_ms: None,
+            follows_charges: true,
+        }
     }
 }
 

@@ -164,9 +164,7 @@ impl LedgerEntry<'_> {
             chosen.retain(is_own);
         }
         self.check_rules(&order, Action::Exchange, party, &chosen)?;
-        if party == Party::Buyer && !self.exchanges_keep_rights() && !order.allows_return_of(&chosen) {
-            return Err(PricingRefusal::PartialGroupReturn.into());
-        }
+        self.steps.check_legacy_group(&order, party, &chosen)?;
         self.check_payment_arrived(&order)?;
         if self.other_orders(&order)?.len() + 1 >= MAX_ORDERS {
             return Err(ExchangeRefusal::TooManyExchanges.into());
@@ -196,7 +194,7 @@ impl LedgerEntry<'_> {
         replacement: Replacement,
     ) -> Result<(), FatalError> {
         let old = self.load_linked_order(replacement.order)?;
-        let keeps_rights = self.exchanges_keep_rights() && old.performance == order.performance;
+        let keeps_rights = self.steps.passes_rights_to(&old, order);
         let (performance, stored_until_ms) = (old.performance, old.cancel_until_ms);
         let old = old.with_current_deadlines(&self.inventory_mut(performance)?.offer.terms);
         if keeps_rights {
@@ -282,7 +280,7 @@ impl LedgerEntry<'_> {
         }
         let ids: Vec<TicketId> = replacement.tickets.iter().map(|old| order.id.ticket(old.index)).collect();
         let source = self.check_exchange(order, &ids, party_of(&replacement.by), performance)?;
-        if !source.is_unchanged_since(replacement) || !source.moves_same_extras(quoted) {
+        if !source.is_unchanged_since(replacement) || !self.steps.moves_same_extras(&source, quoted) {
             return Err(ExchangeRefusal::TicketsChanged.into());
         }
         Ok(source.order)
@@ -301,25 +299,27 @@ impl LedgerEntry<'_> {
 
     /// Rejects an order whose money may never arrive, because the new order would keep it as credit.
     fn check_payment_arrived(&self, order: &Order) -> Result<(), ApplyError> {
-        if order.has_unpaid_invoice(self.level) {
+        if self.steps.has_unpaid_invoice(order) {
             return Err(Prohibition::InvoiceUnpaid.into());
         }
-        // The unpaid part of a chargeback stays with the order that made the payment.
-        if self.level >= crate::levels::UNPAID_CHARGEBACKS
-            && order.is_charged_back()
-            && self.other_orders(order)?.iter().any(|other| other.balance(PostingAccount::Chargebacks) > 0)
-        {
+        if self.steps.has_unpaid_chargeback(self, order)? {
             return Err(Prohibition::Disputed.into());
         }
         if order.is_paid_at_counter() {
             let tills = self.tables.offices.all::<Till>(order.performance.office().0)?;
             if tills.iter().flat_map(|(_number, till)| &till.unpaid).any(|unpaid| unpaid.order == order.id)
-                || (self.level >= crate::levels::OPEN_CARDS && self.is_unconfirmed_sale(order)?)
+                || self.steps.awaits_card_elsewhere(self, order)?
             {
                 return Err(ExchangeRefusal::CardPaymentOpen.into());
             }
         }
         Ok(())
+    }
+
+    /// Returns whether another order of the purchase has the unpaid part of a chargeback, which stays with its payment.
+    pub(super) fn has_unpaid_chargeback(&self, order: &Order) -> Result<bool, FatalError> {
+        Ok(order.is_charged_back()
+            && self.other_orders(order)?.iter().any(|other| other.balance(PostingAccount::Chargebacks) > 0))
     }
 
     /// Selects one seat for each replaced ticket. The seller is not bound by the online sales window or the waitlist.
@@ -329,7 +329,7 @@ impl LedgerEntry<'_> {
         request: &HoldRequest,
         party: Party,
     ) -> Result<Vec<PricedSeat>, ApplyError> {
-        let (now_ms, limits, keeps_rights) = (self.at.now_ms, *self.limits, self.exchanges_keep_rights());
+        let (now_ms, limits, steps) = (self.at.now_ms, *self.limits, self.steps);
         check_may_hold(self.memory, limits, request)?;
         let inventory = self.inventory(request.performance)?;
         let offer = &inventory.offer;
@@ -344,14 +344,7 @@ impl LedgerEntry<'_> {
         }
         if party == Party::Buyer {
             super::waitlist::check_no_offers_pending(inventory, now_ms)?;
-            // Orders shortly after a rescheduling get its full refund, which is meant for checkouts in progress.
-            if keeps_rights
-                && let Some(moved) = offer.terms.last_rescheduling()
-                && now_ms < moved.bought_before_ms
-                && source.order.whole_until_ms < moved.whole_until_ms
-            {
-                return Err(Refusal::NotOnSaleYet { from_ms: moved.bought_before_ms }.into());
-            }
+            steps.check_no_full_refund_gained(source, &offer.terms, now_ms)?;
             if source.gains_hidden_concession(&seats, &offer.terms) {
                 return Err(Refusal::UnknownPrice.into());
             }
@@ -426,4 +419,16 @@ fn restrict_refund_terms(order: &mut Order, old: &Order, starts_at_ms: u64) {
     let policy = &mut order.refund_policy;
     policy.until_ms_before = policy.until_ms_before.max(starts_at_ms.saturating_sub(until_ms));
     policy.share_basis_points = policy.share_basis_points.min(share);
+}
+
+impl Order {
+    /// Returns whether the tickets keep their refund terms in an exchange for those of `new`.
+    pub(super) fn passes_rights_to(&self, new: &Self) -> bool {
+        self.performance == new.performance
+    }
+
+    /// Returns whether [`whole_until_ms`](Self::whole_until_ms) comes from the replaced tickets.
+    pub(super) fn inherits_full_refund(&self) -> bool {
+        self.replacement().is_some()
+    }
 }

@@ -18,7 +18,7 @@ use crate::office::rows::OfficeRows;
 use crate::office::till::{self, Receipt, ReceiptEvent};
 use crate::order::{Order, OrderStatus};
 use crate::refusal::Refusal;
-use crate::{levels, tables};
+use crate::tables;
 
 /// The payment period of a till's invoice, if neither the seller nor the performance has one.
 const DEFAULT_PAYMENT_DAYS: u16 = 14;
@@ -37,13 +37,18 @@ impl LedgerEntry<'_> {
             None => return Err(Refusal::NotBooked.into()),
         };
         if missing.is_empty() {
-            if self.level >= levels::CONVERTED_DOCUMENTS && order.was_booked() {
-                // The document has the converted amounts, so the journal needs them too.
-                self.change_purchase(&mut order, PurchaseChange::Convert, &Cause::system(""))?;
-            }
+            self.steps.convert_billed_purchase(self, &mut order)?;
             return Ok(Ok(ExtendedOutcome::Base(Outcome::Done)));
         }
         Ok(Err(ExtendedRefusal::IncompleteInvoice(missing)))
+    }
+
+    /// Gives the journal the converted amounts that the order's new document has.
+    pub(super) fn convert_billed_purchase(&mut self, order: &mut Order) -> Result<(), ApplyError> {
+        if !order.was_booked() {
+            return Ok(());
+        }
+        self.change_purchase(order, PurchaseChange::Convert, &Cause::system(""))
     }
 
     /// Issues the invoice that waited for the order's payment, or drops an invoice that has nothing left to bill.

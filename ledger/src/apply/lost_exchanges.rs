@@ -12,7 +12,6 @@ use crate::error::FatalError;
 use crate::exchange::{ExchangeRefusal, Replacement};
 use crate::history::Actor;
 use crate::ids::TicketId;
-use crate::levels;
 use crate::lost_payments::{
     ExchangeHistory, OrderHistory, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand, TaskHistories,
 };
@@ -41,9 +40,7 @@ impl LedgerEntry<'_> {
 
     /// Stores the history that the charge of an exchange sends to the gateway. Does nothing for another order.
     pub(super) fn record_charge_history(&mut self, order: &Order) -> Result<(), FatalError> {
-        let Some(replacement) = order.replacement().filter(|_| self.has_current_recovery_rules()) else {
-            return Ok(());
-        };
+        let Some(replacement) = order.replacement() else { return Ok(()) };
         let mut orders = self.load_purchase(&self.load_linked_order(replacement.order)?)?.orders;
         orders.push(order.clone());
         self.record_task_history(order, None, &orders)
@@ -71,7 +68,7 @@ impl LedgerEntry<'_> {
             });
         }
         if let Some(last) = history.orders.last_mut().filter(|_last| refund.is_some()) {
-            last.void_tickets.extend(self.ended_extras(payer)?);
+            last.void_tickets.extend(self.steps.ended_extras(self, payer)?);
         }
         let scope = payer.performance.office().0;
         let mut row: TaskHistories = self.tables.offices.one(scope, payer.id.0)?.unwrap_or_default();
@@ -105,15 +102,12 @@ impl LedgerEntry<'_> {
             purchase,
             replacement,
             intent,
-            reductions: self.inherited_reductions(order)?,
+            reductions: self.steps.inherited_reductions(self, order)?,
         }))
     }
 
     /// Returns [`ExchangeHistory::reductions`], also for an order that still awaits its payment.
-    fn inherited_reductions(&mut self, order: &Order) -> Result<Vec<i64>, FatalError> {
-        if self.level < levels::REFUND_RECOVERY {
-            return Ok(Vec::new());
-        }
+    pub(super) fn inherited_reductions(&mut self, order: &Order) -> Result<Vec<i64>, FatalError> {
         let purchase = match read_purchase(&*self.tables.offices, order)? {
             Some(stored) if stored.account(order.id).is_some() => stored,
             _ if order.was_booked() => return Ok(Vec::new()),
@@ -195,11 +189,7 @@ impl LedgerEntry<'_> {
         let ids: Vec<TicketId> =
             replacement.tickets.iter().map(|ticket| old.id.ticket(ticket.index)).collect();
         let current = self.check_exchange(old.clone(), &ids, Party::Seller, new.performance)?.tickets;
-        let mut quoted = replacement.tickets.clone();
-        if self.level >= levels::REFUND_RECOVERY {
-            // The quote lists them in the order of the new seats.
-            quoted.sort_by_key(|ticket| ticket.index);
-        }
+        let quoted = self.steps.tickets_by_index(replacement);
         let is_unchanged = current.len() == ids.len()
             && current.iter().zip(&quoted).all(|(now, then)| {
                 now.index == then.index && now.serial <= then.serial && (then.is_used || !now.is_used)

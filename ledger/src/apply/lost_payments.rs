@@ -135,7 +135,7 @@ impl LedgerEntry<'_> {
         let inventory = self.inventory(performance)?;
         check_purchase(lost, replacement, inventory)?;
         let terms = inventory.offer.terms.clone();
-        if lost.paid.amount > AMOUNT_MAX && self.rejects_impossible_amounts() {
+        if self.steps.has_impossible_amount(lost) {
             return Err(Refusal::AmountMismatch.into());
         }
         let choice = PaymentChoice {
@@ -268,4 +268,10 @@ fn check_purchase(
     };
     let is_paid = adds_up && is_in_range && lost.paid.currency == terms.currency;
     if is_paid { Ok(()) } else { Err(Refusal::AmountMismatch) }
+}
+
+impl PaymentRecovery {
+    pub(super) const fn has_impossible_amount(&self) -> bool {
+        self.paid.amount > AMOUNT_MAX
+    }
 }

@@ -21,7 +21,8 @@
 //! | `hold_resizing` | changing the number of a hold's standing tickets |
 //! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
 //! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
-//! | `commit`, `legacy` | writing the money of a purchase, by the current or the frozen rules |
+//! | `commit` | writing the money of a purchase |
+//! | `legacy` | the frozen money rules of lower feature levels |
 //! | `debts`, `bank_payments` | failed refunds and invoices; recorded payments |
 //! | `bank_transfers`, `comps` | orders that are paid later, and an organizer's free tickets |
 //! | `imported_orders` | orders that another system sold |
@@ -120,6 +121,7 @@ use serde::Serialize;
 use self::gateway_updates::GatewayUpdate;
 use self::history::Cause;
 pub use self::hold_preview::HoldPreview;
+use self::legacy::Steps;
 pub(crate) use self::office::RESERVATION_HOLDER;
 use crate::cache::LedgerCache;
 use crate::change::Change;
@@ -190,6 +192,7 @@ pub struct LedgerEntry<'a> {
     tables: Tables<'a>,
     at: LogPosition,
     level: Level,
+    steps: Steps,
     options: Options,
     names: &'a TableNames,
     limits: &'a mut Limits,
@@ -298,6 +301,7 @@ impl Ledger {
             notebook,
             at,
             level,
+            steps: Steps::at(level),
             options: self.options,
             names: &self.names,
             limits: &mut self.limits,

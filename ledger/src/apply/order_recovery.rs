@@ -43,7 +43,7 @@ impl LedgerEntry<'_> {
             let words = "money of the order went back, or is on its way";
             return Err(Refusal::Invalid(words.to_owned()).into());
         }
-        if self.rejects_impossible_amounts() && !has_consistent_amounts(&lost.order) {
+        if !self.steps.has_consistent_amounts(&lost.order) {
             return Err(Refusal::AmountMismatch.into());
         }
         let known = tables::read_order(&*self.tables.orders, lost.order.id)?;
@@ -137,15 +137,17 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Returns whether the total is in range, and equals the sums of the order's lines and of its till payments.
-fn has_consistent_amounts(order: &Order) -> bool {
-    let (total, listed) = (i128::from(order.total), order.till_payments());
-    let paid: i128 = listed.iter().map(|payment| i128::from(payment.amount)).sum();
-    let prices = order.tickets.iter().map(|ticket| ticket.place.price);
-    let adds_up = match &order.pricing {
-        Some(pricing) => pricing.is_consistent_with(prices, order.total),
-        None => prices.map(i128::from).sum::<i128>() == total,
-    };
-    let min = i64::from(matches!(order.payment, PaymentStatus::Captured { .. }));
-    adds_up && (min..=AMOUNT_MAX).contains(&order.total) && (listed.is_empty() || paid == total)
+impl Order {
+    /// Returns whether the total is in range, and equals the sums of the order's lines and of its till payments.
+    pub(super) fn has_consistent_amounts(&self) -> bool {
+        let (total, listed) = (i128::from(self.total), self.till_payments());
+        let paid: i128 = listed.iter().map(|payment| i128::from(payment.amount)).sum();
+        let prices = self.tickets.iter().map(|ticket| ticket.place.price);
+        let adds_up = match &self.pricing {
+            Some(pricing) => pricing.is_consistent_with(prices, self.total),
+            None => prices.map(i128::from).sum::<i128>() == total,
+        };
+        let min = i64::from(matches!(self.payment, PaymentStatus::Captured { .. }));
+        adds_up && (min..=AMOUNT_MAX).contains(&self.total) && (listed.is_empty() || paid == total)
+    }
 }

@@ -144,7 +144,7 @@ impl LedgerEntry<'_> {
             self.save_hold(hold_id, &hold)?;
         } else {
             self.add_claim(&mut order, &hold)?;
-            self.record_charge_history(&order)?;
+            self.steps.record_charge_history(self, &order)?;
             let (choice, email) = (order.choice.clone(), buyer.email.clone());
             let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));
             let total = Money { amount: order.amount_due(), ..total };

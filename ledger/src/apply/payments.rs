@@ -134,7 +134,7 @@ impl LedgerEntry<'_> {
         let more = key_difference(&order.customers, &hold.customers);
         self.subtract_live_tickets(order.performance, &more, order.tickets.len())?;
         hold.order = None;
-        self.mark_declined(order.hold, &hold)?;
+        self.steps.mark_declined(self, order.hold, &hold)?;
         self.save_hold(order.hold, &hold)?;
         order.status = OrderStatus::Declined;
         order.payment = payment;
@@ -159,7 +159,7 @@ impl LedgerEntry<'_> {
         (intent, amount): (&str, i64),
         came: CaptureTiming,
     ) -> Result<(), ApplyError> {
-        if amount <= 0 || (amount > AMOUNT_MAX.max(order.total) && self.rejects_impossible_amounts()) {
+        if self.steps.is_impossible_payment(order, amount) {
             return Err(Refusal::AmountMismatch.into());
         }
         let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
@@ -298,5 +298,11 @@ impl LedgerEntry<'_> {
             None if inventory.are_free(places) => SeatAvailability::Free,
             None => SeatAvailability::Gone("the places were gone when the payment came"),
         })
+    }
+}
+
+impl Order {
+    pub(super) fn is_impossible_payment(&self, amount: i64) -> bool {
+        amount <= 0 || amount > AMOUNT_MAX.max(self.total)
     }
 }

@@ -52,8 +52,8 @@ impl LedgerEntry<'_> {
         let (mut allowance, mut unlocked) = (CodeAllowance::UNLIMITED, Vec::new());
         if let Some(code) = &code {
             allowance = code.allowance(self.usage_by_others(performance, code, hold)?, code_use(previous));
-            if let Some(hold) = hold.filter(|_hold| self.counts_code_benefits()) {
-                unlocked = self.unlocked_seats(hold.id, request, seats)?;
+            if let Some(hold) = hold {
+                unlocked = self.steps.unlocked_seats(self, hold.id, request, seats)?;
             }
         }
         let available = self.available_quantities(performance, Replaced::Hold(repriced))?;
@@ -123,7 +123,7 @@ impl LedgerEntry<'_> {
         self.release_code(hold.performance, hold.pricing.as_deref())?;
         self.reserve_code(hold.performance, pricing.as_deref())?;
         if code_use(pricing.as_deref()).is_none() {
-            self.unmark_declined(request.hold, &hold)?;
+            self.steps.unmark_declined(self, request.hold, &hold)?;
         }
         (hold.places, hold.pricing) = (seats, pricing);
         self.reserve_stock(request.hold, &hold, None)?;

@@ -21,10 +21,6 @@ impl LedgerEntry<'_> {
         record: Option<&Purchase>,
         orders: &[Order],
     ) -> Result<(), FatalError> {
-        // Under the frozen rules, saving an order journals it.
-        if !self.has_current_recovery_rules() {
-            return Ok(());
-        }
         let mut orders = orders.to_vec();
         orders.sort_by_key(|order| (order.id != order.purchase_id(), order.id));
         let Some(first) = orders.first() else { return Ok(()) };

@@ -74,7 +74,7 @@ impl LedgerEntry<'_> {
 
     pub(super) fn save_order(&mut self, order: &mut Order) -> Result<(), FatalError> {
         // Queries compute this field from the performance's terms, which do not show that an exchange inherited it.
-        if order.replacement().is_none() || !self.exchanges_keep_rights() {
+        if !self.steps.inherits_full_refund(order) {
             order.whole_until_ms = 0;
         }
         order.changed_at_index = self.at.index;
@@ -103,7 +103,7 @@ impl LedgerEntry<'_> {
         self.memory.unindex_hold(id, hold);
         self.release_code(hold.performance, hold.pricing.as_deref())?;
         self.release_stock(id, hold)?;
-        self.unmark_declined(id, hold)?;
+        self.steps.unmark_declined(self, id, hold)?;
         self.forget_held_back(id, hold)?;
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;

@@ -6,7 +6,6 @@ use crate::commerce::{StatementCommand, StatementEntry, StatementRefusal};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{OfficeId, OrganizationId};
-use crate::levels;
 use crate::office::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
@@ -34,16 +33,22 @@ impl LedgerEntry<'_> {
     /// Returns the [`StatementEntry::host`] of the command's entry.
     fn statement_host(&self, command: &StatementCommand) -> Result<Option<OrganizationId>, FatalError> {
         let Some(items) = &command.items else { return Ok(command.host) };
-        let host = items.iter().find_map(|item| item.kind.host());
-        if host.is_none() || self.level < levels::HOST_REFERENCES {
-            return Ok(None);
-        }
-        // A payment from below that level stays among the guest's references, so repeating it changes nothing.
+        let Some(host) = items.iter().find_map(|item| item.kind.host()) else { return Ok(None) };
+        self.steps.host_of_reference(self, command, host)
+    }
+
+    /// Returns `host`, unless an older payment is stored among the guest's references. Repeating that changes nothing.
+    pub(super) fn host_of_reference(
+        &self,
+        command: &StatementCommand,
+        host: OrganizationId,
+    ) -> Result<Option<OrganizationId>, FatalError> {
         let key = StatementEntry::key(command.seller, None, &command.reference);
         let older: Option<StatementEntry> =
             self.tables.offices.one(OfficeId::for_venue(command.venue).0, key)?;
-        let is_older = older.is_some_and(|entry| entry.items.iter().any(|item| item.kind.host() == host));
-        Ok(host.filter(|_host| !is_older))
+        let is_older =
+            older.is_some_and(|entry| entry.items.iter().any(|item| item.kind.host() == Some(host)));
+        Ok((!is_older).then_some(host))
     }
 }
 

@@ -18,8 +18,8 @@ mod view;
 
 pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
-pub(crate) use self::plan::Effect;
 pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
+pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::refund_command::RefundCommand;
 pub use self::state::PurchaseState;

@@ -4,11 +4,11 @@ use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::{Difference, DiscardedOrder};
+use crate::apply::legacy::Steps;
 use crate::history::{Actor, OrderAction};
 use crate::office::door::{GatePassage, MAX_PASSAGES_PER_TICKET, TicketAttendance};
 use crate::order::{GatewayRefundState, Order, Refund, RefundId, RefundStatus, TicketStatus};
 use crate::record;
-use crate::{Level, levels};
 
 /// Hashes of an order's effect on its buyer, however it came about. An erasure changes neither. The default describes a
 /// missing order.
@@ -84,7 +84,7 @@ impl DiscardedOrder {
     }
 
     /// Returns whether the discarded version includes everything that has happened to `stored` since the restore.
-    pub(crate) fn includes(&self, stored: &Order, level: Level) -> bool {
+    pub(crate) fn includes(&self, stored: &Order, steps: Steps) -> bool {
         let order = &self.order;
         let (current, discarded) = (OrderDigest::of(Some(stored)), OrderDigest::of(Some(order)));
         let revives_ticket = stored.tickets.iter().zip(&order.tickets).any(|(before, after)| {
@@ -102,11 +102,12 @@ impl DiscardedOrder {
             && [self.base.holders, discarded.holders].contains(&current.holders)
             && (current.sale == self.base.sale || includes_sale)
             && stored.successors().iter().all(|later| has_exchange(later.order))
-            && includes_refunds(
-                order,
-                stored,
-                level >= levels::REFUND_RECOVERY && current.sale == self.base.sale,
-            )
+            && includes_refunds(order, stored, steps.ignores_dropped_refunds(self, stored))
+    }
+
+    /// Returns whether the discarded version need not include the refunds that `stored` has dropped.
+    pub(crate) fn ignores_dropped_refunds(&self, stored: &Order) -> bool {
+        OrderDigest::of(Some(stored)).sale == self.base.sale
     }
 }
 

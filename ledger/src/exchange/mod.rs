@@ -12,11 +12,11 @@
 
 mod entitlements;
 pub(crate) mod lines;
-mod pricing;
+pub(crate) mod pricing;
 mod refusal;
 pub(crate) mod source;
 
-use marquee_schema::{Level, Stored};
+use marquee_schema::Stored;
 pub use refusal::ExchangeRefusal;
 use serde::Deserialize;
 
@@ -24,7 +24,6 @@ use crate::command::HoldRequest;
 use crate::history::Actor;
 use crate::hold::Hold;
 use crate::ids::{AccountId, OrderId, TicketId};
-use crate::levels;
 use crate::order::{Order, OrderStatus};
 use crate::pricing::SalesRules;
 use crate::rules::{Action, Party, PaymentState};
@@ -103,6 +102,13 @@ impl Replacement {
         indices
     }
 
+    /// Returns the replaced tickets in the order of their indices, instead of that of the new seats.
+    pub(crate) fn tickets_by_index(&self) -> Vec<ReplacedTicket> {
+        let mut tickets = self.tickets.clone();
+        tickets.sort_by_key(|ticket| ticket.index);
+        tickets
+    }
+
     /// Returns what the buyer pays for new tickets that cost `total`. It is negative for a refund.
     #[must_use]
     pub const fn difference(&self, total: i64) -> i64 {
@@ -176,7 +182,7 @@ impl Order {
     pub fn exchangeable_by_buyer(&self, rules: &SalesRules, used: &[usize], now_ms: u64) -> Vec<usize> {
         if !rules.allows_exchange
             || self.check_cancellation_deadline(now_ms).is_err()
-            || self.has_unpaid_invoice(levels::TRANSACTIONS)
+            || self.has_unpaid_invoice()
         {
             return Vec::new();
         }
@@ -186,10 +192,9 @@ impl Order {
         (0..self.tickets.len()).filter(is_allowed).collect()
     }
 
-    /// Returns whether the order's invoice prevents an exchange. From feature level 15 on, a written-off remainder does
-    /// not, because it is deducted from any later refund of the purchase.
-    pub(crate) fn has_unpaid_invoice(&self, level: Level) -> bool {
+    /// Returns whether the order's invoice prevents an exchange. A written-off remainder does not, because it is
+    /// deducted from any later refund of the purchase.
+    pub(crate) fn has_unpaid_invoice(&self) -> bool {
         self.payment_state() == PaymentState::Invoiced
-            || (level < levels::TRANSACTIONS && self.written_off_invoice() > 0)
     }
 }

@@ -16,12 +16,11 @@ use super::lines::{renumber, set_amount, waive};
 use super::source::{ExchangeSource, ExchangeTerms};
 use crate::command::PricedSeat;
 use crate::history::Actor;
-use crate::levels;
 use crate::pricing::{
     Basket, CodeUse, Fee, FeeScope, InheritedPrice, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal,
 };
 
-pub(super) struct ExchangePricer<'e> {
+pub(crate) struct ExchangePricer<'e> {
     pub(super) source: &'e ExchangeSource,
     pub(super) entitlements: &'e Entitlements,
     pub(super) exchange: ExchangeTerms<'e>,
@@ -40,7 +39,7 @@ enum Similarity {
 
 /// A new seat at its configured price, and the ticket that it replaces.
 #[derive(Clone, Copy)]
-struct Pair<'e> {
+pub(crate) struct Pair<'e> {
     seat: PricedSeat,
     old: &'e OldTicket,
     similarity: Similarity,
@@ -57,8 +56,8 @@ impl<'e> ExchangePricer<'e> {
                 |line: &OrderLine| line.ticket().is_none_or(|index| self.keeps_lines(&pairs[index]));
             waive(&mut pricing.lines, open, is_kept);
         }
-        if pricing.forbids_partial_returns && self.source.level >= levels::BOUNDED_WORK {
-            self.clear_tier_names(&mut pricing.lines, &pairs);
+        if pricing.forbids_partial_returns {
+            self.source.steps.clear_tier_names(self, &mut pricing.lines, &pairs);
         }
         // A kept line has the tax that its reductions left, or that of another rounding rule.
         pricing.lines.iter_mut().for_each(|line| set_amount(line, line.amount()));
@@ -86,7 +85,7 @@ impl<'e> ExchangePricer<'e> {
 
     /// Removes the tier's name from comps and from tickets with a waived difference. A named discount counts as the
     /// group's, and would be withheld when the buyer cancels another of its tickets.
-    fn clear_tier_names(&self, lines: &mut [OrderLine], pairs: &[Pair<'_>]) {
+    pub(crate) fn clear_tier_names(&self, lines: &mut [OrderLine], pairs: &[Pair<'_>]) {
         let rules = [self.source.terms.rules(), self.exchange.terms.rules()];
         let tickets = lines.iter_mut().filter(|line| matches!(line.kind, LineKind::Ticket(_)));
         for (line, pair) in tickets.zip(pairs) {
@@ -230,7 +229,7 @@ impl<'e> ExchangePricer<'e> {
         // The fixed fees are likely to be paid already, so the others come last.
         let rules = &self.exchange.terms.rules().fees;
         waive(&mut fees, missing, |line| {
-            rules.iter().any(|fee| self.is_rule_of(fee, line) && fee.percent.0 > 0)
+            rules.iter().any(|fee| self.source.steps.is_rule_of(fee, line) && fee.percent.0 > 0)
         });
         let unpaid = fees.into_iter().filter(|fee| fee.amount() > 0);
         unpaid.map(|fee| OrderLine { list_price: fee.amount(), discount: 0, ..fee }).collect()
@@ -276,18 +275,13 @@ impl<'e> ExchangePricer<'e> {
         lines.extend(paid);
     }
 
-    fn is_rule_of(&self, fee: &Fee, line: &OrderLine) -> bool {
-        let has_scope = (fee.scope == FeeScope::Order) == (line.kind == LineKind::OrderFee);
-        fee.name == line.name && (has_scope || self.source.level < levels::FEE_SCOPES)
-    }
-
     /// Copies an old line. If it has the tickets' tax rate, it gets that of the new performance and keeps its amount.
     fn at_new_rate(&self, line: &OrderLine) -> OrderLine {
         let rules = [self.source.terms.rules(), self.exchange.terms.rules()];
         let own_rate = rules.into_iter().find_map(|rules| match &line.kind {
             LineKind::Ticket(_) | LineKind::Donation => None,
             LineKind::TicketFee(_) | LineKind::OrderFee => {
-                rules.fees.iter().find(|fee| self.is_rule_of(fee, line)).map(|fee| fee.tax_rate)
+                rules.fees.iter().find(|fee| self.source.steps.is_rule_of(fee, line)).map(|fee| fee.tax_rate)
             }
             LineKind::AddOn { key, .. } => {
                 rules.add_ons.iter().find(|add_on| add_on.key == *key).map(|add_on| add_on.tax_rate)
@@ -358,4 +352,10 @@ fn without_fees(pricing: &Pricing) -> i64 {
 
 fn total<'l>(lines: impl IntoIterator<Item = &'l OrderLine>) -> i64 {
     lines.into_iter().map(OrderLine::amount).sum()
+}
+
+impl Fee {
+    pub(crate) fn is_rule_of(&self, line: &OrderLine) -> bool {
+        self.name == line.name && (self.scope == FeeScope::Order) == (line.kind == LineKind::OrderFee)
+    }
 }

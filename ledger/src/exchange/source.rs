@@ -7,6 +7,7 @@ use marquee_schema::Level;
 use super::entitlements::Entitlements;
 use super::pricing::ExchangePricer;
 use super::{ReplacedTicket, Replacement};
+use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::commerce::PurchaseState;
 use crate::error::FatalError;
@@ -16,6 +17,7 @@ use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::pricing::{Pricing, PricingRefusal, QuantityLimits, SaleKind};
+use crate::refusal::Refusal;
 use crate::stock::Replaced;
 use crate::terms::Terms;
 
@@ -28,7 +30,7 @@ pub(crate) struct ExchangeSource {
     pub(crate) terms: Terms,
     /// `None` below feature level 15, which selects the frozen rules.
     entitlements: Option<Entitlements>,
-    pub(super) level: Level,
+    pub(super) steps: Steps,
 }
 
 /// The circumstances of an exchange that affect its price.
@@ -57,7 +59,7 @@ impl ExchangeSource {
     ) -> Result<Self, FatalError> {
         tickets.sort_by_key(|ticket| ticket.index);
         let order = order.with_current_deadlines(&terms);
-        let mut source = Self { order, tickets, terms, entitlements: None, level };
+        let mut source = Self { order, tickets, terms, entitlements: None, steps: Steps::at(level) };
         if level >= levels::TRANSACTIONS {
             let state = PurchaseState::read(rows, &source.order, load)?;
             source.entitlements = Some(Entitlements::read(&source, &state, rows)?);
@@ -109,10 +111,7 @@ impl ExchangeSource {
     /// Returns whether the extras move to the new order as `quoted`. That changes when the tickets become their order's
     /// last ones, or cease to be. If the extras are free, no amount shows it.
     pub(crate) fn moves_same_extras(&self, quoted: Option<&Pricing>) -> bool {
-        let Some(current) = self.entitlements.as_ref().filter(|_current| self.level >= levels::FREE_EXTRAS)
-        else {
-            return true;
-        };
+        let Some(current) = &self.entitlements else { return true };
         let extras =
             || quoted.iter().flat_map(|pricing| &pricing.lines).filter(|line| line.ticket().is_none());
         if current.extras.is_empty() {
@@ -123,6 +122,18 @@ impl ExchangeSource {
             .extras
             .iter()
             .all(|old| extras().any(|new| new.kind == old.kind && new.list_price == old.list_price))
+    }
+
+    /// Rejects an exchange into a performance with `terms` shortly after its rescheduling. The new order would get the
+    /// full refund, which is meant for checkouts in progress.
+    pub(crate) fn check_no_full_refund_gained(&self, terms: &Terms, now_ms: u64) -> Result<(), Refusal> {
+        if let Some(moved) = terms.last_rescheduling()
+            && now_ms < moved.bought_before_ms
+            && self.order.whole_until_ms < moved.whole_until_ms
+        {
+            return Err(Refusal::NotOnSaleYet { from_ms: moved.bought_before_ms });
+        }
+        Ok(())
     }
 
     /// Returns whether `seats` have more tickets of a hidden type than the buyer gives up. From feature level 15 on,

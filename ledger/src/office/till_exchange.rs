@@ -9,6 +9,7 @@ use super::payments::SPLIT_METHOD;
 use super::till::{ReceiptLines, Tender};
 use super::till_plan::EarlierRefund;
 use super::till_tax::TaxShares;
+use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::commerce::PurchaseState;
 use crate::error::FatalError;
@@ -276,7 +277,7 @@ impl Reader<'_> {
             {
                 return Err(ExchangeRefusal::OtherPerformance.into());
             }
-            if order.has_unpaid_invoice(level) {
+            if Steps::at(level).has_unpaid_invoice(order) {
                 return Err(Prohibition::InvoiceUnpaid.into());
             }
             if others.len() + 1 >= MAX_ORDERS {

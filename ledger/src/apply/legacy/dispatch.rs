@@ -29,39 +29,6 @@ macro_rules! by_level {
     };
 }
 
-/// Defines a check for each step that the frozen rules lack.
-macro_rules! added_rules {
-    ($($(#[$doc:meta])* $name:ident;)*) => {
-        impl LedgerEntry<'_> {$(
-            $(#[$doc])*
-            pub(in crate::apply) fn $name(&self) -> bool {
-                self.level >= levels::TRANSACTIONS
-            }
-        )*}
-    };
-}
-
-added_rules! {
-    /// Returns whether box offices wait for card payments, journal their drawers, and plan reported sales before
-    /// accepting them.
-    has_current_office_rules;
-
-    /// Returns whether documents bill an order's charges, and are dated in the venue's time zone.
-    has_current_document_rules;
-
-    /// Returns whether exchanges send their history to the gateway, and imported purchases write transactions.
-    has_current_recovery_rules;
-
-    /// Returns whether tickets keep their refund terms and their share of a group within a performance.
-    exchanges_keep_rights;
-
-    /// Returns whether a code's uses are the benefits that buyers receive, rather than the tickets that it covers.
-    counts_code_benefits;
-
-    /// Returns whether captured, restored and recovered payments are rejected if no plan could book their amounts.
-    rejects_impossible_amounts;
-}
-
 by_level! {
     /// Books the sale of an order that has its seats, and cancels the tickets that it replaces. Returns the notice for
     /// the buyer. The caller must save the order.

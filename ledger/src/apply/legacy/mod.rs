@@ -1,7 +1,10 @@
-//! The rules for money below feature level 15. They are frozen: old logs must replay to the same hashes, faults
-//! included.
+//! The money rules of lower feature levels. They are frozen: old logs must replay to the same hashes, faults included.
 //!
-//! These rules write postings, and the journal stores the difference between an order's positions.
+//! - [`steps`] lists each step of the current rules that a level added or changed, with its frozen result. To change a
+//!   money rule, make it a method, add its entry there, and call it through [`Steps`].
+//! - [`dispatch`] chooses between whole operations, where the rules below level 15 share nothing with the current ones.
+//! - The other modules are the rules below level 15. They write postings, and the journal stores the difference between
+//!   an order's positions.
 
 mod bank_transfers;
 mod debts;
@@ -17,4 +20,7 @@ mod purchases;
 mod refunds;
 mod sales;
 mod sales_totals;
+mod steps;
 mod tills;
+
+pub(crate) use self::steps::Steps;

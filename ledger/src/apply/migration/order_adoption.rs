@@ -43,7 +43,7 @@ impl LedgerEntry<'_> {
         self.check_adoptable(adoption, &valid_seats(order))?;
         check_imported_record(record, std::slice::from_ref(order))?;
         // All checks passed; no rejection past this point.
-        self.import_purchase(record, std::slice::from_ref(order))?;
+        self.steps.import_purchase(self, record, std::slice::from_ref(order))?;
         self.insert_adopted_order(order.clone())
     }
 

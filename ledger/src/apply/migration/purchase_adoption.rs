@@ -79,7 +79,7 @@ impl LedgerEntry<'_> {
         let orders: Vec<Order> = imports.iter().map(|import| import.order.clone()).collect();
         check_imported_record(record, &orders)?;
         // All checks passed; no rejection past this point.
-        self.import_purchase(record, &orders)?;
+        self.steps.import_purchase(self, record, &orders)?;
         for (mut stored, imported) in shared {
             let canceled = canceled_tickets(&stored, imported);
             if !canceled.is_empty() {

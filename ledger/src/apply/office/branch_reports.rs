@@ -54,15 +54,12 @@ impl LedgerEntry<'_> {
             lots.map(|AllottedSeatList(lots)| lots.iter().map(|lot| lot.seat).collect());
         for entry in entries {
             Self::check_reported_entry(&allotment, seats.as_ref(), entry)?;
-            if let (SalesLogEntry::Sold(sale), true) = (entry, self.has_current_office_rules()) {
-                // A refusal would be fatal once the sale is being booked.
-                let terms = &self.inventory(allotment.performance)?.offer.terms;
-                let order = sale.to_order(allotment.performance, terms);
-                self.plan(&order, PurchaseChange::Sale, &Cause::by(Actor::System))?;
+            if let SalesLogEntry::Sold(sale) = entry {
+                self.steps.check_sale_plan(self, &allotment, sale)?;
             }
         }
         // All checks passed; no rejection past this point.
-        let (office, unannounced) = (allotment.performance.office(), self.voided_sales(entries)?);
+        let (office, unannounced) = (allotment.performance.office(), self.steps.voided_sales(self, entries)?);
         for order in &unannounced {
             self.tables.offices.put_record(office.0, order.0, &UnconfirmedSale)?;
         }
@@ -96,13 +93,26 @@ impl LedgerEntry<'_> {
         Ok(OfficeOutcome::Reported(allotment.reported).into())
     }
 
+    /// Rejects a reported sale that no plan can book. A refusal would be fatal once the sale is being booked.
+    pub(in crate::apply) fn check_sale_plan(
+        &mut self,
+        allotment: &Allotment,
+        sale: &CounterSale,
+    ) -> Result<(), ApplyError> {
+        let terms = &self.inventory(allotment.performance)?.offer.terms;
+        let order = sale.to_order(allotment.performance, terms);
+        self.plan(&order, PurchaseChange::Sale, &Cause::by(Actor::System)).map(drop)
+    }
+
     /// Returns the new card sales that the next entry voids, as after a declined card. They get no notification.
-    fn voided_sales(&self, entries: &[SalesLogEntry]) -> Result<Vec<OrderId>, FatalError> {
+    pub(in crate::apply) fn voided_sales(
+        &self,
+        entries: &[SalesLogEntry],
+    ) -> Result<Vec<OrderId>, FatalError> {
         let mut orders = Vec::new();
         for pair in entries.windows(2) {
             if let [SalesLogEntry::Sold(sale), SalesLogEntry::Voided(id) | SalesLogEntry::VoidedBy(id, _)] =
                 pair
-                && self.has_current_office_rules()
                 && sale.order == *id
                 && matches!(sale.method.as_str(), "card" | SPLIT_METHOD)
                 && tables::read_order(&*self.tables.orders, *id)?.is_none()
@@ -281,13 +291,20 @@ impl LedgerEntry<'_> {
         let (valid, cause) =
             (order.valid_ticket_indices(), Cause { reason: VOID_REASON, actor: actor.clone() });
         self.refund_at_till(&mut order, &valid, false, 0, &cause)?;
-        if self.has_current_office_rules() {
-            let plan = self.plan_checked(&order, PurchaseChange::BranchVoid, &cause)?;
-            if self.commit(&mut order, plan, SeatRelease::All, &cause)? {
-                self.save_order(&mut order)?;
-            }
-        }
+        self.steps.book_branch_void(self, &mut order, &cause)?;
         Ok(is_unused && is_owed)
+    }
+
+    pub(in crate::apply) fn book_branch_void(
+        &mut self,
+        order: &mut Order,
+        cause: &Cause<'_>,
+    ) -> Result<(), FatalError> {
+        let plan = self.plan_checked(order, PurchaseChange::BranchVoid, cause)?;
+        if self.commit(order, plan, SeatRelease::All, cause)? {
+            self.save_order(order)?;
+        }
+        Ok(())
     }
 
     /// Handles an order imported after a takeover (`theirs`) that a branch has also reported here (`known`).

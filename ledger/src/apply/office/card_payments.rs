@@ -119,6 +119,16 @@ impl LedgerEntry<'_> {
                 .is_some())
     }
 
+    /// Returns whether the order's tickets admit nobody until its card payment is confirmed.
+    pub(in crate::apply) fn is_blocked_by_card(&self, order: &Order) -> Result<bool, FatalError> {
+        self.is_unconfirmed_sale(order)
+    }
+
+    /// Returns whether an order that the caller's tills do not list as unpaid waits for a card, as at a branch.
+    pub(in crate::apply) fn awaits_card_elsewhere(&self, order: &Order) -> Result<bool, FatalError> {
+        self.is_unconfirmed_sale(order)
+    }
+
     /// Rejects a step that voiding an unconfirmed card sale could not undo.
     pub(in crate::apply) fn check_sale_confirmed(&self, order: &Order) -> Result<(), ApplyError> {
         if self.is_unconfirmed_sale(order)? { Err(OfficeRefusal::CardsOpen.into()) } else { Ok(()) }

@@ -14,8 +14,8 @@ use crate::office::till::DoorNote;
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Order;
 use crate::refusal::Refusal;
+use crate::tables;
 use crate::terms::PerformanceStatus;
-use crate::{levels, tables};
 
 impl LedgerEntry<'_> {
     pub(super) fn apply_door_command(&mut self, office: OfficeId, act: &DoorCommand) -> CommandResult {
@@ -195,7 +195,7 @@ impl LedgerEntry<'_> {
                     .offices
                     .one::<DoorNote>(scan.performance.0, id.0)?
                     .is_some_and(|note| note.is_blocked)
-                    || (level >= levels::CARD_CONFIRMATION && self.is_unconfirmed_sale(&order)?);
+                    || self.steps.is_blocked_by_card(self, &order)?;
                 if let Some(denial) =
                     order.denial_reason(index, scan.serial).or(is_blocked.then_some(Denial::Blocked))
                 {

@@ -12,7 +12,11 @@ use crate::office::till::{Receipt, ReceiptEvent};
 
 impl LedgerEntry<'_> {
     /// Journals a receipt of one of the venue's own tills, unless it concerns an order. A closing empties the drawer.
-    pub(super) fn journal_drawer(&mut self, till: TillId, receipt: &Receipt) -> Result<(), FatalError> {
+    pub(in crate::apply) fn journal_drawer(
+        &mut self,
+        till: TillId,
+        receipt: &Receipt,
+    ) -> Result<(), FatalError> {
         let closed = match &receipt.event {
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } => None,
             ReceiptEvent::Closed { session } => Some(session),

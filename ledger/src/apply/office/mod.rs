@@ -13,6 +13,7 @@ mod service_desk;
 mod till_transactions;
 mod tills;
 
+pub(super) use self::till_transactions::CheckedReturn;
 pub(crate) use service_desk::RESERVATION_HOLDER;
 
 use super::{ApplyError, CommandResult, LedgerEntry};

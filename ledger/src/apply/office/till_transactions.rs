@@ -17,7 +17,6 @@ use crate::error::FatalError;
 use crate::history::Actor;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, TillId};
-use crate::levels;
 use crate::money::Currency;
 use crate::office::OfficeRefusal;
 use crate::office::allotment::{Consignment, CounterSale};
@@ -55,7 +54,7 @@ enum SeatSource {
 }
 
 /// A validated return.
-struct CheckedReturn {
+pub(in crate::apply) struct CheckedReturn {
     priced: PricedReturn,
     currency: Currency,
     undo: ReturnTarget,
@@ -99,7 +98,7 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         let (sale, back) = match (sale, back) {
-            (Some(sale), Some(back)) if card_due > 0 && self.waits_for_card(till, &back) => {
+            (Some(sale), Some(back)) if card_due > 0 && self.steps.waits_for_card(self, till, &back) => {
                 let sold = Some(self.defer_trade(id, till, sale, &back, &clerk.actor)?);
                 let returned = Some(back.priced.lines);
                 return Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }));
@@ -217,12 +216,20 @@ impl LedgerEntry<'_> {
             self.count_order_hold(&order)?;
         }
         self.consume_code(performance, order.pricing.as_deref())?;
-        if uses_card(tender) && self.has_current_office_rules() {
-            self.tables.offices.put_record(id.office().0, order.id.0, &UnconfirmedSale)?;
+        if uses_card(tender) {
+            self.steps.mark_unconfirmed(self, id, order.id)?;
         }
         let notice = self.book_sale(&mut order, false)?;
         self.save_counter_order(&mut order, notice)?;
         Ok(lines)
+    }
+
+    pub(in crate::apply) fn mark_unconfirmed(
+        &mut self,
+        till: TillId,
+        order: OrderId,
+    ) -> Result<(), FatalError> {
+        self.tables.offices.put_record(till.office().0, order.0, &UnconfirmedSale)
     }
 
     pub(super) fn build_counter_sale(
@@ -297,9 +304,11 @@ impl LedgerEntry<'_> {
             return Ok(CheckedReturn { priced, currency: session.currency, undo, frees_used_seats: false });
         }
         let order = self.load_order(back.order)?;
-        if self.level() >= levels::OPEN_CARDS && till.unpaid.iter().all(|unpaid| unpaid.order != order.id) {
+        if till.unpaid.iter().all(|unpaid| unpaid.order != order.id)
+            && self.steps.awaits_card_elsewhere(self, &order)?
+        {
             // The card is at a branch, and may never be charged.
-            self.check_sale_confirmed(&order)?;
+            return Err(OfficeRefusal::CardsOpen.into());
         }
         let chosen = match back.tickets.as_deref() {
             Some([]) => Vec::new(),

@@ -143,8 +143,8 @@ impl LedgerEntry<'_> {
         };
         self.tables.offices.put_record(id.0, number.into(), &receipt)?;
         self.tables.offices.put_record(id.office().0, id.number().into(), &till)?;
-        if id.office().is_venue_office() && self.has_current_office_rules() {
-            self.journal_drawer(id, &receipt)?;
+        if id.office().is_venue_office() {
+            self.steps.journal_drawer(self, id, &receipt)?;
         }
         self.update_device_job(id, number, |known| known.clone_from(job))?;
         Ok(OfficeOutcome::Receipt(number).into())

@@ -67,7 +67,7 @@ impl Draft<'_> {
                 return Ok(TransactionCause::Reduction);
             }
             RefundFailed => {
-                let rest = self.restore_unconfirmed_refunds(payer, moved);
+                let rest = self.context.steps.restore_unconfirmed_refunds(self, payer, moved);
                 if rest > 0 {
                     let owed = self.push_refund(payer, rest, RefundStatus::Requested, "");
                     self.fail_refund(payer, owed, FAILED_REFUND_MESSAGE);
@@ -214,7 +214,7 @@ impl Draft<'_> {
                 false => restorable.contains(&self.order(order).id),
             };
             let is_refunded = lines.iter().any(|id| self.line(*id).reduced != Amount::ZERO)
-                || (self.context.has_refund_recovery && self.has_final_cancellation(order));
+                || self.context.steps.has_final_cancellation(self, order);
             let is_restored = has_seats && !is_refunded && needed <= amount;
             if !is_restored && !is_last {
                 continue;
@@ -240,17 +240,15 @@ impl Draft<'_> {
                 self.add_effect(order, Effect::Reissue(tickets));
             }
         }
-        if self.context.has_refund_recovery {
-            self.finalize_uncovered_tickets(payer);
-        }
+        self.context.steps.finalize_uncovered_tickets(self, payer);
         let owed = self.settle_unpaid(payer, amount + returned);
-        let rest = self.restore_unconfirmed_refunds(payer, owed);
+        let rest = self.context.steps.restore_unconfirmed_refunds(self, payer, owed);
         self.refund(payer, rest, WON_REASON);
     }
 
     /// Cancels charged-back tickets for good if winning the remaining disputes could no longer pay for them. Refunds then
     /// name them, so that a recovery cancels them too. Their remainder still waits for staff or for the last win.
-    fn finalize_uncovered_tickets(&mut self, payer: usize) {
+    pub(crate) fn finalize_uncovered_tickets(&mut self, payer: usize) {
         let paid_for = self.orders_paid_by(payer);
         let mut orders: Vec<usize> = (0..self.changes.len()).rev().collect();
         orders.sort_by_key(|order| paid_for.contains(order));
@@ -266,7 +264,7 @@ impl Draft<'_> {
     }
 
     /// Returns whether a ticket that a chargeback canceled can no longer be reissued.
-    fn has_final_cancellation(&self, order: usize) -> bool {
+    pub(crate) fn has_final_cancellation(&self, order: usize) -> bool {
         let lines = self.state.purchase.accounts[order].lines.iter();
         let mut tickets = lines.filter_map(|line| line.charged_back.and(line.ticket));
         tickets.any(|ticket| !self.order(order).tickets[usize::from(ticket)].is_charged_back)
@@ -282,10 +280,7 @@ impl Draft<'_> {
     }
 
     /// Returns the part of the order's debts that a chargeback's repayment can pay, and that needs no money at the gateway.
-    fn debts_covered_by_bank(&self, payer: usize) -> i64 {
-        if !self.context.has_exact_recovery {
-            return 0;
-        }
+    pub(crate) fn debts_covered_by_bank(&self, payer: usize) -> i64 {
         let order = self.order(payer);
         let debts = order.refunds.iter().filter(|refund| {
             matches!(refund.status, RefundStatus::Unpaid { .. }) && !refund.is_unconfirmed()
@@ -304,7 +299,8 @@ impl Draft<'_> {
                 if self.order(payer).refunds[index].status != RefundStatus::Held {
                     continue;
                 }
-                let is_covered = self.gateway_funds(payer) + self.debts_covered_by_bank(payer) >= 0;
+                let is_covered =
+                    self.gateway_funds(payer) + self.context.steps.debts_covered_by_bank(self, payer) >= 0;
                 let (id, refund) = (RefundId(index as u16), &mut self.order_mut(payer).refunds[index]);
                 if is_covered {
                     refund.status = RefundStatus::Requested;

@@ -15,9 +15,9 @@ use crate::order::{Order, Posting};
 use crate::quote::RefundQuote;
 
 /// The index of an order, and of one of its lines.
-pub(super) type LineId = (usize, usize);
+pub(crate) type LineId = (usize, usize);
 
-pub(super) struct Draft<'c> {
+pub(crate) struct Draft<'c> {
     pub(super) state: PurchaseState,
     pub(super) context: ChangeContext<'c>,
     pub(super) quote: RefundQuote,

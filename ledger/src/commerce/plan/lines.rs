@@ -8,7 +8,7 @@ use crate::commerce::{Item, Line};
 use crate::pricing::LineRefund;
 
 /// The index of an order, and of one of its tickets.
-pub(super) type TicketIndex = (usize, usize);
+pub(crate) type TicketIndex = (usize, usize);
 
 impl Draft<'_> {
     /// Returns the lines that `filter` accepts, given their order.

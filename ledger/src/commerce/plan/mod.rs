@@ -16,8 +16,10 @@ mod recovery;
 mod refunds;
 mod sales;
 
-use self::draft::Draft;
+pub(crate) use self::draft::{Draft, LineId};
+pub(crate) use self::lines::TicketIndex;
 use super::{PurchaseState, Tender, Transaction, TransactionCause};
+use crate::apply::legacy::Steps;
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::history::Actor;
@@ -116,13 +118,8 @@ pub struct ChangeContext<'c> {
     pub reason: &'c str,
     /// The epoch of the venue's latest [rollback](crate::rollback), or 0.
     pub epoch: u64,
-    /// Whether the rules of [`REFUND_RECOVERY`](crate::levels::REFUND_RECOVERY) apply.
-    pub(crate) has_refund_recovery: bool,
-    /// Whether the rules of [`EXACT_VOIDS`](crate::levels::EXACT_VOIDS) apply.
-    pub(crate) has_exact_voids: bool,
-    /// Whether the rules of [`LOST_CANCELLATIONS`](crate::levels::LOST_CANCELLATIONS) and
-    /// [`LOST_REPAYMENTS`](crate::levels::LOST_REPAYMENTS) apply.
-    pub(crate) has_exact_recovery: bool,
+    /// Runs the steps that replay differently in older logs.
+    pub(crate) steps: Steps,
     /// If the change exchanges imported tickets, the tax rate of their performance.
     pub(crate) imported_rate: Option<Percent>,
 }
@@ -244,16 +241,7 @@ impl<'c> ChangeContext<'c> {
     /// Creates a context without a reason, as for a quote.
     #[must_use]
     pub const fn new(actor: &'c Actor, now_ms: u64) -> Self {
-        Self {
-            actor,
-            now_ms,
-            reason: "",
-            epoch: 0,
-            has_refund_recovery: true,
-            has_exact_voids: true,
-            has_exact_recovery: true,
-            imported_rate: None,
-        }
+        Self { actor, now_ms, reason: "", epoch: 0, steps: Steps::CURRENT, imported_rate: None }
     }
 }
 

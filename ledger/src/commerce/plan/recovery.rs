@@ -39,7 +39,8 @@ impl Draft<'_> {
             not_exchanged.into_iter().for_each(|order| self.notify(order, OrderNotice::Reissued));
         }
 
-        let lines = self.lost_lines(&tickets, &paid, history);
+        let mut lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(&tickets) };
+        self.context.steps.add_marked_extras(self, &mut lines, &paid, history);
         self.assign_gateway_refunds(&lines, amount.min(self.open_total(&lines)));
         let released = self.reverse(&lines, &self.spread_retained(&lines, fee.max(0)));
         for order in 0..self.changes.len() {
@@ -58,7 +59,7 @@ impl Draft<'_> {
         }
         if history.is_none() && tickets.is_empty() && self.returns_difference(payer, &paid) {
             // The new tickets are valid and their difference is unpaid, which staff collect or write off.
-            let unpaid = self.drop_queued_refunds(payer, refunds, &paid, amount);
+            let unpaid = self.context.steps.drop_queued_refunds(self, payer, refunds, &paid, amount);
             self.account(payer).charged_back += unpaid;
             self.offset_refunds(payer);
         } else if released > amount {
@@ -84,14 +85,14 @@ impl Draft<'_> {
                 self.valid_tickets_where(is_void).iter().all(|ticket| tickets.contains(ticket));
             let mut rest =
                 self.orders_from(payer).fold(amount - released, |rest, other| self.drop_refunds(other, rest));
-            rest = self.undo_later_write_offs(payer, rest);
+            rest = self.context.steps.undo_later_write_offs(self, payer, rest);
             if may_be_repeated {
-                rest = self.drop_queued_refunds(payer, refunds, &paid, rest);
+                rest = self.context.steps.drop_queued_refunds(self, payer, refunds, &paid, rest);
             }
             // The report of the win follows, and settles this balance instead of refunding the amount again.
             self.account(payer).charged_back += rest.min(expected);
             rest -= rest.min(expected);
-            rest -= self.return_later_fees(&canceled, lost_fees(&paid, history), rest);
+            rest -= self.context.steps.return_later_fees(self, &canceled, lost_fees(&paid, history), rest);
             self.apply_gateway_refund(payer, rest);
         }
         Ok(if tickets.is_empty() { TransactionCause::Refund } else { TransactionCause::Cancellation })
@@ -99,8 +100,8 @@ impl Draft<'_> {
 
     /// Reverses up to `amount` of the refunds that staff have written off since the rollback, because the lost refunds had
     /// already paid those debts. Returns the rest of `amount`.
-    fn undo_later_write_offs(&mut self, payer: usize, mut amount: i64) -> i64 {
-        if !self.context.has_exact_recovery || self.context.epoch == 0 {
+    pub(crate) fn undo_later_write_offs(&mut self, payer: usize, mut amount: i64) -> i64 {
+        if self.context.epoch == 0 {
             return amount;
         }
         for index in self.orders_from(payer) {
@@ -121,9 +122,9 @@ impl Draft<'_> {
 
     /// Returns up to `amount` of the fees for tickets that the lost history `canceled` too, as far as they exceed its
     /// `lost_fees`. The result is the returned sum.
-    fn return_later_fees(&mut self, canceled: &[LineId], lost_fees: i64, amount: i64) -> i64 {
+    pub(crate) fn return_later_fees(&mut self, canceled: &[LineId], lost_fees: i64, amount: i64) -> i64 {
         let amount = amount.min(self.open_total(canceled) - lost_fees.max(0));
-        if amount <= 0 || !self.context.has_exact_recovery {
+        if amount <= 0 {
             return 0;
         }
         self.reduce_unassigned(canceled, amount)
@@ -131,39 +132,31 @@ impl Draft<'_> {
 
     /// Undoes the reductions for lost refunds that have already returned the `excess` of a chargeback's repayment. The
     /// result is the same as if staff had recorded the repayment first. Returns the sum.
-    pub(super) fn undo_recovered_reductions(&mut self, payer: usize, excess: i64) -> i64 {
+    pub(crate) fn undo_recovered_reductions(&mut self, payer: usize, excess: i64) -> i64 {
         let amount = excess.min(self.state.orders.iter().map(Order::recovered_refunds).sum());
-        if amount == 0 || !self.context.has_exact_recovery || self.order(payer).is_paid_without_gateway() {
+        if amount == 0 || self.order(payer).is_paid_without_gateway() {
             return 0;
         }
         let lines = self.lines_where(|_order, line| line.unassigned > 0);
         self.undo_reductions(&lines, amount, |line| line.unassigned)
     }
 
-    /// Returns the sold lines that end with `tickets` or that the lost refunds mark as canceled, in ascending order.
-    fn lost_lines(
+    /// Adds the sold lines that the lost refunds mark as canceled, and sorts `lines`.
+    pub(crate) fn add_marked_extras(
         &self,
-        tickets: &[TicketIndex],
+        lines: &mut Vec<LineId>,
         paid: &[&GatewayRefund],
         history: Option<&PurchaseHistory>,
-    ) -> Vec<LineId> {
-        let mut lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(tickets) };
-        if self.context.has_refund_recovery {
-            let is_listed = |marker: u8| match history {
-                Some(history) => history.orders.iter().any(|lost| lost.void_tickets.contains(&marker)),
-                None => {
-                    paid.iter().flat_map(|refund| &refund.void_tickets).any(|void| void.contains(&marker))
-                }
-            };
-            lines.extend(
-                self.lines_where(|_order, line| {
-                    line.is_sold && extra_marker(line.item).is_some_and(is_listed)
-                }),
-            );
-            lines.sort_unstable();
-            lines.dedup();
-        }
-        lines
+    ) {
+        let is_listed = |marker: u8| match history {
+            Some(history) => history.orders.iter().any(|lost| lost.void_tickets.contains(&marker)),
+            None => paid.iter().flat_map(|refund| &refund.void_tickets).any(|void| void.contains(&marker)),
+        };
+        lines.extend(
+            self.lines_where(|_order, line| line.is_sold && extra_marker(line.item).is_some_and(is_listed)),
+        );
+        lines.sort_unstable();
+        lines.dedup();
     }
 
     /// Drops up to `amount` of the refunds that wait in the outbox, because the lost refunds `paid` have returned that
@@ -171,14 +164,14 @@ impl Draft<'_> {
     ///
     /// The outbox sends no refund while its purchase lacks one that the lost history sent. In that case, no other payment's
     /// refund since the rollback has reached the gateway either.
-    fn drop_queued_refunds(
+    pub(crate) fn drop_queued_refunds(
         &mut self,
         payer: usize,
         listed: &[GatewayRefund],
         paid: &[&GatewayRefund],
         mut amount: i64,
     ) -> i64 {
-        if !self.context.has_refund_recovery || self.context.epoch == 0 {
+        if self.context.epoch == 0 {
             return amount;
         }
         let was_blocked = paid.iter().any(|refund| refund.key.is_some());
@@ -235,7 +228,7 @@ impl Draft<'_> {
                     && order
                         .requested_refund(id, epoch)
                         .is_some_and(|known| known.status == RefundStatus::Held)
-                    && self.context.has_refund_recovery
+                    && self.context.steps.accepts_late_result(order, id, &Ok(()))
                 {
                     // The dispute ended in the lost history, so other lost refunds must not offset this one.
                     self.finish_refund(payer, id, &Ok(()))?;
@@ -301,11 +294,8 @@ impl Draft<'_> {
         // Without a history, the refund of an exchange names the replaced tickets as if they were canceled. It returns
         // only a part of their price, and no other entry of the purchase can explain the rest.
         let amount: i64 = paid.iter().map(|refund| refund.amount).sum();
-        let follows_rollback = |entry: &Refund| {
-            self.context.has_refund_recovery
-                && entry.status.gateway_state().is_none()
-                && (1..=entry.epoch).contains(&self.context.epoch)
-        };
+        let follows_rollback =
+            |entry: &Refund| self.context.steps.follows_rollback(entry, self.context.epoch);
         let entries = order.refunds.iter().filter(|entry| !follows_rollback(entry)).count();
         let reported = order.refunds.iter().filter_map(|entry| entry.status.gateway_state()).count();
         let has_other_entry = reported > paid.len()
@@ -315,14 +305,21 @@ impl Draft<'_> {
                 .any(|(number, _epoch)| usize::from(number.0) >= entries);
         let upgrades: i64 = self.replacing_orders(is_named).map(Order::amount_due).sum();
         let mut lines = self.lines_ended_by(&tickets);
-        if self.context.has_exact_recovery
-            && !(0..order.tickets.len()).all(|ticket| is_named((payer, ticket)))
-        {
-            // In the lost history, another ticket kept the order fees, add-ons and donation.
-            lines.retain(|id| self.line(*id).ticket.is_some());
-        }
+        self.context.steps.remove_kept_extras(self, &mut lines, payer, is_named);
         let is_exchange = !has_other_entry && amount + fee + upgrades < self.open_total(&lines);
         (if is_exchange { Vec::new() } else { tickets }, fee)
+    }
+
+    /// Removes the order fees, add-ons and donation from `lines` if another ticket kept them in the lost history.
+    pub(crate) fn remove_kept_extras(
+        &self,
+        lines: &mut Vec<LineId>,
+        payer: usize,
+        is_named: impl Fn(TicketIndex) -> bool,
+    ) {
+        if !(0..self.order(payer).tickets.len()).all(|ticket| is_named((payer, ticket))) {
+            lines.retain(|id| self.line(*id).ticket.is_some());
+        }
     }
 
     fn cancellation_fees(&self, order: &Order) -> i64 {
@@ -390,6 +387,13 @@ impl Draft<'_> {
             order.valid_ticket_indices().into_iter().map(move |ticket| (index, ticket))
         });
         tickets.filter(|ticket| filter(*ticket)).collect()
+    }
+}
+
+impl Refund {
+    /// Returns whether the ledger granted the refund after the rollback that began `epoch`.
+    pub(crate) fn follows_rollback(&self, epoch: u64) -> bool {
+        self.status.gateway_state().is_none() && (1..=self.epoch).contains(&epoch)
     }
 }
 

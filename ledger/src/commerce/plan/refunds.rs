@@ -6,8 +6,8 @@ use crate::change::OrderNotice;
 use crate::commerce::{Initiator, Movement, Tender};
 use crate::debts::{DebtKind, OVERPAID_REASON, UNCONFIRMED_REFUND};
 use crate::history::{Actor, OrderAction};
-use crate::order::{REFUNDS_MAX, Refund, RefundId, RefundStatus};
-use crate::purchase::TillMethod;
+use crate::order::{Order, REFUNDS_MAX, Refund, RefundId, RefundStatus};
+use crate::purchase::{TillMethod, TillPayment};
 use crate::quote::Payout;
 use crate::refusal::Refusal;
 use crate::rules::DisputeState;
@@ -159,10 +159,7 @@ impl Draft<'_> {
 
     /// Lists up to `amount` of the dropped unconfirmed refunds as debts again, because the money that offset them has come
     /// back. A new refund could pay them twice. Returns the rest of `amount`.
-    pub(super) fn restore_unconfirmed_refunds(&mut self, first: usize, mut amount: i64) -> i64 {
-        if !self.context.has_refund_recovery {
-            return amount;
-        }
+    pub(crate) fn restore_unconfirmed_refunds(&mut self, first: usize, mut amount: i64) -> i64 {
         for payer in self.orders_from(first) {
             let order = self.order(payer);
             let part = amount.min(order.offset_unconfirmed_amount()).min(self.state.funds(order));
@@ -207,7 +204,7 @@ impl Draft<'_> {
         let reason = if tender == Tender::Bank { "" } else { self.context.reason };
         let mut excess = self.settle_unpaid(order, amount);
         if tender == Tender::Bank {
-            excess -= self.undo_recovered_reductions(order, excess);
+            excess -= self.context.steps.undo_recovered_reductions(self, order, excess);
         }
         self.refund(order, excess, if is_sold { OVERPAID_REASON } else { reason });
         Ok(())
@@ -234,28 +231,20 @@ impl Draft<'_> {
         let index = usize::from(id.0);
         let refund = self.order(payer).refunds.get(index).ok_or(Refusal::UnknownRefund)?;
         let was_dropped = refund.status == RefundStatus::Dropped;
-        let failure = result.as_ref().err().filter(|message| !message.starts_with(UNCONFIRMED_REFUND));
-        let confirms_failure =
-            self.context.has_refund_recovery && failure.is_some() && self.order(payer).may_have_paid(id);
-        let moved = match (&refund.status, result.is_ok()) {
+        let is_accepted = self.context.steps.accepts_late_result(self.order(payer), id, result);
+        let moved = match (&refund.status, result) {
             _ if self.order(payer).is_paid_without_gateway() => return Err(Refusal::UnknownRefund),
-            (RefundStatus::Requested, true) => -refund.amount,
-            (RefundStatus::Unpaid { .. }, true) if refund.is_unconfirmed() => -refund.amount,
-            // A history that a rollback lost has sent it.
-            (RefundStatus::Held, true) if self.context.has_refund_recovery => -refund.amount,
-            (RefundStatus::Dropped, true)
-                if self.context.has_refund_recovery && self.order(payer).may_have_paid(id) =>
-            {
-                -refund.amount
-            }
-            (RefundStatus::Requested, false) => 0,
+            (RefundStatus::Requested, Ok(())) => -refund.amount,
+            (RefundStatus::Unpaid { .. }, Ok(())) if refund.is_unconfirmed() => -refund.amount,
+            (RefundStatus::Held | RefundStatus::Dropped, Ok(())) if is_accepted => -refund.amount,
+            (RefundStatus::Requested, Err(_)) => 0,
             // Once the failure is recorded, an earlier report of success that arrives late is stale.
-            (RefundStatus::Unpaid { .. }, false) if confirms_failure => 0,
-            (RefundStatus::Dropped, false) if confirms_failure => {
-                self.add_remark(payer, OrderAction::RefundFailed(id), failure.map_or("", String::as_str));
+            (RefundStatus::Unpaid { .. }, Err(_)) if is_accepted => 0,
+            (RefundStatus::Dropped, Err(message)) if is_accepted => {
+                self.add_remark(payer, OrderAction::RefundFailed(id), message);
                 return Ok(());
             }
-            (RefundStatus::Settled, false) => refund.amount,
+            (RefundStatus::Settled, Err(_)) => refund.amount,
             _stale => return Ok(()),
         };
         self.move_money(payer, Movement::new(Tender::Gateway, moved));
@@ -289,9 +278,7 @@ impl Draft<'_> {
         self.add_remark(payer, OrderAction::RefundFailed(id), message);
         // Without a limit, every dispute could add an entry for every refund, until their numbers overflow.
         let has_room = self.order(payer).refunds.len() < 2 * REFUNDS_MAX;
-        // A successor would pay an unconfirmed refund twice.
-        let may_be_paid =
-            self.context.has_refund_recovery && self.order(payer).refunds[index].is_unconfirmed();
+        let may_be_paid = self.context.steps.forbids_successor(&self.order(payer).refunds[index]);
         if has_room && !may_be_paid && self.order(payer).dispute_state() == DisputeState::Open {
             // Gateways reject refunds of a disputed payment. Its idempotency key is spent, so a new refund waits.
             let refund = &mut self.order_mut(payer).refunds[index];
@@ -414,16 +401,7 @@ impl Draft<'_> {
         let mut payouts = order.till_payments().to_vec();
         payouts.retain(|payment| payment.amount > 0);
         // The branch reversed each payment. The latest payouts have booked a part of that.
-        let mut booked = if self.context.has_exact_voids { order.total - rest } else { 0 };
-        for latest in order.till_payments().iter().rev().filter(|payment| payment.amount < 0) {
-            if booked > 0
-                && let Some(payment) = payouts.iter_mut().find(|payment| payment.method == latest.method)
-            {
-                booked += latest.amount;
-                payment.amount = (payment.amount + latest.amount).max(0);
-                payment.rounding += latest.rounding;
-            }
-        }
+        self.context.steps.deduct_latest_payouts(order, &mut payouts, order.total - rest);
         payouts.sort_by_key(|payment| payment.method != TillMethod::Card);
         for payout in &mut payouts {
             let amount = take(&mut unlisted, &mut payout.amount);
@@ -438,6 +416,37 @@ impl Draft<'_> {
         self.add_remark(payer, OrderAction::PaidOut(rest), "");
         self.add_bad_debt(payer, rest);
         self.offset_refunds(payer);
+    }
+}
+
+impl Order {
+    /// Returns whether the gateway's result counts for a refund that is no longer requested.
+    pub(crate) fn accepts_late_result(&self, id: RefundId, result: &Result<(), String>) -> bool {
+        match result {
+            // A held refund succeeds if a history that a rollback lost has sent it.
+            Ok(()) => self.refunds[usize::from(id.0)].status == RefundStatus::Held || self.may_have_paid(id),
+            Err(message) => !message.starts_with(UNCONFIRMED_REFUND) && self.may_have_paid(id),
+        }
+    }
+
+    /// Deducts the order's latest till payouts from `payments`, until they cover `booked`.
+    pub(crate) fn deduct_latest_payouts(&self, payments: &mut [TillPayment], mut booked: i64) {
+        for latest in self.till_payments().iter().rev().filter(|payment| payment.amount < 0) {
+            if booked > 0
+                && let Some(payment) = payments.iter_mut().find(|payment| payment.method == latest.method)
+            {
+                booked += latest.amount;
+                payment.amount = (payment.amount + latest.amount).max(0);
+                payment.rounding += latest.rounding;
+            }
+        }
+    }
+}
+
+impl Refund {
+    /// Returns whether a new refund in place of this failed one could pay the amount twice.
+    pub(crate) fn forbids_successor(&self) -> bool {
+        self.is_unconfirmed()
     }
 }
 

@@ -48,15 +48,7 @@ impl Draft<'_> {
         let (old, tickets) = (old.ok_or(Refusal::UnknownOrder)?, replacement.indices());
         let mut lines: Vec<LineId> =
             self.account(old).exchanged_lines(&tickets).map(|line| (old, line)).collect();
-        if self.context.has_refund_recovery {
-            // A lost exchange took the extras along if a chargeback, which is replayed later, had canceled the other tickets.
-            let extras =
-                self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
-            let price = |lines: &[LineId]| lines.iter().map(|id| self.line(*id).price.gross()).sum::<i64>();
-            if price(&extras) > 0 && price(&lines) + price(&extras) == replacement.price {
-                lines.extend(extras);
-            }
-        }
+        lines.extend(self.context.steps.extras_of_lost_exchange(self, old, &lines, replacement.price));
         let Replacement { credit, fee, .. } = *replacement;
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);
@@ -82,6 +74,14 @@ impl Draft<'_> {
             self.notify(0, OrderNotice::Refunded { refund: refund.id });
         }
         Ok(())
+    }
+
+    /// Returns the extras of the order `old` if an exchange's `price` covers them besides `lines`. A lost exchange took
+    /// them along if a chargeback, which is replayed later, had canceled the other tickets.
+    pub(crate) fn extras_of_lost_exchange(&self, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> {
+        let extras = self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
+        let sum = |lines: &[LineId]| lines.iter().map(|id| self.line(*id).price.gross()).sum::<i64>();
+        if sum(&extras) > 0 && sum(lines) + sum(&extras) == price { extras } else { Vec::new() }
     }
 
     /// Records for each new ticket the reductions that its price includes, so that the next exchange keeps them too.

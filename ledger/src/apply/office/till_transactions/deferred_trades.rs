@@ -8,7 +8,6 @@ use crate::error::FatalError;
 use crate::exchange::{ReplacedTicket, Replacement};
 use crate::history::Actor;
 use crate::ids::{OrderId, TillId};
-use crate::levels;
 use crate::office::allotment::CounterSale;
 use crate::office::pending_exchange::PendingExchange;
 use crate::office::rows::OfficeRows;
@@ -22,11 +21,9 @@ const NO_ROUNDING: i64 = 0;
 
 impl LedgerEntry<'_> {
     /// Returns whether a declined card would cost the customer tickets that are paid for.
-    pub(super) fn waits_for_card(&self, till: &Till, back: &CheckedReturn) -> bool {
+    pub(in crate::apply) fn waits_for_card(&self, till: &Till, back: &CheckedReturn) -> bool {
         let ReturnTarget::Tickets(order, chosen) = &back.undo else { return false };
-        self.level() >= levels::CARD_CONFIRMATION
-            && !chosen.is_empty()
-            && !till.unpaid.iter().any(|unpaid| unpaid.order == order.id && unpaid.amount > 0)
+        !chosen.is_empty() && !till.unpaid.iter().any(|unpaid| unpaid.order == order.id && unpaid.amount > 0)
     }
 
     /// Holds the new seats and opens the card payment. Returns the sale's lines for the receipt.

@@ -15,7 +15,6 @@ use crate::exchange::{ExchangeRefusal, Replacement};
 use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::inventory::SeatOwner;
-use crate::levels;
 use crate::money::PostingAccount::{Exchange, Gateway, Sales};
 use crate::office::OfficeRefusal;
 use crate::office::allotment::CounterSale;
@@ -101,7 +100,7 @@ impl LedgerEntry<'_> {
         };
         let CheckedReturn { priced: returned, frees_used_seats, .. } = returning;
         self.store_returned_tax(id, receipt, &returned)?;
-        if card_due > 0 && self.has_current_office_rules() {
+        if self.steps.defers_exchange(self, card_due) {
             let (hold, mut tax) = (
                 self.hold_until_confirmed(&made, performance, Some(&replacement))?,
                 TaxShares::of_lines(&sold.lines),
@@ -127,6 +126,11 @@ impl LedgerEntry<'_> {
         }
         let (reason, tender) = (back.reason.clone(), tender.clone());
         Ok((due, ReceiptEvent::Traded { sold: Some(sold), returned: Some(returned.lines), reason, tender }))
+    }
+
+    /// Returns whether the old tickets stay valid until the card payment of the difference is confirmed.
+    pub(in crate::apply) const fn defers_exchange(&self, card_due: i64) -> bool {
+        card_due > 0
     }
 
     /// Swaps the tickets of the exchange that waits for the card payment of `order`, if there is one. Returns `false`
@@ -227,16 +231,17 @@ impl LedgerEntry<'_> {
             && match pending.is_independent {
                 true => self.reprice_deferred_return(till, receipt, pending)?.is_some(),
                 false => self.exchange_obstacle(&order, false)?.is_none()
-                    && self.has_receipt_tax(pending, order)?,
+                    && self.steps.has_receipt_tax(self, pending, order)?,
             };
         Ok(is_possible.then_some(hold))
     }
 
     /// Returns whether booking `new` would journal the tax that its receipt shows. The receipt may be signed already.
-    fn has_receipt_tax(&self, pending: &PendingExchange, new: Order) -> Result<bool, FatalError> {
-        if self.level() < levels::OPEN_CARDS {
-            return Ok(true);
-        }
+    pub(in crate::apply) fn has_receipt_tax(
+        &self,
+        pending: &PendingExchange,
+        new: Order,
+    ) -> Result<bool, FatalError> {
         let old = self.load_linked_order(pending.replacement.order)?;
         let (state, imported_rate) = (self.load_purchase(&old)?, self.imported_rate(&old)?);
         Ok(pending.current_tax(state, new, imported_rate).is_some_and(|tax| tax == pending.tax))

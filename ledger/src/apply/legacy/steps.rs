@@ -1,0 +1,191 @@
+//! The steps of the current money rules that a feature level added or changed.
+//!
+//! Each entry of a table names a method, and gives the frozen result that replaces it below the level of its block. The
+//! current code calls `steps.name(receiver, …)` instead of `receiver.name(…)`, and never sees the level. A direct
+//! call always runs the current rule.
+
+use marquee_schema::Level;
+
+use crate::apply::history::Cause;
+use crate::apply::office::CheckedReturn;
+use crate::apply::pricing::PriceRequest;
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::command::PricedSeat;
+use crate::commerce::{Draft, LineId, Purchase, StatementCommand, TicketIndex, Transaction};
+use crate::discarded::DiscardedOrder;
+use crate::documents::{Document, DocumentRequest, OrderDocuments};
+use crate::error::FatalError;
+use crate::exchange::pricing::{ExchangePricer, Pair};
+use crate::exchange::source::ExchangeSource;
+use crate::exchange::{ReplacedTicket, Replacement};
+use crate::hold::Hold;
+use crate::ids::{HoldId, OrderId, OrganizationId, TillId};
+use crate::lost_payments::{GatewayRefund, PaymentRecovery, PurchaseHistory};
+use crate::office::allotment::{Allotment, CounterSale, SalesLogEntry};
+use crate::office::pending_exchange::PendingExchange;
+use crate::office::till::{Receipt, Till};
+use crate::order::{Order, Refund, RefundId};
+use crate::pricing::{CodeUse, Fee, OrderLine, Pricing, PricingRefusal};
+use crate::promo_codes::PromoRefusal;
+use crate::purchase::TillPayment;
+use crate::refusal::Refusal;
+use crate::rules::Party;
+use crate::terms::Terms;
+use crate::{levels, tables};
+
+/// Runs each step as it was at one feature level.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Steps(Level);
+
+impl Steps {
+    /// The current rules, without any frozen step.
+    pub(crate) const CURRENT: Self = Self(Level(u16::MAX));
+
+    pub(crate) const fn at(level: Level) -> Self {
+        Self(level)
+    }
+
+    /// The current rules check instead, while pricing, that the code covers each unlocked seat.
+    pub(in crate::apply) fn check_legacy_code_uses(
+        self,
+        before: &CodeUse,
+        after: &CodeUse,
+    ) -> Result<(), PromoRefusal> {
+        let is_refused = self.0 < levels::TRANSACTIONS && after.tickets < before.tickets;
+        if is_refused { Err(PromoRefusal::NotCovered) } else { Ok(()) }
+    }
+
+    /// The current rules let a buyer reseat a part of a group, so the exchange's pricing decides instead.
+    pub(in crate::apply) fn check_legacy_group(
+        self,
+        order: &Order,
+        party: Party,
+        tickets: &[usize],
+    ) -> Result<(), PricingRefusal> {
+        let is_refused =
+            self.0 < levels::TRANSACTIONS && party == Party::Buyer && !order.allows_return_of(tickets);
+        if is_refused { Err(PricingRefusal::PartialGroupReturn) } else { Ok(()) }
+    }
+}
+
+macro_rules! steps {
+    ($visibility:vis, $(below $level:ident {
+        $($name:ident($receiver:ident: $owner:ty $(, $argument:ident: $type:ty)*) $(-> $result:ty)? = $frozen:expr;)*
+    })*) => {
+        impl Steps {$($(
+            $visibility fn $name(self, $receiver: $owner $(, $argument: $type)*) $(-> $result)? {
+                if self.0 < levels::$level { $frozen } else { $receiver.$name($($argument),*) }
+            }
+        )*)*}
+    };
+}
+
+// Steps of the pure calculations: plans, the price of an exchange, and comparisons after a restore.
+steps! {
+    pub(crate),
+    below TRANSACTIONS {
+        has_unpaid_invoice(order: &Order) -> bool = order.has_unpaid_invoice() || order.written_off_invoice() > 0;
+    }
+    below REFUND_RECOVERY {
+        extras_of_lost_exchange(draft: &Draft<'_>, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> = Vec::new();
+        add_marked_extras(draft: &Draft<'_>, lines: &mut Vec<LineId>, paid: &[&GatewayRefund], history: Option<&PurchaseHistory>) = ();
+        drop_queued_refunds(draft: &mut Draft<'_>, payer: usize, listed: &[GatewayRefund], paid: &[&GatewayRefund], amount: i64)
+            -> i64 = amount;
+        restore_unconfirmed_refunds(draft: &mut Draft<'_>, first: usize, amount: i64) -> i64 = amount;
+        has_final_cancellation(draft: &Draft<'_>, order: usize) -> bool = false;
+        finalize_uncovered_tickets(draft: &mut Draft<'_>, payer: usize) = ();
+        accepts_late_result(order: &Order, id: RefundId, result: &Result<(), String>) -> bool = false;
+        forbids_successor(refund: &Refund) -> bool = false;
+        follows_rollback(refund: &Refund, epoch: u64) -> bool = false;
+        ignores_dropped_refunds(discarded: &DiscardedOrder, stored: &Order) -> bool = false;
+    }
+    below BOUNDED_WORK {
+        clear_tier_names(pricer: &ExchangePricer<'_>, lines: &mut [OrderLine], pairs: &[Pair<'_>]) = ();
+    }
+    below LOST_CANCELLATIONS {
+        remove_kept_extras(draft: &Draft<'_>, lines: &mut Vec<LineId>, payer: usize, is_named: impl Fn(TicketIndex) -> bool) = ();
+        undo_later_write_offs(draft: &mut Draft<'_>, payer: usize, amount: i64) -> i64 = amount;
+        return_later_fees(draft: &mut Draft<'_>, canceled: &[LineId], lost_fees: i64, amount: i64) -> i64 = 0;
+    }
+    below LOST_REPAYMENTS {
+        undo_recovered_reductions(draft: &mut Draft<'_>, payer: usize, excess: i64) -> i64 = 0;
+        debts_covered_by_bank(draft: &Draft<'_>, payer: usize) -> i64 = 0;
+    }
+    below EXACT_VOIDS {
+        deduct_latest_payouts(order: &Order, payments: &mut [TillPayment], booked: i64) = ();
+    }
+    below FEE_SCOPES {
+        is_rule_of(fee: &Fee, line: &OrderLine) -> bool = fee.name == line.name;
+    }
+}
+
+// Steps of the command handlers.
+steps! {
+    pub(in crate::apply),
+    below TRANSACTIONS {
+        // Promo codes: a use was a ticket that the code covers.
+        unlocked_seats(entry: &mut LedgerEntry<'_>, hold: Option<HoldId>, request: PriceRequest<'_>, seats: &[PricedSeat])
+            -> Result<Vec<usize>, ApplyError> = Ok(Vec::new());
+        mark_declined(entry: &mut LedgerEntry<'_>, id: HoldId, hold: &Hold) -> Result<(), FatalError> = Ok(());
+        unmark_declined(entry: &mut LedgerEntry<'_>, id: HoldId, hold: &Hold) -> Result<(), FatalError> = Ok(());
+        // Exchanges: the new tickets kept no rights.
+        passes_rights_to(old: &Order, new: &Order) -> bool = false;
+        inherits_full_refund(order: &Order) -> bool = false;
+        check_no_full_refund_gained(source: &ExchangeSource, terms: &Terms, now_ms: u64) -> Result<(), Refusal> = Ok(());
+        // Documents: they billed postings, and were dated by their heading.
+        first_documents(request: &DocumentRequest, document: &Document) -> OrderDocuments
+            = OrderDocuments { follows_charges: false, ..request.first_documents(document) };
+        utc_offset_s(entry: &mut LedgerEntry<'_>, order: &Order, document: &Document, at_ms: u64)
+            -> Result<i32, FatalError> = Ok(document.heading.utc_offset_s);
+        transfer_due_ms(entry: &LedgerEntry<'_>, order: &Order) -> Result<Option<u64>, FatalError>
+            = Ok(tables::read_hold(&*entry.tables.holds, order.hold.0)?.map(|hold| hold.expires_at_ms));
+        // Recovery: saving an order journaled it, and amounts had no upper limit.
+        record_charge_history(entry: &mut LedgerEntry<'_>, order: &Order) -> Result<(), FatalError> = Ok(());
+        import_purchase(entry: &mut LedgerEntry<'_>, record: Option<&Purchase>, orders: &[Order]) -> Result<(), FatalError> = Ok(());
+        has_consistent_amounts(order: &Order) -> bool = true;
+        is_impossible_payment(order: &Order, amount: i64) -> bool = amount <= 0;
+        has_impossible_amount(lost: &PaymentRecovery) -> bool = false;
+        // Box offices: nothing waited for a card, and drawers were not journaled.
+        mark_unconfirmed(entry: &mut LedgerEntry<'_>, till: TillId, order: OrderId) -> Result<(), FatalError> = Ok(());
+        defers_exchange(entry: &LedgerEntry<'_>, card_due: i64) -> bool = false;
+        journal_drawer(entry: &mut LedgerEntry<'_>, till: TillId, receipt: &Receipt) -> Result<(), FatalError> = Ok(());
+        check_sale_plan(entry: &mut LedgerEntry<'_>, allotment: &Allotment, sale: &CounterSale) -> Result<(), ApplyError> = Ok(());
+        voided_sales(entry: &LedgerEntry<'_>, entries: &[SalesLogEntry]) -> Result<Vec<OrderId>, FatalError> = Ok(Vec::new());
+        book_branch_void(entry: &mut LedgerEntry<'_>, order: &mut Order, cause: &Cause<'_>) -> Result<(), FatalError> = Ok(());
+    }
+    below REFUND_RECOVERY {
+        ended_extras(entry: &LedgerEntry<'_>, order: &Order) -> Result<Vec<u8>, FatalError> = Ok(Vec::new());
+        inherited_reductions(entry: &mut LedgerEntry<'_>, order: &Order) -> Result<Vec<i64>, FatalError> = Ok(Vec::new());
+        tickets_by_index(replacement: &Replacement) -> Vec<ReplacedTicket> = replacement.tickets.clone();
+    }
+    below CARD_CONFIRMATION {
+        waits_for_card(entry: &LedgerEntry<'_>, till: &Till, back: &CheckedReturn) -> bool = false;
+        is_blocked_by_card(entry: &LedgerEntry<'_>, order: &Order) -> Result<bool, FatalError> = Ok(false);
+    }
+    below EXCHANGE_BUDGETS {
+        budget_shares(entry: &LedgerEntry<'_>, order: &Order) -> Result<Vec<i64>, FatalError> = Ok(Vec::new());
+    }
+    below HOST_REFERENCES {
+        host_of_reference(entry: &LedgerEntry<'_>, command: &StatementCommand, host: OrganizationId)
+            -> Result<Option<OrganizationId>, FatalError> = Ok(None);
+    }
+    below OPEN_CARDS {
+        awaits_card_elsewhere(entry: &LedgerEntry<'_>, order: &Order) -> Result<bool, FatalError> = Ok(false);
+        has_receipt_tax(entry: &LedgerEntry<'_>, pending: &PendingExchange, new: Order) -> Result<bool, FatalError> = Ok(true);
+    }
+    below CONVERTED_DOCUMENTS {
+        convert_billed_purchase(entry: &mut LedgerEntry<'_>, order: &mut Order) -> Result<(), ApplyError> = Ok(());
+        awaits_conversion(entry: &LedgerEntry<'_>, order: &Order, known: &OrderDocuments) -> Result<bool, FatalError> = Ok(false);
+        bill_conversion(entry: &mut LedgerEntry<'_>, transactions: &[Transaction], orders: &[Order], changed: &[(usize, bool)])
+            -> Result<(), FatalError> = Ok(());
+    }
+    below LOST_REPAYMENTS {
+        may_lack_repayment(entry: &LedgerEntry<'_>, order: &Order) -> bool = false;
+    }
+    below FREE_EXTRAS {
+        moves_same_extras(source: &ExchangeSource, quoted: Option<&Pricing>) -> bool = true;
+    }
+    below UNPAID_CHARGEBACKS {
+        has_unpaid_chargeback(entry: &LedgerEntry<'_>, order: &Order) -> Result<bool, FatalError> = Ok(false);
+    }
+}
