@@ -28,10 +28,7 @@ use crate::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use crate::tables;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_transfer_request(
-        &mut self,
-        order: &mut Order,
-    ) -> Result<Option<u64>, FatalError> {
+    pub(super) fn post_transfer_request(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
         if !order.is_paid_by_transfer() {
             return Ok(None);
         }
@@ -49,7 +46,7 @@ impl LedgerEntry<'_> {
         Ok(Some(due_at_ms))
     }
 
-    pub(in crate::apply) fn move_due_times(
+    pub(super) fn move_due_times(
         &mut self,
         performance: PerformanceId,
         starts_at_ms: u64,
@@ -75,7 +72,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(in crate::apply) fn post_withdrawal(&mut self, mut order: Order, cause: &Cause<'_>) -> CommandResult {
+    pub(super) fn post_withdrawal(&mut self, mut order: Order, cause: &Cause<'_>) -> CommandResult {
         let hold = self.transfer_hold(&order)?;
         order.decline_transfer(WITHDRAWN_CODE);
         // The cast is safe: an order has at most 200 tickets.
@@ -89,7 +86,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Refunding { refund: None, amount: Money { amount: 0, currency: order.currency } })
     }
 
-    pub(in crate::apply) fn post_transfer_end(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    pub(super) fn post_transfer_end(&mut self, order: &mut Order) -> Result<(), FatalError> {
         order.status = OrderStatus::Declined;
         if !matches!(order.payment, PaymentStatus::Declined { .. }) {
             order.decline_transfer(EXPIRED_CODE);
@@ -98,7 +95,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(in crate::apply) fn post_transfer(
+    pub(super) fn post_transfer(
         &mut self,
         order: &mut Order,
         amount: Option<i64>,

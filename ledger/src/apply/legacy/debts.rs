@@ -24,7 +24,7 @@ use crate::refusal::Refusal;
 use crate::rules::DisputeState;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_debt_action(
+    pub(super) fn post_debt_action(
         &mut self,
         mut order: Order,
         action: DebtAction,
@@ -111,7 +111,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Replaces a failed refund with a new one. The caller must save the order.
-    pub(in crate::apply) fn post_retry(
+    pub(super) fn post_retry(
         &mut self,
         order: &mut Order,
         debt: Debt,

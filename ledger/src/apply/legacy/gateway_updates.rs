@@ -32,7 +32,7 @@ use crate::order::{Order, Refund, RefundId, RefundStatus};
 const FAILED_REFUND_MESSAGE: &str = "A refund issued at the gateway failed.";
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_gateway_report(
+    pub(super) fn post_gateway_report(
         &mut self,
         mut order: Order,
         update: GatewayUpdate<'_>,

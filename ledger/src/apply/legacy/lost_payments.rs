@@ -21,7 +21,7 @@ use crate::quote::full_refund_quote;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_recovered_refunds(
+    pub(super) fn post_recovered_refunds(
         &mut self,
         id: OrderId,
         intent: &str,
@@ -49,7 +49,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(in crate::apply) fn post_lost_payment(&mut self, lost: &PaymentRecovery) -> CommandResult {
+    pub(super) fn post_lost_payment(&mut self, lost: &PaymentRecovery) -> CommandResult {
         let mut order = self.rebuild_order(lost, None)?;
         self.add_posting(&mut order, &[(Gateway, lost.paid.amount), (Sales, -lost.paid.amount)]);
         for index in self.post_lost_refunds(&mut order, &lost.refunds)? {

@@ -31,7 +31,7 @@ use crate::quote::{Payout, RefundQuote, refund_quote};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_cancellation(
+    pub(super) fn post_cancellation(
         &mut self,
         order: &mut Order,
         tickets: &[usize],
@@ -65,7 +65,7 @@ impl LedgerEntry<'_> {
         self.request_refund(order, quote.amount, cause)
     }
 
-    pub(in crate::apply) fn post_goodwill(
+    pub(super) fn post_goodwill(
         &mut self,
         order: &mut Order,
         amount: Option<i64>,
@@ -93,7 +93,7 @@ impl LedgerEntry<'_> {
 
     /// Records the gateway's result for a refund. From feature level 9 on, a failure is final: the gateway never
     /// revives a failed refund, so a success reported after it is stale.
-    pub(in crate::apply) fn post_refund_result(
+    pub(super) fn post_refund_result(
         &mut self,
         id: OrderId,
         refund: RefundId,

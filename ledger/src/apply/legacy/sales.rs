@@ -12,7 +12,7 @@ use crate::order::{Order, PaymentStatus};
 const DIFFERENCE_REASON: &str = "Price difference of an exchange.";
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn post_sale(
+    pub(super) fn post_sale(
         &mut self,
         order: &mut Order,
         frees_used_seats: bool,
@@ -52,7 +52,7 @@ impl LedgerEntry<'_> {
         Ok(OrderNotice::Exchanged)
     }
 
-    pub(in crate::apply) fn post_unfulfilled(
+    pub(super) fn post_unfulfilled(
         &mut self,
         order: &mut Order,
         amount: i64,

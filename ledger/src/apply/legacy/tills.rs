@@ -10,12 +10,12 @@ use crate::office::till_exchange::RefundSource;
 use crate::order::{Order, RefundStatus};
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn refund_by_postings(&self, order: &Order) -> Result<RefundSource, FatalError> {
+    pub(super) fn refund_by_postings(&self, order: &Order) -> Result<RefundSource, FatalError> {
         self.other_orders(order).map(RefundSource::Postings)
     }
 
     #[allow(clippy::unnecessary_wraps, reason = "the current rule has the same signature")]
-    pub(in crate::apply) fn post_payout(
+    pub(super) fn post_payout(
         &self,
         order: &mut Order,
         cash_increment: i64,
@@ -31,7 +31,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Records that the till paid out the refunds that were just requested from `payers`.
-    pub(in crate::apply) fn post_shares(
+    pub(super) fn post_shares(
         &mut self,
         payers: &[(OrderId, i64)],
         cash_increment: i64,
