@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use http_body_util::Full;
 use marquee_formats::import::builder::format_local_time;
-use marquee_formats::order_file::{self, ReadOptions};
+use marquee_formats::order_file::{self, OrderFile, ReadOptions};
 use marquee_ledger::order::Order;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_services::RequestContext;
-use marquee_services::selling::order_imports::{ImportOptions, import_orders};
+use marquee_services::selling::order_imports::{ImportOptions, ImportProgress, can_reuse, import_orders};
 use marquee_state::organizations::{Permission, Resource};
 use serde_json::{Value, json};
 
@@ -49,6 +49,39 @@ pub(crate) fn order_of(show: &SalesFixture, barcode: &str) -> Order {
     let ledger = snapshot.ledger().unwrap();
     let ticket = ledger.ticket_by_barcode(show.performance, barcode).unwrap().unwrap();
     ledger.order(ticket.order()).unwrap().unwrap()
+}
+
+fn organizer_context(show: &SalesFixture) -> RequestContext {
+    let app = &show.house.app;
+    let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
+    let (_token, claims) = app.tokens.issue(ORGANIZER, SessionId::random(now_ms), roles, now_ms);
+    RequestContext::new(app.clone(), Some(claims))
+}
+
+fn read_file(show: &SalesFixture, text: &str) -> OrderFile {
+    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
+    let grant = context.authorize(Permission::EditOrders, Resource::AnyVenueOf(seller)).unwrap();
+    order_file::read(text.as_bytes(), &ReadOptions::default(), &show.house.app.replica, &grant).unwrap()
+}
+
+/// Imports up to 100 orders, because the deadline has passed.
+async fn import_batch(show: &SalesFixture, file: &mut OrderFile, sends_email: bool) -> ImportProgress {
+    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
+    let (report, mut options) = (file.report.clone(), ImportOptions::default());
+    options.sends_email = sends_email;
+    let expired = tokio::time::Instant::now();
+    import_orders(&context, seller, &mut file.orders, report, options, expired).await.unwrap()
+}
+
+async fn is_reusable(show: &SalesFixture, file: &OrderFile, sends_email: bool) -> bool {
+    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
+    let mut options = ImportOptions::default();
+    options.sends_email = sends_email;
+    can_reuse(&context, seller, &file.orders, &options).await.unwrap()
+}
+
+fn counts(progress: &ImportProgress) -> (bool, usize, usize) {
+    (progress.is_complete, progress.report.tickets.imported, progress.report.tickets.new)
 }
 
 fn error_positions(result: &Value) -> Value {
@@ -128,33 +161,28 @@ async fn performances_are_found_by_local_time_and_only_for_their_seller() {
 #[tokio::test]
 async fn import_that_runs_out_of_time_continues_under_its_id() {
     let show = SalesFixture::open().await;
-    let (app, seller) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
-    let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
-    let (_token, claims) = app.tokens.issue(ORGANIZER, SessionId::random(now_ms), roles, now_ms);
-    let context = RequestContext::new(app.clone(), Some(claims));
-    let grant = context.authorize(Permission::EditOrders, Resource::AnyVenueOf(seller)).unwrap();
     let performances = [show.performance, show.other_performance];
     let rows: Vec<String> =
         (1..=150).map(|number| format!("{number},9,paid,Floor,{}", performances[number % 2])).collect();
     let text = format!("order,price,status,area,performance\n{}", rows.join("\n"));
-    let mut file = order_file::read(text.as_bytes(), &ReadOptions::default(), &app.replica, &grant).unwrap();
-    let expired = tokio::time::Instant::now();
-    let mut import_batch = async || {
-        let (report, options) = (file.report.clone(), ImportOptions::default());
-        let progress =
-            import_orders(&context, seller, &mut file.orders, report, options, expired).await.unwrap();
-        (progress.id, (progress.is_complete, progress.report.tickets.imported, progress.report.tickets.new))
-    };
-    let (undone, counts) = import_batch().await;
-    assert_eq!(counts, (false, 100, 50));
-    assert_eq!(undo(&show, ORGANIZER, &json!({"id": undone})).await.json()["status"], "undone");
-    let (id, counts) = import_batch().await;
-    assert_eq!(counts, (false, 100, 50), "an undone import starts over");
+    let mut file = read_file(&show, &text);
+    let undone = import_batch(&show, &mut file, false).await;
+    assert_eq!(counts(&undone), (false, 100, 50));
+    assert_eq!(file.orders.iter().filter(|entry| entry.order().is_none()).count(), 100);
+    assert!(is_reusable(&show, &file, false).await);
+    assert!(!is_reusable(&show, &file, true).await, "e-mail quotas need a preview of the dropped orders");
+    assert_eq!(undo(&show, ORGANIZER, &json!({"id": undone.id})).await.json()["status"], "undone");
+    assert!(!is_reusable(&show, &file, false).await, "an undone import starts over");
+    let mut file = read_file(&show, &text);
+    let first = import_batch(&show, &mut file, false).await;
+    assert_eq!(counts(&first), (false, 100, 50));
 
     // This request parses the file again, as another node would.
     let rest = send(&show, ORGANIZER, "POST", "", &text).await.json();
-    assert_eq!((&rest["id"], &rest["tickets"]["imported"]), (&json!(id), &json!(150)));
-    assert_eq!(import_batch().await, (id, (true, 150, 0)));
+    assert_eq!((&rest["id"], &rest["tickets"]["imported"]), (&json!(first.id), &json!(150)));
+    let last = import_batch(&show, &mut file, false).await;
+    assert_eq!((last.id, counts(&last)), (first.id, (true, 150, 0)));
+    assert_eq!(last.report.amounts.values().sum::<i64>(), 150 * 900);
     assert_eq!(show.seat_statuses().await.1, 25);
     show.close().await;
 }

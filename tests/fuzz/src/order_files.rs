@@ -19,14 +19,9 @@ pub(crate) fn run(input: &[u8]) -> bool {
     };
     let mut barcodes = BTreeSet::new();
     for entry in &file.orders {
-        assert_eq!(entry.lines.len(), entry.order.tickets.len());
-        for ticket in
-            entry.order.tickets.iter().filter(|ticket| ticket.is_valid && !ticket.barcode.is_empty())
-        {
-            assert!(
-                barcodes.insert((entry.order.performance, &ticket.barcode)),
-                "duplicate barcode: {ticket:?}"
-            );
+        let order = entry.order().expect("only an import drops orders");
+        for ticket in order.tickets.iter().filter(|ticket| ticket.is_valid && !ticket.barcode.is_empty()) {
+            assert!(barcodes.insert((order.performance, &ticket.barcode)), "duplicate barcode: {ticket:?}");
         }
     }
     file.report.error_count == 0 && !file.orders.is_empty()

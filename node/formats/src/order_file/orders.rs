@@ -40,13 +40,15 @@ pub(super) struct OrderBuilder<'a> {
     hall_seats: usize,
     seen: BTreeMap<PerformanceId, SeenRows>,
     notes: BTreeSet<String>,
+    /// Each order with the line numbers of its tickets.
+    orders: Vec<(Box<ImportedOrder>, Vec<usize>)>,
     file: OrderFile,
 }
 
 /// The rows of one performance so far.
 #[derive(Default)]
 struct SeenRows {
-    /// The position in [`OrderFile::orders`] by reference.
+    /// The position in [`OrderBuilder::orders`] by reference.
     orders: HashMap<String, usize>,
     /// The line numbers of valid tickets.
     barcodes: HashMap<String, usize>,
@@ -70,6 +72,7 @@ impl<'a> OrderBuilder<'a> {
             hall_seats: 0,
             seen: BTreeMap::new(),
             notes: BTreeSet::new(),
+            orders: Vec::new(),
             file,
         }
     }
@@ -83,6 +86,8 @@ impl<'a> OrderBuilder<'a> {
                 self.file.report.add_error(row.line, field.name(), detail);
             }
         }
+        self.file.orders =
+            self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
         self.file
     }
 
@@ -124,15 +129,15 @@ impl<'a> OrderBuilder<'a> {
                 "orders without a readable date get today's date".to_owned(),
             );
         }
-        let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.file.orders);
+        let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.orders);
         seen.claim(row, &ticket)?;
         // Like the ledger, ignore a reference's leading zeros.
         let position =
             *seen.orders.entry(reference.trim_start_matches('0').to_owned()).or_insert(orders.len());
         if position == orders.len() {
-            orders.push(new_order(&performance, reference));
+            orders.push((Box::new(new_order(&performance, reference)), Vec::new()));
         }
-        let FileOrder { order, lines, .. } = &mut orders[position];
+        let (order, lines) = &mut orders[position];
         if lines.len() == MAX_BATCH_TICKETS {
             return Err(
                 row.error(Field::Order, &format!("has more than {MAX_BATCH_TICKETS} tickets: split it"))
@@ -260,13 +265,13 @@ impl SeenRows {
     }
 }
 
-fn new_order(performance: &Performance, reference: &str) -> FileOrder {
+fn new_order(performance: &Performance, reference: &str) -> ImportedOrder {
     let secret = Secret(u128::from_be_bytes(random_bytes()));
     let (version, currency) = (performance.seat_map_version, performance.sale.currency);
     let mut order = ImportedOrder::new(performance.id, version, currency, reference.to_owned(), secret);
     // The default capacity of four would double the memory for a file of single tickets.
     order.tickets.reserve_exact(1);
-    FileOrder::new(order)
+    order
 }
 
 /// Matches the whole name, or else a usual word in it, such as "Kids" for `child`.

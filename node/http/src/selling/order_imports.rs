@@ -121,14 +121,20 @@ async fn import_orders(
     let (deadline, seller, replica) =
         (work_deadline(&context), grant.organization, context.replica().clone());
     let (read_options, options) = (query.read_options()?, query.import_options());
-    let (cache, is_dry_run) = (unfinished.clone(), query.dry_run);
-    let (key, mut file) = run_blocking(move || {
-        let request = format!("{grant:?} {read_options:?}");
-        let key = blake3::Hasher::new().update(request.as_bytes()).update(&bytes).finalize();
-        // A preview must see the performances that were created meanwhile.
-        let cached = cache.take(key).filter(|_file| !is_dry_run);
+    let (request, upload, is_dry_run) = (format!("{grant:?} {read_options:?}"), bytes.clone(), query.dry_run);
+    let key =
+        run_blocking(move || Ok(blake3::Hasher::new().update(request.as_bytes()).update(&upload).finalize()))
+            .await?;
+    // A preview must see the performances that were created meanwhile.
+    let cached = unfinished.take(key).filter(|_file| !is_dry_run);
+    let is_reusable = match &cached {
+        Some(file) => order_imports::can_reuse(&context, seller, &file.orders, &options).await?,
+        None => false,
+    };
+    let mut file = run_blocking(move || {
+        let cached = cached.filter(|_file| is_reusable);
         let file = cached.map_or_else(|| order_file::read(&bytes, &read_options, &replica, &grant), Ok);
-        Ok((key, file.map_err(|detail| Problem::invalid("", &detail))?))
+        file.map_err(|detail| Problem::invalid("", &detail))
     })
     .await?;
     let progress = order_imports::import_orders(

@@ -119,7 +119,7 @@ pub(super) async fn choose_id(
 fn fingerprint(orders: &[FileOrder]) -> u64 {
     let (mut hasher, mut hash) = (blake3::Hasher::new(), [0; 8]);
     for entry in orders {
-        hasher.update(&entry.order.performance.0.to_be_bytes()).update(entry.order.reference.as_bytes());
+        hasher.update(&entry.performance.0.to_be_bytes()).update(entry.reference.as_bytes());
     }
     hasher.finalize_xof().fill(&mut hash);
     u64::from_be_bytes(hash)

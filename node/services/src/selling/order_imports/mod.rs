@@ -3,6 +3,7 @@
 //! A call works until its deadline and returns its progress. The ledger recognizes imported rows, so repeating the
 //! call continues on any node, and no node stores the file.
 
+mod file_order;
 mod history;
 mod report;
 
@@ -20,6 +21,7 @@ use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
 
+pub use self::file_order::FileOrder;
 pub use self::history::{OrderImportSummary, list_imports, undo_import};
 pub use self::report::{ImportReport, OrderImportCounts};
 use super::SalesError;
@@ -31,18 +33,6 @@ use crate::{Problem, RequestContext, kinds};
 /// A preview query ends after this many rows, or at the first new performance after a quarter of them.
 const PREVIEW_ROWS: usize = 10_000;
 const NAME_CHARS_MAX: usize = 100;
-
-/// An order with its position in a file.
-#[derive(Debug)]
-pub struct FileOrder {
-    /// The rows that share a performance and a reference.
-    pub order: ImportedOrder,
-    /// The line number of each ticket.
-    pub lines: Vec<usize>,
-    verdicts: Vec<RowVerdict>,
-    submitted_in: Option<ImportId>,
-    exceeds_email_quota: bool,
-}
 
 /// The options of [`import_orders`].
 #[derive(Debug, Default)]
@@ -72,39 +62,11 @@ pub struct ImportProgress {
     pub report: ImportReport,
 }
 
-impl FileOrder {
-    /// Wraps an order that has no tickets yet.
-    #[must_use]
-    pub const fn new(order: ImportedOrder) -> Self {
-        Self {
-            order,
-            lines: Vec::new(),
-            verdicts: Vec::new(),
-            submitted_in: None,
-            exceeds_email_quota: false,
-        }
-    }
-
-    const fn venue(&self) -> u32 {
-        self.order.performance.partition()
-    }
-
-    fn is_pending(&self) -> bool {
-        let changes = [RowVerdict::Imported, RowVerdict::CheckedIn, RowVerdict::Canceled];
-        self.submitted_in.is_none() && self.verdicts.iter().any(|verdict| changes.contains(verdict))
-    }
-
-    fn has_new_recipient(&self) -> bool {
-        self.is_pending()
-            && !self.order.buyer.email.is_empty()
-            && self.verdicts.contains(&RowVerdict::Imported)
-    }
-}
-
 /// Previews the orders, and imports them until the deadline. `report` has the errors from reading the file.
 ///
 /// # Errors
 /// If the caller is not authorized, a row has an error, the e-mail quota is used up, or a venue does not respond.
+/// `import-conflict` if the orders are from an earlier call and [cannot be reused](can_reuse).
 #[compile_once]
 pub async fn import_orders(
     context: &RequestContext,
@@ -116,9 +78,11 @@ pub async fn import_orders(
 ) -> Result<ImportProgress, Problem> {
     let options = ImportOptions { name: validate_line(&options.name, "name", NAME_CHARS_MAX)?, ..options };
     authorize(context, seller, orders)?;
-    // A preview in every call would take quadratic time, and the ledger decides each row again when it imports it.
-    // Only e-mail quotas depend on current verdicts: another node may have imported and charged some rows meanwhile.
-    if options.is_dry_run || options.sends_email || !is_in_progress(context, seller, orders).await? {
+    if needs_preview(context, seller, orders, &options).await? {
+        if orders.iter().any(FileOrder::is_dropped) {
+            return Err(Problem::new(kinds::IMPORT_CONFLICT)
+                .detail("the import cannot continue: send the file again"));
+        }
         preview(context.replica(), orders).await?;
     }
     let emails = orders.iter().filter(|entry| entry.has_new_recipient()).count();
@@ -152,8 +116,23 @@ pub async fn import_orders(
     Ok(ImportProgress { id, is_complete, not_emailed, report: report.with_verdicts(orders) })
 }
 
+/// Returns whether [`import_orders`] can continue with the orders of an earlier call. If not, the caller must read the
+/// file again, because a preview needs the orders that were dropped.
+///
+/// # Errors
+/// If a venue does not respond.
+#[compile_once]
+pub async fn can_reuse(
+    context: &RequestContext,
+    seller: OrganizationId,
+    orders: &[FileOrder],
+    options: &ImportOptions,
+) -> Result<bool, Problem> {
+    Ok(!orders.iter().any(FileOrder::is_dropped) || !needs_preview(context, seller, orders, options).await?)
+}
+
 fn authorize(context: &RequestContext, seller: OrganizationId, orders: &[FileOrder]) -> Result<(), Problem> {
-    let performances: BTreeSet<PerformanceId> = orders.iter().map(|entry| entry.order.performance).collect();
+    let performances: BTreeSet<PerformanceId> = orders.iter().map(|entry| entry.performance).collect();
     for id in performances {
         if context.authorize(Permission::EditOrders, Resource::Performance(id))?.organization != seller {
             return Err(Problem::not_found("performance"));
@@ -163,6 +142,17 @@ fn authorize(context: &RequestContext, seller: OrganizationId, orders: &[FileOrd
         }
     }
     Ok(())
+}
+
+/// A preview in every call would take quadratic time, and the ledger decides each row again when it imports it.
+/// Only e-mail quotas depend on current verdicts: another node may have imported and charged some rows meanwhile.
+async fn needs_preview(
+    context: &RequestContext,
+    seller: OrganizationId,
+    orders: &[FileOrder],
+    options: &ImportOptions,
+) -> Result<bool, Problem> {
+    Ok(options.is_dry_run || options.sends_email || !is_in_progress(context, seller, orders).await?)
 }
 
 /// Returns whether an earlier call has submitted some of these orders, and its import has not been undone since.
@@ -179,22 +169,22 @@ async fn is_in_progress(
 async fn preview(replica: &Replica, orders: &mut [FileOrder]) -> Result<(), Problem> {
     // Canceled rows come first, because they may free seats.
     orders.sort_by_cached_key(|entry| {
-        (entry.venue(), entry.order.performance, entry.order.tickets.iter().all(|ticket| ticket.is_valid))
+        (entry.venue(), entry.performance, entry.rows.iter().all(|row| row.is_valid))
     });
     let (mut areas, mut done) = (BTreeMap::<PerformanceId, Vec<u32>>::new(), 0);
     while done < orders.len() {
         let count = preview_length(&orders[done..]);
         let chunk = &mut orders[done..done + count];
-        let query = ImportPreviewQuery::new(chunk.iter().map(|entry| entry.order.clone()).collect());
+        let query = ImportPreviewQuery::new(chunk.iter().map(|entry| entry.expect_order().clone()).collect());
         let partition = Partition::Venue(chunk[0].venue());
         let answer = replica.context().query_extended(replica.id(), partition, query).await?;
         for (id, vacancies) in answer.areas {
             areas.entry(id).or_insert(vacancies);
         }
-        for (entry, verdicts) in chunk.iter_mut().zip(answer.verdicts) {
-            (entry.verdicts, entry.submitted_in) = (verdicts, None);
-            let vacancies = areas.entry(entry.order.performance).or_default();
-            count_area_tickets(entry, vacancies);
+        for (entry, mut verdicts) in chunk.iter_mut().zip(answer.verdicts) {
+            let vacancies = areas.entry(entry.performance).or_default();
+            count_area_tickets(entry.expect_order(), &mut verdicts, vacancies);
+            entry.set_verdicts(&verdicts, None);
         }
         done += count;
     }
@@ -205,8 +195,8 @@ async fn preview(replica: &Replica, orders: &mut [FileOrder]) -> Result<(), Prob
 fn preview_length(orders: &[FileOrder]) -> usize {
     let mut rows = 0;
     let last = orders.windows(2).position(|pair| {
-        rows += pair[0].lines.len();
-        let is_same_performance = pair[0].order.performance == pair[1].order.performance;
+        rows += pair[0].rows.len();
+        let is_same_performance = pair[0].performance == pair[1].performance;
         let rows_max = if is_same_performance { PREVIEW_ROWS } else { PREVIEW_ROWS / 4 };
         pair[0].venue() != pair[1].venue() || rows >= rows_max
     });
@@ -214,9 +204,9 @@ fn preview_length(orders: &[FileOrder]) -> usize {
 }
 
 /// Detects a full area whose rows are spread over several queries.
-fn count_area_tickets(entry: &mut FileOrder, vacancies: &mut [u32]) {
+fn count_area_tickets(order: &ImportedOrder, verdicts: &mut [RowVerdict], vacancies: &mut [u32]) {
     for (counted, change) in [(RowVerdict::Canceled, 1), (RowVerdict::Imported, -1)] {
-        for (ticket, verdict) in entry.order.tickets.iter().zip(&mut entry.verdicts) {
+        for (ticket, verdict) in order.tickets.iter().zip(verdicts.iter_mut()) {
             if *verdict == counted
                 && let SeatOrArea::Area(area) = ticket.place
                 && let Some(free) = vacancies.get_mut(usize::from(area))
@@ -240,11 +230,13 @@ async fn submit_batch(
     let mut batch = ImportBatch::new(key, context.account()?.account, options.name.clone());
     let mut emails = 0;
     for entry in pending.iter() {
-        if !batch.orders.is_empty() && (entry.venue() != key.venue || !batch.has_room_for(&entry.order)) {
+        if !batch.orders.is_empty()
+            && (entry.venue() != key.venue || !batch.has_room_for(entry.expect_order()))
+        {
             break;
         }
         emails += u32::from(options.sends_email && entry.has_new_recipient());
-        let mut order = entry.order.clone();
+        let mut order = entry.expect_order().clone();
         if !order.buyer.email.is_empty() {
             context.language.tag().clone_into(&mut order.buyer.language);
         }
@@ -284,7 +276,11 @@ async fn submit_orders(
             return Err(Problem::unexpected(&outcome));
         };
         for (entry, verdicts) in entries[done..].iter_mut().zip(verdicts) {
-            (entry.verdicts, entry.submitted_in) = (verdicts, Some(batch.import.id));
+            entry.set_verdicts(&verdicts, Some(batch.import.id));
+            // An import that sends e-mail previews all orders again in its next call.
+            if !sends_email {
+                entry.drop_order();
+            }
         }
         done += count;
     }
@@ -292,7 +288,7 @@ async fn submit_orders(
 }
 
 async fn charge_recipient(context: &RequestContext, seller: OrganizationId, entry: &mut FileOrder) {
-    let quotas = Quotas::for_imported_order(context.node(), seller, &entry.order.buyer.email);
+    let quotas = Quotas::for_imported_order(context.node(), seller, &entry.expect_order().buyer.email);
     entry.exceeds_email_quota = quotas.count(None).await.is_err();
 }
 

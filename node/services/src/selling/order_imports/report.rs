@@ -73,13 +73,12 @@ impl ImportReport {
 
     pub(super) fn with_verdicts(mut self, orders: &[FileOrder]) -> Self {
         for entry in orders {
-            for ((ticket, line), verdict) in entry.order.tickets.iter().zip(&entry.lines).zip(&entry.verdicts)
-            {
-                if let Err((field, detail)) = self.count(*verdict, entry.submitted_in.is_some()) {
-                    self.add_error(*line, field, detail.to_owned());
-                } else if ticket.is_valid {
-                    let amount = self.amounts.entry(entry.order.currency).or_default();
-                    *amount = amount.saturating_add(ticket.price);
+            for row in &entry.rows {
+                if let Err((field, detail)) = self.count(row.verdict, entry.submitted_in.is_some()) {
+                    self.add_error(row.line, field, detail.to_owned());
+                } else if row.is_valid {
+                    let amount = self.amounts.entry(entry.currency).or_default();
+                    *amount = amount.saturating_add(row.price);
                 }
             }
         }
