@@ -275,6 +275,31 @@ async fn one_mailbox_gets_a_limited_number_of_emails() {
 }
 
 #[tokio::test]
+async fn rows_that_another_node_imported_count_once_toward_the_email_quota() {
+    let (show, _catcher) = start_with_mail().await;
+    // Orders are imported by performance, so the first batch leaves exactly the 15 orders with a recipient.
+    let mut performances = [show.performance, show.other_performance];
+    performances.sort_unstable();
+    let rows: Vec<String> = (1..=115)
+        .map(|number| {
+            let email = if number > 100 { "ada@example.com" } else { "" };
+            format!("{number},9,paid,Floor,{email},{}", performances[usize::from(number > 60)])
+        })
+        .collect();
+    let text = format!("order,price,status,area,email,performance\n{}", rows.join("\n"));
+    let mut file = read_file(&show, &text);
+    assert_eq!(counts(&import_batch(&show, &mut file, true).await), (false, 100, 15));
+
+    // This request parses the file again, as another node would.
+    let rest = send(&show, ORGANIZER, "POST", "?send_email=true", &text).await.json();
+    assert_eq!((&rest["tickets"]["imported"], &rest["not_emailed"]), (&json!(115), &json!(0)), "{rest}");
+    // Counting the 15 orders again would exceed the recipient's quota of 20.
+    let last = import_batch(&show, &mut file, true).await;
+    assert_eq!((last.id, last.not_emailed, counts(&last)), (None, 0, (true, 115, 0)));
+    show.close().await;
+}
+
+#[tokio::test]
 async fn german_pretix_export_keeps_its_dates_and_check_ins_and_skips_other_products() {
     let show = SalesFixture::open().await;
     let file = "Bestellnummer,Position,Status,Bestelldatum,Bestelluhrzeit,Produkt,Preis,Pseudonyme ID,Ticket-Code,\
