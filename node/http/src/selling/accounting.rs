@@ -92,7 +92,7 @@ struct JournalEntryBody {
     /// The organization that sells. In a host's books, it can be a guest.
     #[schema(value_type = String)]
     seller_id: OrganizationId,
-    /// The kind of change, such as `sale`, `refund` or `payout`; null for an entry from before feature level 15.
+    /// The kind of change, such as `sale`, `refund` or `payout`; null for an entry from release `a98196b` or earlier.
     cause: Option<&'static str>,
     /// The gateway's id, the reference on a statement, or a reseller's name; may be empty.
     reference: String,

@@ -50,7 +50,7 @@ impl From<OpenChargeback> for OpenChargebackBody {
     }
 }
 
-/// A fault that a release below feature level 9 left in an order.
+/// A fault that release `902931d` or an earlier one left in an order.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct LegacyFaultBody {
     /// The affected order.

@@ -47,7 +47,7 @@ struct GuestErasureForm {
     #[schema(example = "ada@example.com")]
     email: String,
     /// Whether to search the orders of all venues, which also finds those about which no e-mail was sent. They are
-    /// always searched from feature level 18 on, and if e-mail is disabled.
+    /// always searched once the upgrade from `a98196b` is complete, and if e-mail is disabled.
     #[serde(default)]
     search_all_orders: bool,
 }

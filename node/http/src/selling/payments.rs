@@ -284,7 +284,7 @@ pub struct ReconciliationBody {
     /// In the last batch, if online sales are paused after a restore: whether `days` reaches back to the restored data.
     #[serde(default)]
     pub covers_restore: Option<bool>,
-    /// Orders of any age that a release below feature level 9 left wrong.
+    /// Orders of any age that release `902931d` or an earlier one left wrong.
     #[serde(default)]
     pub legacy_faults: Vec<LegacyFaultBody>,
     /// Number of events skipped because the gateway or an order's leader did not respond. Retry if not 0.

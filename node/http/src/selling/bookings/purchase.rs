@@ -20,7 +20,7 @@ pub(super) struct PurchaseBody {
     bookings: Vec<PurchaseOrderBody>,
     /// The money that was paid and refunded, by order. Refunds that are still owed are not listed.
     payments: Vec<PurchasePaymentBody>,
-    /// The sum of each order's payments by tender, oldest first. Omitted below feature level 15.
+    /// The sum of each order's payments by tender, oldest first. Omitted during an upgrade from `a98196b`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tenders: Vec<PurchaseTenderBody>,
 }
@@ -41,7 +41,7 @@ struct PurchaseOrderBody {
     performance_id: PerformanceId,
     /// Total price, including the credit of exchanged tickets.
     total: MoneyBody,
-    /// The state of the order's `lines`, in the same sequence. Omitted below feature level 15.
+    /// The state of the order's `lines`, in the same sequence. Omitted during an upgrade from `a98196b`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lines: Vec<PurchaseLineBody>,
 }
