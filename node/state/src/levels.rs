@@ -51,6 +51,7 @@
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
 //!    [`EntryContext::level`](crate::part::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
+//!    A rule for money does not test the level itself: list it in the ledger's `apply/legacy/steps.rs`.
 //!    Do not infer the level from an unrelated field. Some rules do, such as those that test `Terms::occupancy`; they
 //!    must stay that way for replay.
 //! 5. **Run the crate's tests.** They print the lines to add to its `golden.txt`. No existing line may change, and all
