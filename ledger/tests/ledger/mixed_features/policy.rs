@@ -19,6 +19,9 @@ use super::rounding::{apportion, round_shares};
 use super::world::World;
 use crate::fixture::PERFORMANCE;
 
+/// 100 % in the unit of a policy's refund share.
+const BASIS_POINTS: i64 = 10_000;
+
 /// The effect on money that a command asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Intent {
@@ -45,8 +48,6 @@ pub(super) enum Intent {
 pub(super) struct ChainHistory {
     /// The reductions that staff granted, also in the gateway's dashboard.
     pub(super) reduced: i64,
-    /// How far the buyer's exchanges have lowered the fee for canceling everything.
-    avoided_fee: i64,
     pub(super) recovered: Agreed,
     /// The fees retained since the last rollback. A lost refund had returned that money before.
     pub(super) later_fees: i64,
@@ -225,7 +226,7 @@ impl World {
                 (self.is_exact_repayment(&before, &step, amount, &mut history), Invariant::BuyerLosesNothing)
             }
             (_, Some(new)) => (
-                self.is_fair_exchange(new, &step, &mut history) && !spends_chargeback(&before, &after, new),
+                self.is_fair_exchange(new, &step) && !spends_chargeback(&before, &after, new),
                 Invariant::ExchangeIsFair,
             ),
             (Intent::Reduces(order, ticket, amount), _) => {
@@ -452,7 +453,7 @@ impl World {
         step.retained == fees.iter().chain(&withheld).sum::<i64>() && released + step.on_reversed == 0
     }
 
-    fn is_fair_exchange(&mut self, new: OrderId, step: &Step, history: &mut ChainHistory) -> bool {
+    fn is_fair_exchange(&mut self, new: OrderId, step: &Step) -> bool {
         let order = &self.books.orders[&new].order;
         let quote = order.replacement().unwrap();
         let old = &self.books.orders[&quote.order].order;
@@ -471,28 +472,25 @@ impl World {
         let is_same_performance = old.performance == order.performance;
         let is_reseating =
             is_same_performance && kinds(old, quote.indices()) == kinds(order, order.valid_ticket_indices());
-        let (unit, surplus, mut fee) =
-            (self.terms.currency.price_step(), (step.reversed() - step.sold).max(0), 0);
+        let (unit, surplus) = (self.terms.currency.price_step(), (step.reversed() - step.sold).max(0));
+        let (mut fee, mut is_covered) = (0, true);
         if quote.by == Actor::Buyer && !self.quotes[&new].has_full_refund {
             // Canceling the new tickets must leave the seller what canceling the old ones would have.
-            let cancellation_fee = |lines: &[LineBooks]| -> i64 {
-                lines
-                    .iter()
-                    .map(|line| line.open.gross() - policy_refund(old, line.refund, line.open.gross()))
-                    .sum()
-            };
-            let avoided = cancellation_fee(&step.ended) - cancellation_fee(&self.books.orders[&new].lines);
-            fee = surplus - (surplus - avoided).clamp(0, surplus) / unit * unit;
-            history.avoided_fee += avoided - fee;
+            let lines = &self.books.orders[&new].lines;
+            let avoided =
+                |parts| cancellation_fee(old, &step.ended, parts) - cancellation_fee(old, lines, parts);
+            fee = surplus - (surplus - avoided(1)).clamp(0, surplus) / unit * unit;
+            // The fee cannot exceed the surplus. If the new lines only round in the buyer's favor, it must cover the
+            // unrounded amount.
+            is_covered = fee >= avoided(1) || fee * BASIS_POINTS >= avoided(BASIS_POINTS);
+            self.reached.extend((fee < avoided(1)).then_some("ExchangeRoundedForBuyer"));
         }
-        // The policy rounds the refund of each ticket and ticket fee by up to half a unit, before and after the exchanges.
-        let rounding = 2 * self.books.orders[&order.purchase_id()].tickets.len() as i64;
         self.reached.extend((!is_same_performance).then_some("ExchangeAcrossPerformances"));
         self.reached.extend(is_reseating.then_some("Reseated"));
         [step.on_sold, step.on_reversed, step.discount] == [0; 3]
             && (step.retained, step.reversed()) == (quote.fee, quote.credit + quote.refund + quote.fee)
             && step.retained == fee
-            && history.avoided_fee <= rounding
+            && is_covered
             && (!is_reseating || (step.sold, step.retained) == (step.reversed(), 0))
     }
 
@@ -535,6 +533,13 @@ pub(super) fn policy_refund(order: &Order, rule: LineRefund, amount: i64) -> i64
         LineRefund::Refunded => amount,
         LineRefund::Retained => 0,
     }
+}
+
+/// Returns what an order's policy keeps of the lines, with each line rounded to 1/`parts` of a minor unit and in that
+/// unit. With [`BASIS_POINTS`] parts, nothing is rounded.
+fn cancellation_fee(order: &Order, lines: &[LineBooks], parts: i64) -> i64 {
+    let amounts = lines.iter().map(|line| (line.refund, line.open.gross() * parts));
+    amounts.map(|(rule, amount)| amount - policy_refund(order, rule, amount)).sum()
 }
 
 /// Returns what the policy keeps of each line. The whole refund is rounded up to the currency's step.
