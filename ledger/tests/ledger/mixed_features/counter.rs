@@ -22,7 +22,9 @@ use marquee_ledger::{
 use super::oracle::{Identifier, Invariant};
 use super::performances::locate;
 use super::tills::CardExchange;
+use super::transactions::NEWEST_LEVEL;
 use super::world::{Admission, Incident, Message, Method, Purchase, World};
+use super::{SEARCH_SEQUENCES_MAX, take_steps};
 use crate::fixture::{PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
 
 pub(super) const BRANCH_SEATS: Range<SeatIndex> = 5..9;
@@ -315,15 +317,30 @@ impl World {
             ticket,
             scan,
             is_reported: !is_offline,
+            precedes_seizure: !is_offline && !self.counters.is_seized,
             is_undone: false,
         });
         Some(())
     }
 
+    /// The ledger must object to exactly those entries that an online scanner would deny now.
     pub(super) fn report_offline_scan(&mut self, index: usize) {
-        let scan = DoorCommand::Scan(self.admissions[index].scan.clone());
-        self.apply_at(VENUE_OFFICE, OfficeCommand::Door(scan)).unwrap();
-        self.admissions[index].is_reported = true;
+        let Admission { purchase, ticket, scan, is_reported, .. } = self.admissions[index].clone();
+        let outcome = self.apply_at(VENUE_OFFICE, OfficeCommand::Door(DoorCommand::Scan(scan.clone())));
+        let Some(OfficeOutcome::Scanned(result)) = outcome else { panic!("{}", self.trace()) };
+        if !is_reported {
+            self.check_door_decision(purchase, ticket, scan.serial, result.denial.is_none());
+            let admission = &mut self.admissions[index];
+            (admission.is_reported, admission.precedes_seizure) = (true, !self.counters.is_seized);
+        }
+    }
+
+    /// Presents an admitted code again at an online scanner.
+    pub(super) fn scan_again(&mut self, admission: &Admission) -> Option<Denial> {
+        let scan = Scan { key: !admission.scan.key, passed_at_ms: None, ..admission.scan.clone() };
+        let outcome = self.apply_at(VENUE_OFFICE, OfficeCommand::Door(DoorCommand::Scan(scan)));
+        let Some(OfficeOutcome::Scanned(result)) = outcome else { panic!("{}", self.trace()) };
+        result.denial
     }
 
     pub(super) fn undo_scan(&mut self) -> Option<()> {
@@ -549,4 +566,24 @@ fn sale(seats: &[SeatIndex]) -> Sale {
         seller: String::new(),
         options: None,
     }
+}
+
+/// The general sequences rarely admit the holder of a lost branch sale and then sell that seat again.
+#[test]
+fn a_seizure_voids_the_code_of_a_lost_branch_sale_that_was_admitted() {
+    let is_reached = (0..SEARCH_SEQUENCES_MAX).any(|seed| {
+        let mut world = World::new(seed, NEWEST_LEVEL, true);
+        world.take_backup().unwrap();
+        take_steps(&mut world, &[&[(1, World::sell_at_branch)]], 0..3);
+        world.roll_back().unwrap();
+        while world.continue_recovery().is_some() {}
+        take_steps(&mut world, &[&[(4, World::scan_ticket), (1, World::deliver_message)]], 0..20);
+        world.seize_allotment();
+        take_steps(&mut world, &[&[(1, World::sell_at_till), (3, World::scan_ticket)]], 0..40);
+        world.deliver_everything();
+        world.check_final_state();
+        assert!(world.violations.is_empty(), "{:#?}", world.violations);
+        world.reached.contains("DisplacedBySeizure")
+    });
+    assert!(is_reached);
 }

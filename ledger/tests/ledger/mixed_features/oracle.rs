@@ -8,6 +8,7 @@ use std::fmt::Debug;
 
 use marquee_ledger::audit::audit;
 use marquee_ledger::money::PostingAccount;
+use marquee_ledger::office::door::Denial;
 use marquee_ledger::order::{OrderStatus, RefundId};
 use marquee_ledger::{Order, OrderId, TicketId, TillId};
 
@@ -27,7 +28,7 @@ pub(super) enum Invariant {
     /// No refund is requested that, with everything else the ledger knows of, returns more than the buyer paid.
     RefundIsCovered,
     UsedReturnNeedsPermission,
-    /// An online scanner admits exactly the valid, undisputed and unused codes.
+    /// An online scanner admits exactly the valid, undisputed and unused codes. Other offline entries get an objection.
     DoorAdmitsValidTickets,
     /// The gateway, the drawers, the terminals, the bank account and the unpaid invoices equal the books.
     BooksMatchMoney,
@@ -471,36 +472,51 @@ impl World {
         }
     }
 
-    /// Of the people who sit on one seat, all but one must appear in a list of conflicts.
+    /// Of the people who sit on one seat, all but one must appear in a list of conflicts, unless a seizure took the seat
+    /// from a guest who had already entered.
     fn check_admissions(&mut self, listings: &Listings) {
         for seat in 0..2 * SEAT_COUNT {
             let sits_there =
                 |one: &&Admission| !one.is_undone && self.purchases[one.purchase].seats[one.ticket] == seat;
-            let seated: Vec<&Admission> = self.admissions.iter().filter(sits_there).collect();
+            let mut seated: Vec<Admission> = self.admissions.iter().filter(sits_there).cloned().collect();
             if seated.len() < 2 {
                 continue;
             }
-            let is_listed = |one: &Admission| {
-                let (ticket, order) = (one.scan.ticket, one.scan.ticket.order());
-                let scans = self
-                    .ledger
-                    .read(|reader| reader.attendance(one.scan.performance, ticket))
-                    .unwrap()
-                    .passages;
-                let purchase = &self.purchases[one.purchase];
-                // The venue cannot know the seats of a lost branch sale, whose codes it trusted.
-                (purchase.is_lost && self.counters.is_branch_order(order))
-                    || scans.iter().any(|scan| scan.key == one.scan.key && scan.objection.is_some())
-                    || listings.used_returns.contains(&order)
-                    || listings.clashes.contains(&order)
-            };
-            let unlisted: Vec<usize> =
-                seated.iter().filter(|one| !is_listed(one)).map(|one| one.purchase).collect();
             self.reached.insert("DoubleAdmission");
-            if let [first, _second, ..] = unlisted[..] {
-                self.check(false, Invariant::DoubleAdmissionIsListed, first);
-            }
+            seated.retain(|one| !self.is_listed(one, listings));
+            seated.sort_by_key(|one| !one.precedes_seizure);
+            let holds = match &seated[..] {
+                [] | [_] => continue,
+                [earlier, later] => !later.precedes_seizure && self.is_displaced_by_seizure(earlier),
+                _ => false,
+            };
+            self.check(holds, Invariant::DoubleAdmissionIsListed, seated[0].purchase);
         }
+    }
+
+    fn is_listed(&self, Admission { scan, .. }: &Admission, listings: &Listings) -> bool {
+        let attendance = self.ledger.read(|reader| reader.attendance(scan.performance, scan.ticket)).unwrap();
+        attendance.passages.iter().any(|passage| passage.key == scan.key && passage.objection.is_some())
+            || listings.used_returns.contains(&scan.ticket.order())
+            || listings.clashes.contains(&scan.ticket.order())
+    }
+
+    /// Returns whether the guest entered on a branch sale that both offices lost, before the seizure. No ledger knows that
+    /// sale's seats. The venue must have the entry among those of its lost ids, and must now reject the code.
+    fn is_displaced_by_seizure(&mut self, admission: &Admission) -> bool {
+        let (purchase, scan) = (&self.purchases[admission.purchase], &admission.scan);
+        let is_lost_sale = purchase.is_lost && self.counters.is_branch_order(purchase.id);
+        let (entries, lost) = self.ledger.read(|reader| {
+            (reader.attendances(scan.performance).unwrap(), reader.lost_counters(scan.performance).unwrap())
+        });
+        let is_traceable = entries.iter().any(|(ticket, _attendance)| *ticket == scan.ticket)
+            && lost.iter().any(|range| range.contains(&id_counter(purchase.id)));
+        let denial = if self.is_cancelled { Denial::Cancelled } else { Denial::Unknown };
+        self.reached.insert("DisplacedBySeizure");
+        is_lost_sale
+            && admission.precedes_seizure
+            && is_traceable
+            && self.scan_again(admission) == Some(denial)
     }
 
     pub(super) fn report(&mut self, invariant: Invariant, details: String) {
