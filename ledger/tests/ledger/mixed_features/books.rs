@@ -89,6 +89,8 @@ pub(super) struct LineBooks {
     pub(super) reversed: i64,
     pub(super) price: Amount,
     pub(super) is_sold: bool,
+    /// Whether a command other than a recovery has reversed the line since the last rollback.
+    pub(super) has_ended_since_rollback: bool,
     /// Whether a chargeback reversed the line, and the purchase has had a lost dispute ever since.
     pub(super) is_charged_back: bool,
     /// The part of the line that this chargeback took.
@@ -112,6 +114,7 @@ impl OrderBooks {
             taken: 0,
             price,
             is_sold: false,
+            has_ended_since_rollback: false,
             is_charged_back: false,
             open: Amount::ZERO,
             value: price.gross(),
@@ -203,6 +206,7 @@ impl OrderBooks {
                 if charge.kind == ChargeKind::Reversal {
                     line.is_charged_back = transaction.cause == TransactionCause::Dispute;
                     line.reversed = line.open.gross();
+                    line.has_ended_since_rollback = intent != Intent::Recovers;
                     self.reduced += line.price.gross() - line.reversed;
                 } else if charge.kind == ChargeKind::Reduction && (is_unassigned || gross > 0) {
                     line.unassigned = (line.unassigned - gross).max(0);
@@ -265,6 +269,10 @@ impl Books {
         } else {
             *self.days.entry(local_day(transaction.at_ms)).or_default() += amount;
         }
+    }
+
+    pub(super) fn is_booked(&self, order: OrderId) -> bool {
+        self.orders.get(&order).is_some_and(OrderBooks::was_booked)
     }
 
     /// Returns the orders of a chain, starting with `first`.

@@ -8,6 +8,7 @@ use marquee_ledger::commerce::{ChargeKind, Item, Transaction, TransactionCause};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::pricing::LineKind;
 
+use super::abandoned_exchanges::ExchangeFunds;
 use super::books::OrderBooks;
 use super::policy::{Intent, ended_tickets};
 use super::world::World;
@@ -18,6 +19,7 @@ pub(super) struct Cancellations {
     pub(super) orders: BTreeMap<OrderId, (Vec<usize>, i64)>,
     /// The kinds of extras whose lines are all canceled.
     pub(super) extras: Vec<Discriminant<LineKind>>,
+    pub(super) funds: ExchangeFunds,
 }
 
 impl Cancellations {
@@ -46,7 +48,7 @@ impl Cancellations {
                 || books.lines.iter().any(|line| line.is_ticket && line.is_charged_back)
         });
         extras.retain(|kind| has_ticket && !kept.contains(kind));
-        Self { orders: chain.iter().map(describe).collect(), extras }
+        Self { orders: chain.iter().map(describe).collect(), extras, funds: ExchangeFunds::of(chain) }
     }
 
     /// A ticket stays canceled if any discarded history has refunded it.

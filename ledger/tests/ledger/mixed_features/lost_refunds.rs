@@ -42,7 +42,7 @@ pub(super) struct LostRefunds {
     unsent: Vec<i64>,
     /// The sum of the lost disputes that the ledger knows.
     chargebacks: i64,
-    /// Whether the operator has given up one of the history's exchanges.
+    /// Whether the operator has given up an exchange that preceded the refunds.
     abandons_exchange: bool,
 }
 
@@ -163,13 +163,15 @@ impl World {
         {
             let booked = |id| self.books.orders.get(&id).filter(|books| books.was_booked());
             let missing = history.orders.iter().filter(|lost| booked(lost.id).is_none());
-            let abandons_exchange = missing.clone().next().is_some();
+            let lost = self.lost_refunds(*order, refunds);
+            // The history omits an exchange that was given up after an earlier rollback.
+            let abandons_exchange = missing.clone().next().is_some() || lost.after_missing_exchange > 0;
             let mut replaced = missing.filter_map(|lost| booked(lost.exchange.as_ref()?.replacement.order));
             LostRefunds {
                 lacks_exchange: replaced.any(|old| old.order.valid_tickets().next().is_some()),
                 abandons_exchange,
                 cancellations: self.cancellations_in(history),
-                ..self.lost_refunds(*order, refunds)
+                ..lost
             }
         } else {
             LostRefunds::default()
@@ -200,13 +202,10 @@ impl World {
                 || refund.key.is_some_and(|(number, _epoch)| usize::from(number.0) >= refunds.len());
             if item.stage == Stage::Paid && !matches!(item.kind, ItemKind::Refund(_)) {
                 lost.amount += item.amount;
-                let orders = item.metadata.history.iter().flat_map(|history| &history.orders);
-                if !orders
-                    .clone()
-                    .all(|order| self.books.orders.get(&order.id).is_some_and(OrderBooks::was_booked))
-                {
+                if item.metadata.cancellations.funds.has_missing_exchange(&self.books) {
                     lost.after_missing_exchange += item.amount;
                 }
+                let orders = item.metadata.history.iter().flat_map(|history| &history.orders);
                 lost.cancellations.extras.extend(&item.metadata.cancellations.extras);
                 if let Some((tickets, fees)) = item.metadata.cancellations.orders.get(&payer) {
                     let entry = lost.cancellations.orders.entry(payer).or_default();
@@ -256,8 +255,8 @@ impl World {
         }
     }
 
-    /// Checks the tickets, fees and balances of a recovery. Returns the reduction that the operator grants with it, by
-    /// leaving the buyer both the old tickets and the refunds of an exchange.
+    /// Checks the tickets, fees and balances of a recovery. Returns the part of its reductions and bad debt that
+    /// [abandoned exchanges](super::abandoned_exchanges) have caused.
     pub(super) fn check_recovery(
         &mut self,
         before: &[&OrderBooks],
@@ -358,13 +357,10 @@ impl World {
         }
         // `Step::lowered` includes these write-offs, but the seller had agreed to their refunds before.
         history.recovered.reductions -= expected[3];
-        let mut granted = expected[0] + expected[2];
-        if lost.abandons_exchange {
-            history.deferred_grant += lost.after_missing_exchange;
-        } else {
-            granted = granted.clamp(0, history.deferred_grant);
-        }
-        history.deferred_grant -= granted.clamp(0, history.deferred_grant);
-        granted
+        history.abandoned.submitted += if lost.abandons_exchange { lost.after_missing_exchange } else { 0 };
+        let loss = expected[0] + expected[2] - history.returned_fees(step);
+        let abandoned = self.book_abandoned_refunds(first, loss, &mut history.abandoned);
+        self.reached.extend((abandoned > 0).then_some("AbandonedExchangeRefunded"));
+        abandoned
     }
 }

@@ -23,7 +23,7 @@
 //! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
 //! | [`quotes`], [`sale_prices`], [`exchange_prices`], [`prices`] | its expected order lines |
-//! | [`lost_refunds`], [`receipts`], [`rounding`] | its expected recovered amounts and receipt tax |
+//! | [`lost_refunds`], [`abandoned_exchanges`], [`receipts`], [`rounding`] | its expected recovered amounts and receipt tax |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 //!
@@ -44,6 +44,7 @@
 //! The model has no lost refund that is still pending, and no unconfirmed refund that never reached the gateway. Lost
 //! till sales, scans and bank transfers disappear from the model too.
 
+mod abandoned_exchanges;
 mod answers;
 mod bank_transfers;
 mod bookkeeping;

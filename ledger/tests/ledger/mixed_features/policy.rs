@@ -12,6 +12,7 @@ use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund};
 use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
 
+use super::abandoned_exchanges::AbandonedRefunds;
 use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
 use super::oracle::Invariant;
 use super::prices::ticket_lines;
@@ -46,14 +47,13 @@ pub(super) enum Intent {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ChainHistory {
-    /// The reductions that staff granted, also in the gateway's dashboard.
+    /// The reductions that staff granted, also in the gateway's dashboard, and those that recoveries booked. The latter
+    /// must be [agreed](Agreed) or [abandoned](AbandonedRefunds).
     pub(super) reduced: i64,
     pub(super) recovered: Agreed,
     /// The fees retained since the last rollback. A lost refund had returned that money before.
     pub(super) later_fees: i64,
-    /// The refunds of abandoned exchanges that have paid debts instead of lowering prices. If another payment's lost refund
-    /// has paid the same debts, the reduction follows when that refund is booked.
-    pub(super) deferred_grant: i64,
+    pub(super) abandoned: AbandonedRefunds,
 }
 
 /// The amounts that a chain's seller gave up or kept. A recovery may book no others.
@@ -83,14 +83,19 @@ pub(super) struct Step {
 }
 
 impl ChainHistory {
-    /// Adds a recovery's net reductions, except those that the operator `granted` with it.
-    fn count_recovered_reductions(&mut self, step: &Step, granted: i64, exchange: Option<&Replacement>) {
+    /// Returns the part of the fees since the rollback that a recovery gives back.
+    pub(super) fn returned_fees(&self, step: &Step) -> i64 {
+        (-step.on_reversed).clamp(0, self.later_fees)
+    }
+
+    /// Adds a recovery's net reductions, except the refunds of `abandoned` exchanges.
+    fn count_recovered_reductions(&mut self, step: &Step, abandoned: i64, exchange: Option<&Replacement>) {
         // An exchange that refunds less than its quote has reversed that much of the old tickets' reductions.
         let reversed = exchange.map_or(0, |quote| quote.refund - (step.returned() - step.sold));
         self.recovered.reductions -= reversed.min(self.recovered.reductions).max(0);
-        let returned_fees = (-step.on_reversed).clamp(0, self.later_fees);
+        let returned_fees = self.returned_fees(step);
         self.later_fees -= returned_fees;
-        self.recovered.reductions += step.lowered() + step.balances.bad_debt - granted.max(returned_fees);
+        self.recovered.reductions += step.lowered() + step.balances.bad_debt - returned_fees - abandoned;
     }
 }
 
@@ -216,9 +221,9 @@ impl World {
         let (holds, invariant) = match (intent, exchange) {
             (Intent::Adopts, _) => return self.adopt_code_uses(&after),
             (Intent::Recovers, _) => {
-                let granted = self.check_recovery(&before, &after, &step, exchange, &mut history);
+                let abandoned = self.check_recovery(&before, &after, &step, exchange, &mut history);
                 let quote = exchange.and_then(|new| self.books.orders[&new].order.replacement());
-                history.count_recovered_reductions(&step, granted, quote);
+                history.count_recovered_reductions(&step, abandoned, quote);
                 history.recovered.fees += fees;
                 (self.is_recovery_agreed(first, history.recovered), Invariant::RecoveryInventsNothing)
             }

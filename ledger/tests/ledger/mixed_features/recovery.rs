@@ -338,11 +338,13 @@ impl World {
         (self.terms, self.is_cancelled) = (backup.terms.clone(), backup.is_cancelled);
         (self.counters, self.shop) = (backup.counters.clone(), backup.shop.clone());
         self.books = backup.books.clone();
-        self.books.orders.values_mut().for_each(|books| books.later_write_offs = 0);
-        self.books
-            .chains
-            .values_mut()
-            .for_each(|history| (history.later_fees, history.deferred_grant) = (0, 0));
+        for books in self.books.orders.values_mut() {
+            books.later_write_offs = 0;
+            books.lines.iter_mut().for_each(|line| line.has_ended_since_rollback = false);
+        }
+        for history in self.books.chains.values_mut() {
+            (history.later_fees, history.abandoned) = Default::default();
+        }
         (self.admissions, self.in_transit) = (backup.admissions.clone(), backup.in_transit.clone());
         for (index, purchase) in self.purchases.iter_mut().enumerate() {
             let mut restored = backup

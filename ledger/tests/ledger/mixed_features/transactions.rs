@@ -70,6 +70,7 @@ const STATES: &str = "
     CardExchangeConfirmed CardExchangeDeclined CardExchangeRefunded TillClosed PaidOutTwice
     CodeEdited CodeUseReturned StatementRecorded StatementReversed InvoiceReissued PeriodClosed GuestPeriodClosed
     ReopenedEarly Rebooked LostExchangeRebooked LostExchangeRefunded Adopted AdoptedWithPartner VenueMoved TakenOver
+    AbandonedExchangeRefunded
     ExchangeAcrossPerformances BranchTillClosed BranchCardBlocked BackupWithCardExchange HeldRefundSentAgain UnconfirmedRefundRetried";
 
 /// Runs all selected seeds, even after a failure. If they pass, runs further seeds until every listed state has occurred.
