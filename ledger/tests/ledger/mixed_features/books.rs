@@ -170,6 +170,10 @@ impl OrderBooks {
         tenders.iter().filter_map(|tender| self.money.get(tender)).sum()
     }
 
+    pub(super) fn net_revenue(&self) -> i64 {
+        self.money.values().sum::<i64>() + self.balances.receivable - self.balances.owed
+    }
+
     /// Returns the part of the charges that neither money nor an open balance explains.
     pub(super) fn unexplained(&self) -> i64 {
         let OpenBalances { receivable, charged_back, owed, bad_debt, forfeited } = self.balances;

@@ -85,8 +85,40 @@ impl Exchange<'_> {
         quote
     }
 
-    /// Below feature level 15, a seat of equal list price keeps a ticket's lines, and the others are a sale without a code.
-    pub(super) fn older_pricing(&self) -> Pricing {
+    /// Below feature level 15, the replaced tickets count for their price, as far as the old order's `funds` reach. A buyer
+    /// gets the surplus as in a cancellation.
+    pub(super) fn older_quote(&self, funds: i64) -> Quote {
+        let order = &self.old.order;
+        let replaced = Vec::from_iter(
+            order
+                .lines()
+                .iter()
+                .filter(|line| {
+                    line.ticket().map_or_else(|| self.takes_last_ticket(), |own| self.tickets.contains(&own))
+                })
+                .cloned(),
+        );
+        let available = funds.clamp(0, total(&replaced));
+        let pricing = self.older_pricing(available);
+        let credit = available.min(total(&pricing.lines));
+        let (surplus, mut fee) = (available - credit, 0);
+        if self.is_by_buyer && !self.has_full_refund {
+            let retained =
+                |lines: &[OrderLine]| total(lines.iter().filter(|line| line.refund == LineRefund::Retained));
+            let dropped_fees = (retained(&replaced) - retained(&pricing.lines)).clamp(0, surplus);
+            fee = surplus - policy_refund(order, LineRefund::ByPolicy, surplus - dropped_fees);
+            fee -= fee % order.currency.price_step();
+        }
+        Quote {
+            older_settlement: Some([total(&replaced), credit, surplus - fee, fee]),
+            moves_extras: self.takes_last_ticket(),
+            ..Quote::of_sale(pricing, true)
+        }
+    }
+
+    /// A seat of equal list price keeps a ticket's lines, and the others are a sale without a code. A waiver lowers the
+    /// total to the `available` credit.
+    fn older_pricing(&self, available: i64) -> Pricing {
         let (tariff, order, mut unpaired) = (self.tariff, &self.old.order, self.tickets.clone());
         let lines_of = |lines: &[OrderLine], ticket| {
             Vec::from_iter(lines.iter().filter(|line| line.ticket() == ticket).cloned())
@@ -119,10 +151,7 @@ impl Exchange<'_> {
             .lines
             .extend(lines_of(order.lines(), None).into_iter().filter(|_extra| self.takes_last_ticket()));
         if self.waives_difference {
-            let replaced = order.lines().iter().filter(|line| {
-                line.ticket().map_or_else(|| self.takes_last_ticket(), |own| self.tickets.contains(&own))
-            });
-            let excess = total(&pricing.lines) - total(replaced).min(order.refundable()).max(0);
+            let excess = total(&pricing.lines) - available;
             let mut lines = Vec::from_iter(&mut pricing.lines);
             lines.sort_by_key(|line| line.ticket().is_none_or(|index| kept[index].is_some()));
             deduct(lines, excess);
@@ -227,6 +256,7 @@ impl Exchange<'_> {
             pricing,
             offers,
             is_older: false,
+            older_settlement: None,
             has_full_refund: self.has_full_refund,
             moves_extras: self.takes_last_ticket(),
             is_ordered: false,
@@ -283,7 +313,7 @@ impl Exchange<'_> {
         carried
     }
 
-    pub(super) fn takes_last_ticket(&self) -> bool {
+    fn takes_last_ticket(&self) -> bool {
         self.old.order.valid_ticket_indices() == self.tickets
     }
 

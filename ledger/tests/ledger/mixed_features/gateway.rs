@@ -186,6 +186,7 @@ impl World {
         if kind == ItemKind::LostRefund && (delivered.is_none() || stage == Stage::Paid) {
             return self.recover_refunds(purchase);
         }
+        let basis = self.dispute_basis(purchase);
         let item = &mut self.gateway[index];
         item.delivered = item.delivered.max(Some(stage));
         let (order, amount) = (self.purchases[item.purchase].id, item.amount);
@@ -212,6 +213,14 @@ impl World {
             (ItemKind::Dispute, Stage::Reversed) => note(GatewayRefundState::DisputeWon),
         };
         self.apply(command).unwrap();
+        if !self.has_transactions() && delivered < Some(stage) {
+            let is_known = matches!(kind, ItemKind::Refund(_)) || delivered.is_some();
+            if kind == ItemKind::Dispute && stage != Stage::Open {
+                self.offset_older_chargeback(purchase, basis, 0);
+            } else if stage == Stage::Reversed && is_known {
+                self.offset_older_chargeback(purchase, basis, amount);
+            }
+        }
     }
 
     pub(super) fn pick_captured_purchase(&mut self) -> Option<usize> {

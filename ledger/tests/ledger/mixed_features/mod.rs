@@ -22,6 +22,7 @@
 //! | [`transactions`] | the sequences at the newest feature level |
 //! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
+//! | [`opening_books`] | its expected amounts at the upgrade |
 //! | [`quotes`], [`sale_prices`], [`exchange_prices`], [`prices`] | its expected order lines |
 //! | [`lost_refunds`], [`abandoned_exchanges`], [`receipts`], [`rounding`] | its expected recovered amounts and receipt tax |
 //!
@@ -61,6 +62,7 @@ mod lost_exchanges;
 mod lost_refunds;
 mod lost_repayments;
 mod online;
+mod opening_books;
 mod oracle;
 mod performances;
 mod policy;

@@ -54,11 +54,8 @@ impl World {
 
     pub(super) fn cancel_as_buyer(&mut self) -> Option<()> {
         let (index, before) = self.cancel(CancellingParty::Buyer)?;
-        let (purchase, now_ms) = (&mut self.purchases[index], self.ledger.now_ms);
-        let moved = self.terms.occupancy.and_then(|occupancy| occupancy.moved);
-        let is_rescheduled = moved.is_some_and(|moved| {
-            purchase.placed_at_ms < moved.bought_before_ms && now_ms < moved.whole_until_ms
-        });
+        let is_rescheduled = self.is_rescheduled_since(self.purchases[index].placed_at_ms);
+        let purchase = &mut self.purchases[index];
         if !matches!(purchase.method, Method::Web | Method::Transfer) {
             // Nobody showed this buyer a refund policy.
             purchase.incidents.insert(Incident::CounterBuyerCancelled);
@@ -76,10 +73,19 @@ impl World {
                 false => purchase.lines_of(tickets).map(line_fee).sum(),
             };
             let fee = fee_for(&before) - fee_for(&Vec::from_iter(purchase.valid_tickets()));
-            purchase.fees += fee;
+            // The refund is rounded up to the currency's step.
+            purchase.fees += fee - fee % self.terms.currency.price_step();
             self.reached.extend((fee > 0).then_some("CancellationFee"));
         }
         Some(())
+    }
+
+    /// Returns whether a rescheduling entitles an order from this time to a full refund.
+    pub(super) fn is_rescheduled_since(&self, placed_at_ms: u64) -> bool {
+        let moved = self.terms.occupancy.and_then(|occupancy| occupancy.moved);
+        moved.is_some_and(|moved| {
+            placed_at_ms < moved.bought_before_ms && self.ledger.now_ms < moved.whole_until_ms
+        })
     }
 
     pub(super) fn cancel_as_seller(&mut self) -> Option<()> {

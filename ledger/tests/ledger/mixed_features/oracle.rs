@@ -144,9 +144,18 @@ impl Purchase {
         self.value_of(&Vec::from_iter(self.valid_tickets()))
     }
 
-    fn unpaid_invoice(&self) -> i64 {
+    pub(super) fn unpaid_invoice(&self) -> i64 {
         let is_open = self.method == Method::Invoice && !self.is_invoice_written_off;
         if is_open { (self.valid_value() - self.transferred_in).max(0) } else { 0 }
+    }
+
+    pub(super) fn written_off_invoice(&self) -> i64 {
+        if self.is_invoice_written_off { (self.valid_value() - self.transferred_in).max(0) } else { 0 }
+    }
+
+    /// Returns the owed refunds that no gateway is working on.
+    pub(super) fn debts(&self) -> i64 {
+        self.order.iter().flat_map(Order::debts).map(|debt| debt.amount).sum()
     }
 }
 
@@ -428,11 +437,7 @@ impl World {
             + self.sum_items(index, is_lost_remainder).min(earned)
             + self.sum_items(index, |item| item.kind == ItemKind::DashboardRefund)
             + self.sum_items(index, |item| item.kind == ItemKind::Dispute && item.stage == Stage::Paid)
-            + if purchase.is_invoice_written_off {
-                (purchase.valid_value() - purchase.transferred_in).max(0)
-            } else {
-                0
-            };
+            + purchase.written_off_invoice();
         let is_right = books == [collected, bank, unpaid] && (unpaid == 0 || listed.is_some());
         self.check(is_right, Invariant::BooksMatchMoney, index);
         Proceeds { net, min: earned - granted, max: earned + lost_fees }

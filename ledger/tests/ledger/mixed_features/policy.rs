@@ -466,7 +466,8 @@ impl World {
             // The buyer agreed to a price that ignores reductions, which stay with the tickets.
             self.reached.insert("ExchangeAcrossUpgrade");
             return step.retained == quote.fee.min(step.reversed() - quote.credit).max(0)
-                && step.discount == (quote.credit - step.reversed()).max(0);
+                && [step.on_sold, step.on_reversed, step.discount]
+                    == [0, 0, (quote.credit - step.reversed()).max(0)];
         }
         let kinds = |order: &Order, tickets: Vec<usize>| {
             let places = tickets.into_iter().map(|index| order.tickets[index].place);

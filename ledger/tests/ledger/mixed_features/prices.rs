@@ -18,6 +18,8 @@ pub(super) struct Quote {
     pub(super) offers: Vec<TicketOffer>,
     /// Whether it predates feature level 15.
     pub(super) is_older: bool,
+    /// The price, credit, refund and fee of the replaced tickets, in an exchange that predates feature level 15.
+    pub(super) older_settlement: Option<[i64; 4]>,
     pub(super) has_full_refund: bool,
     /// Whether the exchange takes the old order's fees, add-ons and donation along.
     pub(super) moves_extras: bool,
@@ -61,6 +63,7 @@ impl Quote {
             offers: tickets.clone().map(offer).collect(),
             pricing,
             is_older,
+            older_settlement: None,
             has_full_refund: false,
             moves_extras: false,
             is_ordered: false,
@@ -98,10 +101,12 @@ impl World {
             .flatten()
             .zip(&offers)
             .all(|(old, offer)| usize::from(old.index) == offer.origin);
+        let older = order.replacement().filter(|_replacement| quote.is_older);
+        let settlement = older.map(|older| [older.price, older.credit, older.refund, older.fee]);
         self.require(
-            is_quoted && is_paired,
+            is_quoted && is_paired && settlement == quote.older_settlement,
             Invariant::BuyerPaysOfferedPrice,
-            &(order.id, &order.pricing, quote.pricing),
+            &(order.id, &order.pricing, quote.pricing, settlement, quote.older_settlement),
         );
         offers
     }

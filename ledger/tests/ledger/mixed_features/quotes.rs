@@ -159,16 +159,19 @@ impl World {
             tickets,
             is_by_buyer: waiver.is_none(),
             waives_difference: waiver == Some(true),
-            has_full_refund: self.has_transactions() && self.has_full_refund(&old.order),
+            has_full_refund: match self.has_transactions() {
+                true => self.has_full_refund(&old.order),
+                false => self.is_rescheduled_since(old.order.placed_at_ms),
+            },
             budget: self.code_allowance("BUDGET", None).1,
         };
         let quote = if self.has_transactions() {
             exchange.quote()
+        } else if self.reaches_transactions {
+            exchange.older_quote(self.older_funds(self.index_of(id)))
         } else {
-            Quote {
-                moves_extras: exchange.takes_last_ticket(),
-                ..Quote::of_sale(exchange.older_pricing(), true)
-            }
+            // Without an upgrade, rollbacks and a branch's voids bring the known losses of the older rules.
+            exchange.older_quote(old.order.refundable())
         };
         self.shop.quotes.insert((Some(performance), first), (seats, quote));
     }

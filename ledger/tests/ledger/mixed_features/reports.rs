@@ -8,7 +8,7 @@ use marquee_ledger::pricing::Percent;
 use marquee_ledger::sales_totals::{Day, SalesTotals};
 use marquee_ledger::{Order, OrderId};
 
-use super::books::journal_rows;
+use super::books::{OrderBooks, journal_rows};
 use super::oracle::Invariant;
 use super::world::{Method, Purchase, World};
 
@@ -141,11 +141,7 @@ impl World {
         let totals = self.sales_totals();
         let net: i64 =
             totals.iter().flat_map(|totals| totals.sales.values()).map(|sales| sales.sums.net).sum();
-        let held =
-            self.books.orders.values().map(|books| {
-                books.money.values().sum::<i64>() + books.balances.receivable - books.balances.owed
-            });
-        let held: i64 = held.sum();
+        let held: i64 = self.books.orders.values().map(OrderBooks::net_revenue).sum();
         self.require(net == held, Invariant::SalesTotalsMatch, &(net, held));
 
         let rows = journal_rows(&self.ledger, 0);

@@ -1,6 +1,7 @@
 //! Raising the feature level to the newest one in the middle of a sequence.
 
 use marquee_ledger::change::OutboxTask;
+use marquee_ledger::commerce::OrderAccount;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{Command, Order, levels};
@@ -16,7 +17,7 @@ use super::world::World;
 use crate::fixture::PERFORMANCE;
 
 impl World {
-    /// Opens the books with the converted amounts. The final comparison with the money covers these too.
+    /// Opens the books with the [model's amounts](super::opening_books), which the conversion must produce too.
     pub(super) fn upgrade(&mut self) {
         let (orders, tasks) = (self.all_orders(), self.all_tasks());
         let earlier = std::mem::replace(&mut self.ledger.level, NEWEST_LEVEL);
@@ -34,7 +35,14 @@ impl World {
         self.books.days = self.daily_sales();
         self.books.last_row = journal_rows(&self.ledger, 0).into_keys().next_back().unwrap_or(0);
         orders.iter().for_each(|order| self.open_books(order));
-        orders.iter().for_each(|order| self.check_chain(order.purchase_id()));
+        for order in &orders {
+            self.check_opening_money(self.index_of(order.id));
+            self.check_chain(order.purchase_id());
+        }
+        // The older rules count a payment that got no seats on no day.
+        let sales = self.books.orders.values().filter(|books| books.was_booked());
+        let revenue: i64 = sales.map(OrderBooks::net_revenue).sum();
+        self.require(self.books.days.values().sum::<i64>() == revenue, Invariant::SalesTotalsMatch, &revenue);
         self.check_code_usage(Intent::Ordinary);
         let is_disputed = |order: &Order| {
             order
@@ -90,36 +98,32 @@ impl World {
 
     fn open_books(&mut self, order: &Order) {
         let purchase = self.ledger.read(|reader| reader.purchase_state(order.id)).unwrap().unwrap().purchase;
-        let (account, mut books) = (purchase.account(order.id).unwrap(), OrderBooks::new(order.clone()));
+        let (account, mut books) =
+            (purchase.account(order.id).unwrap(), self.opening_books(self.index_of(order.id)));
         books.tickets = self.check_prices(order);
-        let history = self.books.chains.entry(order.purchase_id()).or_default();
-        for (line, converted) in books.lines.iter_mut().zip(&account.lines) {
-            (line.is_sold, line.open) = (converted.is_sold, converted.open());
-            line.is_charged_back = converted.charged_back.is_some();
-            line.taken = converted.charged_back.unwrap_or(0);
-            line.value = if line.is_sold { line.open.gross() } else { line.value };
-            history.reduced += converted.reduced.gross();
-        }
+        let sold = books.lines.iter().filter(|line| line.is_sold);
+        self.books.chains.entry(order.purchase_id()).or_default().reduced +=
+            sold.map(|line| (line.price - line.open).gross()).sum::<i64>();
         let payments = purchase.payments.iter().filter(|payment| payment.order == order.id);
         books.money = payments.map(|payment| (payment.tender, payment.held)).collect();
-        books.balances = OpenBalances {
-            receivable: order.receivable(),
-            charged_back: account.charged_back,
-            owed: order
-                .refunds
-                .iter()
-                .filter(|refund| refund.status.is_owed())
-                .map(|refund| refund.amount)
-                .sum(),
-            bad_debt: account.bad_debt,
-            forfeited: account.forfeited,
-        };
         books.unjournaled = if order.pricing.is_none() { books.open() } else { 0 };
         let billed = self.billed_amounts(order.id);
         self.books.older_bills.extend(billed.map(|billed| (order.id, billed)));
+
+        let owed = order.refunds.iter().filter(|refund| refund.status.is_owed()).map(|refund| refund.amount);
+        let OrderAccount { receivable, charged_back, bad_debt, forfeited, .. } = *account;
+        let converted = (
+            Vec::from_iter(account.lines.iter().map(|line| (line.is_sold, line.open(), line.charged_back))),
+            OpenBalances { receivable, charged_back, owed: owed.sum(), bad_debt, forfeited },
+        );
+        let lines = books
+            .lines
+            .iter()
+            .map(|line| (line.is_sold, line.open, line.is_charged_back.then_some(line.taken)));
+        let expected = (Vec::from_iter(lines), books.balances);
+        let is_same = converted == expected && account.charged() - charged_back == order.net_revenue();
+        self.require(is_same, Invariant::ConversionChangesNothing, &(order.id, converted, expected));
         self.books.orders.insert(order.id, books);
-        let is_same = account.charged() - account.charged_back == order.net_revenue();
-        self.require(is_same, Invariant::ConversionChangesNothing, account);
     }
 
     pub(super) fn all_orders(&self) -> Vec<Order> {

@@ -115,6 +115,8 @@ pub(super) struct Purchase {
     /// Refunds that the seller granted without canceling a ticket.
     pub(super) goodwill: i64,
     pub(super) debts_written_off: i64,
+    /// The part of the chargebacks that no ticket or refund covers, below feature level 15 and without exchanges.
+    pub(super) older_chargeback_balance: i64,
     pub(super) is_invoice_written_off: bool,
     pub(super) is_voided_at_branch: bool,
     /// Whether a rollback discarded the sale. It stays set after the payment is recovered.
@@ -211,6 +213,7 @@ impl Purchase {
             lost_fees: 0,
             goodwill: 0,
             debts_written_off: 0,
+            older_chargeback_balance: 0,
             is_invoice_written_off: false,
             is_voided_at_branch: false,
             is_lost: false,
