@@ -8,6 +8,7 @@ use marquee_ledger::{Command, OrderId, levels};
 
 use super::gateway::{ItemKind, Stage};
 use super::oracle::Invariant;
+use super::rounding::divide;
 use super::world::{Method, World};
 use crate::fixture::sandbox_payment;
 
@@ -80,7 +81,7 @@ impl World {
         };
         let paid = self.sum_items(index, |item| returns_fee(item.kind) && item.stage == Stage::Paid);
         let refunded = order.refunded_platform_fee();
-        let is_pro_rata = 2 * (refunded * total - fee * paid).abs() <= total;
+        let is_pro_rata = refunded == divide(fee * paid, total.max(1), 1);
         self.reached.extend((0 < refunded && refunded < fee).then_some("FeePartlyRefunded"));
         self.reached.extend((purchase.is_lost && fee > 0).then_some("ConnectedPaymentRecovered"));
         self.check(is_pro_rata && (0..=fee).contains(&refunded), Invariant::FeeRefundIsProRata, index);
