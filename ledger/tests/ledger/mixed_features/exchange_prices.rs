@@ -231,7 +231,8 @@ impl Exchange<'_> {
             let (before, [price, open]) = (self.old.tickets[origin], self.old.ticket_amounts(origin));
             let mut offer = TicketOffer { origin, inherited: before.inherited + price - open, ..before };
             let mut lines = self.carried_lines(Some(origin));
-            if is_repriced(pair) {
+            offer.is_repriced = is_repriced(pair);
+            if offer.is_repriced {
                 let (mut new, fare) = fresh.next().unwrap();
                 (offer.list, offer.price) = (new[0].list_price, new[0].amount());
                 offer.needs_group = fare.is_in_group && pricing.forbids_partial_returns;

@@ -324,7 +324,9 @@ impl World {
         if !ended.is_empty() && !keeps_condition {
             self.waive_group_condition(after[0].order.id);
         }
-        if exchange.is_none() && matches!(intent, Intent::Ordinary | Intent::CancelsWithRefund(_)) {
+        if let Some(new) = exchange {
+            self.inherit_waiver(new);
+        } else if matches!(intent, Intent::Ordinary | Intent::CancelsWithRefund(_)) {
             ended.into_iter().for_each(|(order, ticket)| self.return_code_use(order, ticket));
         }
     }

@@ -39,6 +39,8 @@ pub(super) struct TicketOffer {
     pub(super) code_discount: Option<i64>,
     /// Whether the price depends on the buyer keeping the whole group.
     pub(super) needs_group: bool,
+    /// Whether an exchange priced the ticket again. Otherwise it has the price and conditions of the replaced one.
+    pub(super) is_repriced: bool,
     /// The discount that is withheld if the buyer cancels another order of the group.
     pub(super) group_discount: i64,
     /// The index of the replaced ticket.
@@ -159,6 +161,15 @@ impl World {
             if line.name == "Group" || offer.group_discount > 0 {
                 offer.group_discount = (line.discount - offer.inherited).max(0);
             }
+        }
+    }
+
+    /// Passes on a waiver that the replaced tickets got after their exchange was priced.
+    pub(super) fn inherit_waiver(&mut self, new: OrderId) {
+        let old = self.books.orders[&new].order.replacement().unwrap().order;
+        let replaced = self.books.orders[&old].tickets.clone();
+        for offer in &mut self.books.orders.get_mut(&new).unwrap().tickets {
+            offer.needs_group &= offer.is_repriced || replaced[offer.origin].needs_group;
         }
     }
 
