@@ -31,16 +31,28 @@
 //! # Limits of the model
 //!
 //! Below level 15, the oracle accepts the known losses of the older rules: a branch's second payout is not booked, and
-//! a lost refund that followed a chargeback or an exchange counts as goodwill. At every level, the holder of a branch
-//! sale that both offices lost can share a seat without being listed.
+//! a lost refund that followed a chargeback or an exchange counts as goodwill. A sequence with an upgrade therefore has
+//! no rollback before it, and a branch's voids arrive after it.
 //!
-//! Amounts are compared exactly, with these limits:
+//! From level 15 on, no amount has a tolerance. The oracle expects three outcomes that cost the seller something:
 //!
-//! - The refund policy rounds each line. A buyer's exchanges may therefore lower the fee for canceling by two minor
-//!   units per ticket.
-//! - The ledger supplies the balances that the older rules left: the opening amounts at the upgrade, and the credit of
-//!   an older exchange. The final comparison with the money covers their sum.
-//! - The refunds of a lost exchange that the operator gives up count as a reduction that the seller granted.
+//! - A guest who entered on a branch sale that both offices lost keeps the seat when the venue seizes and sells it. No
+//!   list of conflicts has that entry. The ledger must have the scan and the lost id, and must reject the code.
+//! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
+//!   the unrounded difference.
+//! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the
+//!   [refunds for that exchange](abandoned_exchanges).
+//!
+//! The model computes the [opening balances](opening_books) at an upgrade from its own record of the money. It reads
+//! these results of the older rules from the ledger:
+//!
+//! | result | checked against the model |
+//! |---|---|
+//! | Each order's share of the money, in a chain of exchanges | The chain's sum is exact. |
+//! | The chargeback balances, in a chain of exchanges | Their sum is at most the lost disputes. |
+//! | The cash and card parts of a split payment | Their sum is exact. |
+//! | The sales of each day | Their sum is exact. |
+//! | The documents | They equal the books once the purchase is converted. |
 //!
 //! The model has no lost refund that is still pending, and no unconfirmed refund that never reached the gateway. Lost
 //! till sales, scans and bank transfers disappear from the model too.
