@@ -90,8 +90,14 @@ impl ChainHistory {
 
     /// Adds a recovery's net reductions, except the refunds of `abandoned` exchanges.
     fn count_recovered_reductions(&mut self, step: &Step, abandoned: i64, exchange: Option<&Replacement>) {
-        // An exchange that refunds less than its quote has reversed that much of the old tickets' reductions.
-        let reversed = exchange.map_or(0, |quote| quote.refund - (step.returned() - step.sold));
+        let reversed = match exchange {
+            // An exchange that refunds less than its quote has reversed that much of the old tickets' reductions.
+            Some(quote) => quote.refund - (step.returned() - step.sold),
+            // A lost refund of the full price moves the canceled lines' share of a dashboard refund to the other lines.
+            None => {
+                step.ended.iter().map(|line| line.unassigned).sum::<i64>().min(step.lowered() - abandoned)
+            }
+        };
         self.recovered.reductions -= reversed.min(self.recovered.reductions).max(0);
         let returned_fees = self.returned_fees(step);
         self.later_fees -= returned_fees;
