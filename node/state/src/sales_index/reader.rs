@@ -259,7 +259,7 @@ impl SalesIndex {
             match row.performance().map(|(performance, _event)| Sale::read(table, performance)).transpose()? {
                 Some(None) => without_seller = Some(name.to_vec()),
                 sale => {
-                    let mut entries = views::entries(&row, sale.flatten());
+                    let mut entries = views::entries(&row, None, sale.flatten());
                     if let (SourceRow::SalesTotals(performance, totals), Some(sale)) = (&row, sale.flatten())
                     {
                         let legend = stored_legend(table, *performance)?.unwrap_or_default();

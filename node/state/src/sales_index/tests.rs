@@ -7,18 +7,21 @@ use marquee_ledger::command::{
     AreaRequest, CancellingParty, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
 use marquee_ledger::layout::{Area, Layout};
-use marquee_ledger::order::Buyer;
+use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::read::Reader;
+use marquee_ledger::sources::SourceRow;
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    Command, EventId, HallId, Options, OrderId, OrganizationId, Outcome, PerformanceId, Request,
+    Command, EventId, HallId, Options, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request,
 };
 use marquee_replication::{EntryPosition, GroupId, Machine as _};
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 
+use super::entries::{Batch, Entries};
+use super::views::entries;
 use super::{
-    Bytes, Direction, KeyRange, SALE_PREFIX, STATUS_KEY, SalesIndex, Scope, View, WAITING_PREFIX,
+    Bytes, Direction, KeyRange, SALE_PREFIX, STATUS_KEY, Sale, SalesIndex, Scope, View, WAITING_PREFIX,
     performance_key, table_name,
 };
 use crate::levels;
@@ -348,4 +351,38 @@ fn a_corrupt_row_starts_a_rebuild_instead_of_stopping_the_node() {
     group.reopen();
     group.finish_build();
     assert_eq!(group.count_orders("ada"), 4);
+}
+
+#[test]
+fn a_change_leaves_out_only_the_entries_that_both_versions_of_an_order_have() {
+    let mut group = TestGroup::new(true);
+    let id = group.sell("Ada");
+    let state = group.database.begin_read().unwrap();
+    let order = Reader::open(&state, &GROUP.table_prefix()).unwrap().order(id).unwrap().unwrap();
+    let sale = Some(Sale { scope: SCOPE, event: order.event });
+    let rows = |removed: Entries, added: Entries| {
+        let mut batch = Batch::default();
+        batch.replace(removed, added);
+        batch.into_rows()
+    };
+    let edits: [fn(&mut Order); 5] = [
+        |order| order.status = OrderStatus::AwaitingPayment,
+        |order| order.buyer.name.push('m'),
+        |order| order.buyer.email.push('x'),
+        |order| order.placed_at_ms += 1,
+        |order| order.hold.0 += 1 << 100,
+    ];
+    let original = SourceRow::Order(Box::new(order.clone()));
+    for (number, edit) in edits.into_iter().enumerate() {
+        let mut edited = order.clone();
+        edit(&mut edited);
+        let edited = SourceRow::Order(Box::new(edited));
+        for (old, new) in [(&original, &edited), (&edited, &original)] {
+            let expected = rows(entries(old, None, sale), entries(new, None, sale));
+            let actual = rows(entries(old, Some(new), sale), entries(new, Some(old), sale));
+            assert_eq!(actual, expected, "edit {number}");
+        }
+    }
+    // The customer's sums and the count of orders remain.
+    assert_eq!(rows(Entries::default(), entries(&original, Some(&original), sale)).len(), 2);
 }

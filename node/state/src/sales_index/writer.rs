@@ -184,31 +184,38 @@ impl<'u, 't> Update<'u, 't> {
     }
 
     fn replace(&mut self, name: &[u8], old: Option<&[u8]>, new: Option<&[u8]>) -> Result<(), FatalError> {
-        let (mut removed, mut added) = (Entries::default(), Entries::default());
-        let mut new = new.map(|bytes| SourceRow::decode(name, bytes)).transpose()?;
+        let mut after = new.map(|bytes| SourceRow::decode(name, bytes)).transpose()?;
+        let mut before = None;
         if let Some(bytes) = old {
-            let mut row = SourceRow::decode(name, bytes)?;
+            let row = SourceRow::decode(name, bytes)?;
             if !self.stop_waiting(name, &row)? {
-                if let (SourceRow::SalesTotals(_, before), Some(SourceRow::SalesTotals(_, after))) =
-                    (&mut row, &mut new)
-                {
-                    views::totals::remove_unchanged_days(before, after);
-                }
-                removed = self.entries(name, &row)?;
+                before = Some(row);
             }
         }
-        if let Some(row) = &new {
-            added = self.entries(name, row)?;
+        if let (Some(SourceRow::SalesTotals(_, before)), Some(SourceRow::SalesTotals(_, after))) =
+            (&mut before, &mut after)
+        {
+            views::totals::remove_unchanged_days(before, after);
         }
+        let removed = self.entries(name, before.as_ref(), after.as_ref())?;
+        let added = self.entries(name, after.as_ref(), before.as_ref())?;
         self.batch.replace(removed, added);
         Ok(())
     }
 
-    /// Returns a row's contribution. If its seller is unknown, the row waits and contributes nothing.
-    fn entries(&mut self, name: &[u8], row: &SourceRow) -> Result<Entries, FatalError> {
-        let Some((performance, event)) = row.performance() else { return Ok(views::entries(row, None)) };
+    /// Returns a row's [contribution](views::entries). If its seller is unknown, the row waits and contributes nothing.
+    fn entries(
+        &mut self,
+        name: &[u8],
+        row: Option<&SourceRow>,
+        counterpart: Option<&SourceRow>,
+    ) -> Result<Entries, FatalError> {
+        let Some(row) = row else { return Ok(Entries::default()) };
+        let Some((performance, event)) = row.performance() else {
+            return Ok(views::entries(row, counterpart, None));
+        };
         if let Some(sale) = self.sale(performance, event)? {
-            return self.sale_entries(row, sale);
+            return self.sale_entries(row, counterpart, sale);
         }
         self.table.insert(
             performance_key(WAITING_PREFIX, performance, name).as_slice(),
@@ -218,8 +225,13 @@ impl<'u, 't> Update<'u, 't> {
         Ok(Entries::default())
     }
 
-    fn sale_entries(&mut self, row: &SourceRow, sale: Sale) -> Result<Entries, FatalError> {
-        let mut entries = views::entries(row, Some(sale));
+    fn sale_entries(
+        &mut self,
+        row: &SourceRow,
+        counterpart: Option<&SourceRow>,
+        sale: Sale,
+    ) -> Result<Entries, FatalError> {
+        let mut entries = views::entries(row, counterpart, Some(sale));
         if let SourceRow::SalesTotals(performance, totals) = row {
             let legend: &[u8] = if totals.sales.is_empty() { &[] } else { self.legend(*performance)? };
             views::totals::add_all_time(&mut entries, totals, sale, legend);
@@ -288,7 +300,7 @@ impl<'u, 't> Update<'u, 't> {
                 continue;
             };
             self.table.remove(key.as_slice())?;
-            let entries = self.sale_entries(&SourceRow::decode(&name, &bytes)?, sale)?;
+            let entries = self.sale_entries(&SourceRow::decode(&name, &bytes)?, None, sale)?;
             self.batch.replace(Entries::default(), entries);
             count += 1;
         }

@@ -13,6 +13,7 @@ pub(super) mod totals;
 pub mod orders;
 pub mod terms;
 
+use marquee_ledger::Order;
 use marquee_ledger::sources::SourceRow;
 
 use super::Sale;
@@ -79,19 +80,23 @@ pub enum View {
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
-pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
+///
+/// If one version of a row replaces another, each is the `counterpart` of the other. A view may then leave out the
+/// entries that both have, because they would cancel out.
+pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Option<Sale>) -> Entries {
     let mut entries = Entries::default();
     match (row, sale) {
         (SourceRow::SalesTotals(performance, sales), Some(sale)) => {
             totals::add_totals(&mut entries, *performance, sales, sale);
         }
         (SourceRow::Order(order), Some(sale)) => {
+            let counterpart = counterpart.and_then(|counterpart| with_same_keys(order, counterpart));
             customers::add_order(&mut entries, order, sale.scope);
             disputes::add_order(&mut entries, order, sale.scope);
             extras::add_order(&mut entries, order, sale.scope);
             totals::add_order(&mut entries, order, sale);
-            orders::add_order(&mut entries, order, sale.scope);
-            terms::post_order(&mut entries, order, sale.scope);
+            orders::add_order(&mut entries, order, counterpart, sale.scope);
+            terms::post_order(&mut entries, order, counterpart, sale.scope);
         }
         (SourceRow::Campaign(order), Some(sale)) => campaigns::add_order(&mut entries, order, sale.scope),
         (SourceRow::LimitedCode { venue, event_scope, text }, _) => {
@@ -110,4 +115,12 @@ pub(super) fn entries(row: &SourceRow, sale: Option<Sale>) -> Entries {
         _ => {}
     }
     entries
+}
+
+/// Returns the other version of an order, if the fields that identify and sort it in the views are unchanged.
+fn with_same_keys<'r>(order: &Order, counterpart: &'r SourceRow) -> Option<&'r Order> {
+    let SourceRow::Order(other) = counterpart else { return None };
+    let keys = |order: &Order| (order.id, order.placed_at_ms, order.performance, order.hold);
+    let other: &Order = other;
+    (keys(order) == keys(other)).then_some(other)
 }

@@ -102,12 +102,18 @@ impl OrderList {
     }
 }
 
-pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
+pub(super) fn add_order(entries: &mut Entries, order: &Order, counterpart: Option<&Order>, scope: Scope) {
     let counter = BookingNumber::from(order.id).counter();
     let last = OrderId(order.id.0 | (u128::from(BLOCK_MASK) << COUNTER_SHIFT));
     let (block, bit) = (recency(order.placed_at_ms, last), [1_i64 << (!counter & BLOCK_MASK)]);
-    for list in OrderList::of(order).into_iter().filter(|list| list.is_stored()) {
-        entries.add(View::Orders, scope, &[&list.prefix(), &block], &bit);
+    let shared = counterpart.map(OrderList::of);
+    for list in OrderList::of(order) {
+        if list.is_stored() && shared.is_none_or(|shared| !shared.contains(&list)) {
+            entries.add(View::Orders, scope, &[&list.prefix(), &block], &bit);
+        }
+    }
+    if counterpart.is_some() {
+        return;
     }
     entries.add(
         View::BookingNumbers,

@@ -51,22 +51,10 @@ impl Person {
     #[must_use]
     pub fn all_of(order: &Order) -> Vec<Self> {
         let mut people = Vec::new();
-        let mut add = |name: &str, email: &str| {
-            let person = Self::new(name, email);
+        for person in contacts(order).map(|(name, email)| Self::new(name, email)) {
             if !people.contains(&person) {
                 people.push(person);
             }
-        };
-        add(&order.buyer.name, &order.buyer.email);
-        for ticket in &order.tickets {
-            for holder in ticket.gift.iter().map(|gift| &gift.holder).chain(&ticket.offered) {
-                add(&holder.name, &holder.email);
-            }
-        }
-        if let Some(addressee) =
-            order.details.as_ref().and_then(|details| details.billing_address.trim().lines().next())
-        {
-            add(addressee, "");
         }
         people
     }
@@ -201,7 +189,22 @@ pub(super) fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
     sellers
 }
 
-pub(super) fn post_order(entries: &mut Entries, order: &Order, scope: Scope) {
+/// Returns the names and e-mail addresses in an order, unfolded and with the buyer's first.
+fn contacts(order: &Order) -> impl Iterator<Item = (&str, &str)> {
+    let holders = order
+        .tickets
+        .iter()
+        .flat_map(|ticket| ticket.gift.iter().map(|gift| &gift.holder).chain(&ticket.offered));
+    let addressee = order.details.as_ref().and_then(|details| details.billing_address.trim().lines().next());
+    std::iter::once((order.buyer.name.as_str(), order.buyer.email.as_str()))
+        .chain(holders.map(|holder| (holder.name.as_str(), holder.email.as_str())))
+        .chain(addressee.map(|name| (name, "")))
+}
+
+pub(super) fn post_order(entries: &mut Entries, order: &Order, counterpart: Option<&Order>, scope: Scope) {
+    if counterpart.is_some_and(|counterpart| contacts(order).eq(contacts(counterpart))) {
+        return;
+    }
     let (position, performance) = (recency(order.placed_at_ms, order.id), order.performance.0.to_be_bytes());
     let people = Person::all_of(order);
     for (number, person) in (0..=u16::MAX).zip(&people) {
