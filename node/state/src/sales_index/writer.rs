@@ -1,6 +1,7 @@
 //! Keeps the index in step with the ledger, and builds it from older rows.
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::sources::{SourceChanges, SourceRow, SourceTables};
@@ -18,6 +19,8 @@ use crate::machine::ChangePublisher;
 const STEP_ROWS: usize = if cfg!(test) { 2 } else { 128 };
 /// The source rows that are indexed when a group opens. A small ledger then needs no background build.
 const OPENING_ROWS: usize = if cfg!(test) { 1 } else { 4_096 };
+/// The most decoded orders that are cached until their payment ends. Beyond it, the oldest is decoded again.
+const CHARGED_ORDERS_MAX: usize = 1_024;
 
 /// The only writer of a group's index. It runs on the state thread.
 pub(crate) struct IndexWriter {
@@ -26,6 +29,8 @@ pub(crate) struct IndexWriter {
     catalog: Arc<dyn ChangePublisher>,
     status: Status,
     may_have_waiting: bool,
+    /// The orders whose payment is in progress, by their records. The payment's result soon replaces each of them.
+    charged_orders: BTreeMap<Vec<u8>, SourceRow>,
     /// Whether a corrupt record has already caused a rebuild since the node started.
     has_met_corruption: bool,
     /// Whether an index was deleted since this was last taken. Its pages can hold data that the ledger has erased.
@@ -39,6 +44,7 @@ impl IndexWriter {
             catalog,
             status: Status::default(),
             may_have_waiting: false,
+            charged_orders: BTreeMap::new(),
             has_met_corruption: false,
             has_deleted_rows: false,
         }
@@ -62,6 +68,7 @@ impl IndexWriter {
         let definition = TableDefinition::<Bytes, Bytes>::new(&self.table);
         self.has_deleted_rows |= !state.open_table(definition)?.is_empty()?;
         state.delete_table(definition)?;
+        self.charged_orders.clear();
         self.status =
             Status { ledger_hash: ledger.chain_head().hash, built_from: SourceTables::END.to_vec() };
         Ok(())
@@ -187,7 +194,8 @@ impl<'u, 't> Update<'u, 't> {
         let mut after = new.map(|bytes| SourceRow::decode(name, bytes)).transpose()?;
         let mut before = None;
         if let Some(bytes) = old {
-            let row = SourceRow::decode(name, bytes)?;
+            let cached = self.writer.charged_orders.remove(bytes);
+            let row = cached.map_or_else(|| SourceRow::decode(name, bytes), Ok)?;
             if !self.stop_waiting(name, &row)? {
                 before = Some(row);
             }
@@ -200,6 +208,14 @@ impl<'u, 't> Update<'u, 't> {
         let removed = self.entries(name, before.as_ref(), after.as_ref())?;
         let added = self.entries(name, after.as_ref(), before.as_ref())?;
         self.batch.replace(removed, added);
+        if let Some((bytes, row)) = new.zip(after)
+            && matches!(&row, SourceRow::Order(order) if order.charge_task.is_some())
+        {
+            if self.writer.charged_orders.len() >= CHARGED_ORDERS_MAX {
+                self.writer.charged_orders.pop_first();
+            }
+            self.writer.charged_orders.insert(bytes.to_vec(), row);
+        }
         Ok(())
     }
 
