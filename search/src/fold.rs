@@ -23,7 +23,8 @@ fn fold_lowercase(characters: impl Iterator<Item = char>, capacity: usize) -> St
     let mut folded = String::with_capacity(capacity);
     let mut between_words = true;
     for c in characters {
-        if canonical_combining_class(c) != 0 || matches!(c, '\'' | '’' | 'ʼ' | '‘' | '`') {
+        let is_accent = !c.is_ascii() && canonical_combining_class(c) != 0;
+        if is_accent || matches!(c, '\'' | '’' | 'ʼ' | '‘' | '`') {
             continue;
         }
         if c.is_alphanumeric() {
