@@ -11,6 +11,7 @@ use crate::error::FatalError;
 use crate::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::PostingAccount;
+use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRecord, OfficeRows, OpenBalance, UsedReturn};
 use crate::order::{GatewayRefundState, Order, PaymentStatus, Refund, RefundId, RefundStatus, TicketStatus};
 use crate::read::Reader;
@@ -305,7 +306,10 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn used_tickets(&self, order: &Order) -> Result<Vec<usize>, FatalError> {
-        self.open_office_table()?.map_or_else(|| Ok(Vec::new()), |rows| rows.used_tickets(order))
+        if !self.has_office_records::<TicketAttendance>(order.performance.0)? {
+            return Ok(Vec::new());
+        }
+        self.with_office_table(|rows| rows.used_tickets(order))
     }
 
     /// Returns the ways in which a release below feature level 9 left the order wrong.

@@ -390,6 +390,9 @@ impl Reader<'_> {
     ) -> Result<Vec<(OrderId, Vec<DeferredErasure>)>, FatalError> {
         let (office, first) =
             (OfficeId::for_venue(venue), after.map_or(0, |order| order.0.saturating_add(1)));
+        if !self.has_office_records::<DeferredErasures>(office.0)? {
+            return Ok(Vec::new());
+        }
         let rows = self.with_office_table(|rows| rows.some::<DeferredErasures>(office.0, first, limit))?;
         Ok(rows.into_iter().map(|(order, requests)| (OrderId(order), requests.0)).collect())
     }

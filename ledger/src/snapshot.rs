@@ -10,6 +10,7 @@ use redb::{Key, ReadOnlyTable, ReadTransaction, TableDefinition, TableError};
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::journal::{self, ChainLink};
+use crate::office::rows::{OfficeRecord, OfficeRows};
 use crate::read::Reader;
 use crate::tables::{self, IdKey, InventoryCounts, PairKey, PerformanceRecord, TableNames};
 
@@ -46,6 +47,8 @@ pub(crate) struct ReadCache {
     performance_records: RecordCache<PerformanceId, Option<Arc<PerformanceRecord>>>,
     inventory_counts: RecordCache<PerformanceId, Option<Arc<InventoryCounts>>>,
     chain_links: RecordCache<u64, Option<ChainLink>>,
+    /// Whether the office table has records, by scope and kind.
+    office_scopes: RecordCache<(u128, u8), bool>,
 }
 
 struct RecordCache<K, V>(Mutex<BTreeMap<K, V>>);
@@ -156,6 +159,13 @@ impl<'t> Reader<'t> {
             let table = self.state.open_table(self.names.inventory_counts())?;
             Ok(tables::read_record::<InventoryCounts>(&table, id.0)?.map(Arc::new))
         })
+    }
+
+    /// Returns whether a scope has an office record of this kind. The result is cached, so it saves each order of an
+    /// on-sale the lookup of a record that none of them has yet.
+    pub(crate) fn has_office_records<T: OfficeRecord>(&self, scope: u128) -> Result<bool, FatalError> {
+        let read = || self.with_office_table(|rows| rows.has_any::<T>(scope));
+        self.cache.office_scopes.get_or_read((scope, T::KIND), read)
     }
 
     /// Returns the link of the journal's hash chain at exactly this log index. A client can save it as a

@@ -105,6 +105,9 @@ impl Reader<'_> {
 
     /// Returns an order's note for door staff.
     pub fn door_note(&self, order: &Order) -> Result<DoorNote, FatalError> {
+        if !self.has_office_records::<DoorNote>(order.performance.0)? {
+            return Ok(DoorNote::default());
+        }
         Ok(self.read_office_record(order.performance.0, order.id.0)?.unwrap_or_default())
     }
 

@@ -274,6 +274,14 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         rows.collect()
     }
 
+    /// Returns whether a scope has a record of this kind.
+    fn has_any<T: OfficeRecord>(&self, scope: u128) -> Result<bool, FatalError> {
+        let (first, last) = (record_key::<T>(scope, 0), record_key::<T>(scope, u128::MAX));
+        let mut rows = self.range::<&PairKey>(&first..=&last)?;
+        let row = rows.next().transpose()?;
+        Ok(row.is_some())
+    }
+
     fn all<T: OfficeRecord>(&self, scope: u128) -> Result<Vec<(u128, T)>, FatalError> {
         self.some(scope, 0, usize::MAX)
     }
