@@ -474,6 +474,7 @@ impl LedgerEntry<'_> {
             }
         }
         self.write_sales_totals()?;
+        self.tables.outbox.flush()?;
         changes.append(&mut self.changes);
         let next_expiry_ms = self.memory.next_expiry_ms();
         if next_expiry_ms != self.next_expiry_ms {

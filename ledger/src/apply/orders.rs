@@ -1,7 +1,5 @@
 //! Placing orders and completing their outbox tasks.
 
-use redb::ReadableTable;
-
 use super::erased_tables::Erased;
 use super::state_updates::{booked_by, held_by, without_prices};
 use super::{CommandResult, LedgerEntry};
@@ -11,6 +9,7 @@ use crate::command::{HoldRequest, OrderRequest, Outcome, PaymentChoice};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
+use crate::levels;
 use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
 use crate::money::Money;
@@ -21,7 +20,6 @@ use crate::refusal::Refusal;
 use crate::tables::order_key;
 use crate::terms::{PerformanceStatus, RefundPolicy, Terms};
 use crate::waiting_room::RoomPass;
-use crate::{levels, record};
 
 impl LedgerEntry<'_> {
     pub(super) fn place_order(&mut self, request: &OrderRequest) -> CommandResult {
@@ -169,14 +167,14 @@ impl LedgerEntry<'_> {
         let mut has_email = false;
         let mut finished = Vec::with_capacity(tasks.len());
         for number in tasks {
-            let Some(bytes) = self.tables.outbox.get(*number)? else { continue };
-            match record::decode(bytes.value())? {
-                task @ (OutboxTask::IndexOrder { .. }
+            let Some(task) = self.tables.outbox.get(*number)? else { continue };
+            match task {
+                OutboxTask::IndexOrder { .. }
                 | OutboxTask::Notify { .. }
                 | OutboxTask::Announce { .. }
                 | OutboxTask::AnnounceVenueChange { .. }
                 | OutboxTask::ForgetRecipient { .. }
-                | OutboxTask::Report { .. }) => {
+                | OutboxTask::Report { .. } => {
                     if self.memory.sells_venue(task.partition()) {
                         finished.push(*number);
                         has_email |= matches!(task, OutboxTask::ForgetRecipient { .. });

@@ -173,7 +173,7 @@ impl LedgerEntry<'_> {
         for key in first_keys(&**customers, limit)? {
             customers.remove(&key)?;
         }
-        for (number, _task) in tables::tasks_after(&**outbox, 0, limit)? {
+        for (number, _task) in tables::tasks_after(outbox.flush()?, 0, limit)? {
             outbox.remove(number)?;
         }
         Ok(())

@@ -19,6 +19,9 @@ use crate::sources::SourceChanges;
 
 type Bytes = &'static [u8];
 
+/// Tasks whose numbers are at most this far apart are deleted in one scan. It bounds the rows scanned for each.
+const TASK_RUN_GAP_MAX: u64 = 16;
+
 /// The rows of migrating venues that the current entry has written.
 #[derive(Default)]
 pub(crate) struct ChangeTracker {
@@ -140,16 +143,26 @@ impl<'t, const N: usize> Deref for TrackedTable<'t, N> {
 /// The change-tracking outbox table. The venue is read from the task, since the key is only a number.
 pub(crate) struct TrackedOutbox<'t> {
     rows: Table<'t, u64, Bytes>,
+    /// The removed tasks whose rows are not [deleted](Self::flush) yet.
+    removed: BTreeSet<u64>,
     notebook: Rc<ChangeTracker>,
 }
 
 impl<'t> TrackedOutbox<'t> {
     pub(crate) const fn new(rows: Table<'t, u64, Bytes>, notebook: Rc<ChangeTracker>) -> Self {
-        Self { rows, notebook }
+        Self { rows, removed: BTreeSet::new(), notebook }
+    }
+
+    pub(crate) fn get(&self, number: u64) -> Result<Option<OutboxTask>, FatalError> {
+        if self.removed.contains(&number) {
+            return Ok(None);
+        }
+        self.rows.get(number)?.map(|bytes| record::decode(bytes.value())).transpose()
     }
 
     pub(crate) fn insert(&mut self, number: u64, task: &OutboxTask) -> Result<(), FatalError> {
         self.notebook.record_change(task.partition(), TableKind::Task, &number.to_be_bytes());
+        self.removed.remove(&number);
         self.rows.insert(number, record::encode(task).as_slice())?;
         Ok(())
     }
@@ -157,21 +170,28 @@ impl<'t> TrackedOutbox<'t> {
     /// Removes a task. Does nothing if it does not exist.
     pub(crate) fn remove(&mut self, number: u64) -> Result<(), FatalError> {
         if !self.notebook.is_empty()
-            && let Some(bytes) = self.rows.get(number)?
+            && let Some(task) = self.get(number)?
         {
-            let task: OutboxTask = record::decode(bytes.value())?;
             self.notebook.record_change(task.partition(), TableKind::Task, &number.to_be_bytes());
         }
-        self.rows.remove(number)?;
+        self.removed.insert(number);
         Ok(())
     }
-}
 
-impl<'t> Deref for TrackedOutbox<'t> {
-    type Target = Table<'t, u64, Bytes>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.rows
+    /// Deletes the rows of the removed tasks and returns the table. Call it before the entry ends.
+    ///
+    /// An entry of an on-sale ends many neighboring tasks. Deleting them one by one would rebuild their pages repeatedly.
+    pub(crate) fn flush(&mut self) -> Result<&Table<'t, u64, Bytes>, FatalError> {
+        let removed = Vec::from_iter(std::mem::take(&mut self.removed));
+        for run in removed.chunk_by(|one, next| next - one <= TASK_RUN_GAP_MAX) {
+            if let [first, .., last] = *run {
+                self.rows
+                    .retain_in::<u64, _>(first..=last, |number, _task| run.binary_search(&number).is_err())?;
+            } else {
+                self.rows.remove(run[0])?;
+            }
+        }
+        Ok(&self.rows)
     }
 }
 
@@ -186,8 +206,31 @@ pub(crate) fn venue_from_key(key: &[u8]) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use redb::backends::InMemoryBackend;
+    use redb::{Database, TableDefinition};
+
     use super::*;
-    use crate::ids::OrderId;
+    use crate::ids::{OrderId, PerformanceId};
+
+    #[test]
+    fn removed_tasks_are_hidden_at_once_and_deleted_without_their_neighbors() {
+        let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
+        let state = database.begin_write().unwrap();
+        let table = state.open_table(TableDefinition::<u64, Bytes>::new("outbox")).unwrap();
+        let mut outbox = TrackedOutbox::new(table, Rc::default());
+        let task = OutboxTask::CancelOrders { performance: PerformanceId(1) };
+        for number in [1, 2, 3, 4, 5, 6, 50, 100] {
+            outbox.insert(number, &task).unwrap();
+        }
+        for number in [4, 2, 5, 100, 200] {
+            outbox.remove(number).unwrap();
+            assert_eq!(outbox.get(number).unwrap(), None);
+        }
+        outbox.insert(5, &task).unwrap();
+        let rows = outbox.flush().unwrap().range::<u64>(..).unwrap();
+        let numbers: Vec<u64> = rows.map(|row| row.unwrap().0.value()).collect();
+        assert_eq!(numbers, [1, 3, 5, 6, 50]);
+    }
 
     #[test]
     fn venue_number_is_extracted_from_a_key() {

@@ -126,7 +126,7 @@ impl LedgerEntry<'_> {
     /// migration. Returns the number deleted.
     fn delete_venue_tasks(&mut self, venue: u32, limit: usize) -> Result<usize, FatalError> {
         let mut numbers = Vec::new();
-        for row in self.tables.outbox.range::<u64>(..)? {
+        for row in self.tables.outbox.flush()?.range::<u64>(..)? {
             if numbers.len() == limit {
                 break;
             }
