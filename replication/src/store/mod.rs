@@ -75,9 +75,11 @@ use self::record::LogRecord;
 use self::snapshot_cache::SnapshotCache;
 use self::state::{DurableProgressSenders, StateCounters, StateJob, StateMessage, StateWriter};
 
-/// The total cache size is divided by this number to get the cache of `log.redb`. The log needs little,
-/// because it is only read after a restart and for lagging replicas.
+/// The total cache size is divided by this number to get the cache of `log.redb`.
 const LOG_CACHE_DIVISOR: usize = 8;
+/// redb caches every page that it writes, but appending needs only the last ones. Groups cache their own recent
+/// entries for lagging replicas.
+const LOG_CACHE_BYTES_MAX: usize = 4 << 20;
 
 /// The location and settings of a store.
 #[derive(Clone, Debug)]
@@ -118,7 +120,7 @@ impl StoreOptions {
     }
 
     fn cache_bytes(&self, volume: DatabaseFile) -> usize {
-        let log = self.cache_bytes / LOG_CACHE_DIVISOR;
+        let log = LOG_CACHE_BYTES_MAX.min(self.cache_bytes / LOG_CACHE_DIVISOR);
         match volume {
             DatabaseFile::Log => log,
             DatabaseFile::State => self.cache_bytes - log,
@@ -640,4 +642,18 @@ fn open_with_overwriter(
         .create_with_backend(backend)
         .map_err(|error| StoreError::from_database_error(options.file_path(volume), error))?;
     Ok((database, overwriter))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{DatabaseFile, StoreOptions};
+
+    #[test]
+    fn log_cache_is_capped_and_state_gets_the_rest() {
+        for (total_mib, expected_mib) in [(16, [2, 14]), (512, [4, 508])] {
+            let options = StoreOptions { cache_bytes: total_mib << 20, ..StoreOptions::new("unused") };
+            let mib = [DatabaseFile::Log, DatabaseFile::State].map(|file| options.cache_bytes(file) >> 20);
+            assert_eq!(mib, expected_mib);
+        }
+    }
 }
