@@ -155,6 +155,8 @@ impl<'a> OrderBuilder<'a> {
             Some(_) | None => {}
         }
         order.placed_at_ms = order.placed_at_ms.or(placed_at_ms);
+        // Most orders have one or two tickets, and `push` alone would allocate room for four.
+        order.tickets.reserve_exact(1);
         order.tickets.push(ticket);
         lines.push(row.line);
         Ok(())
@@ -268,10 +270,7 @@ impl SeenRows {
 fn new_order(performance: &Performance, reference: &str) -> ImportedOrder {
     let secret = Secret(u128::from_be_bytes(random_bytes()));
     let (version, currency) = (performance.seat_map_version, performance.sale.currency);
-    let mut order = ImportedOrder::new(performance.id, version, currency, reference.to_owned(), secret);
-    // The default capacity of four would double the memory for a file of single tickets.
-    order.tickets.reserve_exact(1);
-    order
+    ImportedOrder::new(performance.id, version, currency, reference.to_owned(), secret)
 }
 
 /// Matches the whole name, or else a usual word in it, such as "Kids" for `child`.
