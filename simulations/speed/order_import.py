@@ -19,7 +19,9 @@ TICKETS = 100_000
 TICKETS_PER_ORDER = 2
 SEATS_ON_SALE = 20_000
 PURCHASE_PAUSE_S = 0.05
-# A real export has many columns that the import ignores.
+# Long enough for the node's idle threads to exit and its allocator to release the memory that the setup used.
+SETTLE_S = 12
+# A real export has many columns that the import ignores. With them, the CSV file would exceed the upload limit.
 UNUSED_COLUMNS = 20
 
 
@@ -50,12 +52,15 @@ def measure_format(run: Run, name: str, encode: Callable[[str], bytes]) -> Figur
 
 
 def import_beside_purchases(run: Run, tickets: int, encode: Callable[[str], bytes]) -> Measurement:
+    # Encoding a workbook takes seconds, which must not change the node's memory before the import.
+    file = encode(order_file(tickets))
     with workspace() as space, ThreadPoolExecutor(1) as pool:
         node = Node(space, run)
         target = create_performance(node.port, tickets)
         on_sale = create_performance(node.port, run.scaled(SEATS_ON_SALE, 2_000), venue_name="Benchmark Club")
-        organizer, buyer = Client(node.port, sign_in(node.port, ORGANIZER_EMAIL)), Client(node.port)
-        file = encode(order_file(tickets))
+        token = sign_in(node.port, ORGANIZER_EMAIL)
+        time.sleep(run.scaled(SETTLE_S))
+        organizer, buyer = Client(node.port, token), Client(node.port)
 
         def upload() -> float:
             start = time.monotonic()
