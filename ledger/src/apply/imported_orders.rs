@@ -8,14 +8,14 @@ use super::history::Cause;
 use super::orders::{new_order, set_booked};
 use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{ExtendedCommandResult, LedgerEntry};
-use crate::campaigns::Campaign;
+use crate::campaigns::{Campaign, CampaignOrder};
 use crate::change::SeatStatus;
 use crate::command::{PaymentChoice, PricedSeat, SeatOrArea};
-use crate::commerce::PurchaseChange;
+use crate::commerce::{self, PurchaseChange, Transaction};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, OrderAction};
-use crate::ids::{AccountId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
+use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::imported_orders::records::{
     CHECK_IN_KEY, OrderOrigin, ReferencedOrders, UndoableOrder, barcode_key, is_touched, reference_key,
     seller_scope,
@@ -34,6 +34,7 @@ use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order, PaymentStatus};
 use crate::pricing::Percent;
 use crate::refusal::Refusal;
+use crate::sales_totals::OrderSales;
 use crate::tables::{self, PerformanceRecord, order_key};
 
 impl LedgerEntry<'_> {
@@ -61,12 +62,14 @@ impl LedgerEntry<'_> {
             return Ok(Err(ExtendedRefusal::Import(ImportRefusal::Undone)));
         }
         // All checks passed; no rejection past this point.
-        let mut verdicts = Vec::with_capacity(batch.orders.len());
+        let (mut verdicts, earlier_orders) = (Vec::with_capacity(batch.orders.len()), record.orders);
         for order in &batch.orders {
             let decisions = self.decide_rows(order)?;
             self.apply_rows(batch, order, &decisions, &mut record)?;
             verdicts.push(decisions.iter().map(|decision| decision.verdict).collect());
         }
+        // The cast is safe: a batch creates at most one order per ticket.
+        self.pack_order_rows(key, (record.orders - earlier_orders) as usize)?;
         if record.tickets + record.canceled_tickets > 0 {
             self.tables.offices.put_record(scope, key.id.0, &record)?;
         }
@@ -147,6 +150,18 @@ impl LedgerEntry<'_> {
         }
         let offer = tables::read_record::<PerformanceRecord>(&*self.tables.offers, order.performance.0)?;
         Ok(offer.and_then(|offer| offer.terms.rules().tax).map(|tax| tax.rate))
+    }
+
+    /// Packs the office rows of the latest `orders` orders. Rows that are appended in the middle of a table leave its
+    /// pages half empty, and the database caches every page that it writes.
+    fn pack_order_rows(&mut self, import: ImportKey, orders: usize) -> Result<(), FatalError> {
+        let (rows, office) = (&mut self.tables.offices, OfficeId::for_venue(import.venue).0);
+        rows.pack_records::<Transaction>(office, orders)?;
+        rows.pack_records::<commerce::Purchase>(office, orders)?;
+        rows.pack_records::<OrderSales>(office, orders)?;
+        rows.pack_records::<OrderOrigin>(office, orders)?;
+        rows.pack_records::<CampaignOrder>(office, orders)?;
+        rows.pack_records::<UndoableOrder>(import.orders_scope(), orders)
     }
 
     fn decide_rows(&mut self, order: &ImportedOrder) -> Result<Vec<RowDecision>, FatalError> {

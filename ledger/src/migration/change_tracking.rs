@@ -6,10 +6,10 @@
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Deref;
+use std::ops::{Bound, Deref};
 use std::rc::Rc;
 
-use redb::{AccessGuard, ReadableTable, Table};
+use redb::{AccessGuard, CursorError, ReadableTable, Table};
 
 use super::rows::{RowKey, TableKind};
 use crate::change::OutboxTask;
@@ -129,6 +129,31 @@ impl<'t, const N: usize> TrackedTable<'t, N> {
             false
         })?;
         Ok(())
+    }
+
+    /// Moves the last `count` rows with keys in `first..=last` to full pages. No row changes, so nothing is tracked.
+    pub(crate) fn pack_range(
+        &mut self,
+        first: &[u8; N],
+        last: &[u8; N],
+        count: usize,
+    ) -> Result<(), FatalError> {
+        let mut rows: Vec<([u8; N], Vec<u8>)> = Vec::with_capacity(count);
+        for row in self.rows.range::<&[u8; N]>(first..=last)?.rev().take(count) {
+            let (key, bytes) = row?;
+            rows.push((*key.value(), bytes.value().to_vec()));
+        }
+        let Some((start, _bytes)) = rows.last() else { return Ok(()) };
+        self.rows.retain_in::<&[u8; N], _>(start..=last, |_key, _bytes| false)?;
+        let mut cursor = self.rows.lower_bound_mut(Bound::Included(start))?;
+        for (key, bytes) in rows.iter().rev() {
+            match cursor.insert_before(key, bytes.as_slice()) {
+                Ok(()) => {}
+                Err(CursorError::Storage(error)) => return Err(error.into()),
+                Err(error) => return Err(FatalError::damaged(error.to_string())),
+            }
+        }
+        Ok(cursor.close()?)
     }
 }
 

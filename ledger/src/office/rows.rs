@@ -402,6 +402,15 @@ impl TrackedTable<'_, 32> {
         self.remove_range(&record_key::<T>(scope, 0), &record_key::<T>(scope, u128::MAX))
     }
 
+    /// Moves the last `count` rows of one kind in a scope to full pages.
+    pub(crate) fn pack_records<T: OfficeRecord>(
+        &mut self,
+        scope: u128,
+        count: usize,
+    ) -> Result<(), FatalError> {
+        self.pack_range(&record_key::<T>(scope, 0), &record_key::<T>(scope, u128::MAX), count)
+    }
+
     /// Removes all rows of a scope, of every kind.
     pub(crate) fn delete_scope(&mut self, scope: u128) -> Result<(), FatalError> {
         self.remove_range(&pair_key(scope, 0), &pair_key(scope | 0xff, u128::MAX))

@@ -25,8 +25,9 @@ use marquee_ledger::{
     AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Order,
     OrganizationId, Outcome, PerformanceId, TicketId, levels,
 };
+use redb::{ReadableTableMetadata, TableDefinition};
 
-use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
+use crate::fixture::{self, HALL, NAMESPACE, PERFORMANCE, START_MS, TestLedger, VENUE};
 
 const SELLER: OrganizationId = OrganizationId(1);
 const BY: AccountId = AccountId(9);
@@ -141,6 +142,21 @@ fn a_sale_counts_on_its_original_day_and_a_refund_today() {
         Vec::from_iter(days.map(|(day, sales)| (*day, sales.sold, sales.refunded))),
         [(today - 1, 700, 0), (today, 0, 700)]
     );
+}
+
+#[test]
+fn imported_rows_fill_their_pages() {
+    let mut ledger = open();
+    for part in 0..3 {
+        let file =
+            (0..MAX_BATCH_ORDERS).map(|number| order(&format!("R{part}-{number}"), vec![row(Area(1), "")]));
+        assert_eq!(import(&mut ledger, 1, file.collect()), [Imported; MAX_BATCH_ORDERS]);
+    }
+    let (state, name) = (ledger.snapshot(), format!("{NAMESPACE}/ledger_offices"));
+    let stats = state.open_table(TableDefinition::<&[u8; 32], &[u8]>::new(&name)).unwrap().stats().unwrap();
+    // Plain insertions fill about half of each page.
+    let percent = 100 * stats.stored_bytes() / (stats.leaf_pages() * 4_096);
+    assert!(percent > 62, "the pages are {percent} % full");
 }
 
 #[test]
