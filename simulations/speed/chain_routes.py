@@ -41,6 +41,9 @@ QUERIES = {
     "/support": ["", "q={name}", "q={email}"],
     "/organizer/orders": ["", "q={name}", "q=smith", "q={email}", "q={booking_number}", "q=nobodyatall"],
     "/v1/organizations/{id}/orders": ["", "q={name}", "{week}"],
+    "/organizer/search": ["q={name}", "q=silent", "q=nobodyatall"],
+    "/organizer/events": ["", "q=silent"],
+    "/organizer/calendar": ["", "venue={venues}"],
     "/organizer/customers": ["", "q={name}", "q=smith", "consent=yes"],
     "/organizer/analytics": ["", "{week}"],
     # Without a period, the result has every day of the history.
@@ -116,6 +119,7 @@ class Visitor:
             "offices": venue["office"],
             "people": quote(customer.get(event_path).json()["performers"][0]),
             "performances": sample["performance"],
+            "price-lists": node.owner.create("/v1/price-lists", name="Matinees", terms={}),
             "promo-codes": "FRIEND",
             "receipts": venue["closing_receipt"],
             "tickets": sample["ticket"],
