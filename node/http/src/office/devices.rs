@@ -36,6 +36,8 @@ const DRAWER_OPEN_WINDOW_MS: u64 = 30_000;
 pub struct DeviceMonitor {
     work: watch::Sender<()>,
     troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
+    /// Each worker's last [`TillWorker::printed_below`].
+    printed_below: Mutex<BTreeMap<TillId, u64>>,
 }
 
 /// A device fault that needs attention. It does not affect the sale.
@@ -84,6 +86,16 @@ pub(super) fn configured_devices(app: &App, till: TillId) -> Option<&TillDevices
     app.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))
 }
 
+/// Returns the numbers of a till's receipts that are waiting to be printed, oldest first.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn unprinted_receipts(app: &App, till: TillId) -> Result<Vec<u64>, Problem> {
+    let first = app.devices.printed_below.lock().get(&till).copied().unwrap_or(0);
+    let jobs = read_ledger(&app.replica, |ledger| ledger.pending_device_jobs(till, first, usize::MAX))?;
+    Ok(jobs.into_iter().filter_map(|(number, job)| job.prints.map(|_language| number)).collect())
+}
+
 /// Runs a worker for each till with configured devices. A worker is active only while this node leads the
 /// till's group.
 pub async fn run_device_workers(app: App) {
@@ -100,6 +112,7 @@ pub async fn run_device_workers(app: App) {
             till,
             devices,
             troubles: DeviceFaults::default(),
+            printed_below: 0,
         });
         join_all(stations.map(|station| station.run(&worker))).map(drop)
     };
@@ -112,6 +125,8 @@ struct TillWorker<'a> {
     till: TillId,
     devices: &'a TillDevices,
     troubles: DeviceFaults,
+    /// No receipt below this number is waiting to be printed. During a signer outage, those receipts keep their jobs.
+    printed_below: u64,
 }
 
 /// Returns whether a card payment is pending for the receipt or for the order on it. The order is checked too
@@ -126,12 +141,15 @@ impl TillWorker<'_> {
     async fn run(mut self, worker: &Worker) {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
         loop {
-            if replica.sells_venue(self.till.partition()).unwrap_or(false)
-                && let Ok(Err(problem)) =
-                    worker.run_round(worker.catch_panic(self.process_jobs(worker))).await
+            if !replica.sells_venue(self.till.partition()).unwrap_or(false) {
+                // The venue may return with another history.
+                self.printed_below = 0;
+            } else if let Ok(Err(problem)) =
+                worker.run_round(worker.catch_panic(self.process_jobs(worker))).await
             {
                 tracing::warn!(till = %self.till, problem = problem.message(), "failed to process the till's receipts; will retry");
             }
+            self.app.devices.printed_below.lock().insert(self.till, self.printed_below);
             self.app.devices.troubles.lock().insert(self.till, self.troubles);
             let _woken = tokio::time::timeout(RETRY_INTERVAL, work.changed()).await;
         }
@@ -142,7 +160,7 @@ impl TillWorker<'_> {
         let (app, till) = (self.app, self.till);
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
         self.troubles.printer = None;
-        let mut first = 0;
+        let (mut first, mut is_all_printed) = (0, true);
         while let Some((number, job)) =
             read_ledger(&app.replica, |ledger| ledger.pending_device_jobs(till, first, 1))?.pop()
         {
@@ -171,6 +189,13 @@ impl TillWorker<'_> {
                         }
                     }
                 }
+            }
+            is_all_printed &= job.prints.is_none();
+            if is_all_printed {
+                self.printed_below = self.printed_below.max(first);
+            }
+            if self.troubles.is_signer_silent {
+                first = first.max(self.printed_below);
             }
             if let Some(language) = job.prints
                 && self.troubles.printer.is_none()

@@ -15,7 +15,7 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::devices::{DeviceFault, configured_devices};
+use super::devices::{DeviceFault, configured_devices, unprinted_receipts};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::{TillAddOnForm, exchanged_order, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
@@ -313,9 +313,7 @@ impl TillContext {
 )]
 async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
     let TillContext { app, till: id, texts, .. } = at;
-    let (till, jobs) = read_ledger(&app.replica, |ledger| {
-        Ok((ledger.till(id)?, ledger.pending_device_jobs(id, 0, usize::MAX)?))
-    })?;
+    let till = read_ledger(&app.replica, |ledger| ledger.till(id))?;
     let unpaid = till.unpaid.iter().map(|unpaid| TillReceiptBody::load(&app, id, unpaid.receipt, texts));
     let devices = configured_devices(&app, id);
     Ok(axum::Json(TillBody {
@@ -325,7 +323,7 @@ async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
         unpaid: unpaid.collect::<Result<_, _>>()?,
         has_printer: devices.is_some_and(|devices| devices.printer.is_some()),
         has_terminal: devices.is_some_and(|devices| devices.terminal.is_some()),
-        unprinted: jobs.into_iter().filter_map(|(number, job)| job.prints.map(|_language| number)).collect(),
+        unprinted: unprinted_receipts(&app, id)?,
         troubles: app.devices.faults(id),
     }))
 }

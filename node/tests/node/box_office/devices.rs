@@ -2,9 +2,12 @@
 
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use marquee_config::{CashDrawer, Settings, TerminalKind, TillDevices};
+use marquee_http::office::devices::unprinted_receipts;
 use marquee_ledger::OfficeId;
+use marquee_ledger::rows_read::RowCounter;
 use marquee_print::escpos::{PROGRESS_REQUEST, STATUS_REQUEST, STATUS_RESPONSE_LEN};
 use parking_lot::Mutex;
 use serde_json::json;
@@ -12,6 +15,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::test_cluster::with_timeout;
 
 /// Output of the mock printer. While it is `None`, the printer closes every connection. Its drawer never
 /// opens.
@@ -164,5 +168,42 @@ async fn a_long_print_queue_is_listed_completely() {
     // The first receipt opened the till.
     let receipts: Vec<u64> = (1..=101).collect();
     assert_eq!(clerk.get(&till_path(office, "")).await["unprinted"], json!(receipts));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_print_queue_skips_receipts_that_only_await_a_signature() {
+    let (folder, listener) = (tempfile::tempdir().unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let (till, roll) = (OfficeId::for_venue(1).till(1), Arc::new(Mutex::new(Some(Vec::new()))));
+    let devices = TillDevices {
+        id: till.to_string(),
+        printer: Some(listener.local_addr().unwrap()),
+        drawer: CashDrawer::None,
+        terminal: None,
+        signer: Some(folder.path().join("missing")),
+    };
+    tokio::spawn(run_mock_printer(listener, Arc::clone(&roll)));
+    let (show, office, _organizer, clerk) =
+        set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
+    let (state, movements) = (till_path(office, ""), till_path(office, "/movements"));
+    for _receipt in 0..20 {
+        clerk.post(&movements, json!({"amount": 100, "reason": "Change"})).await;
+    }
+    clerk.poll_until(&state, "/unprinted", json!([])).await;
+
+    *roll.lock() = None;
+    clerk.post(&movements, json!({"amount": 100, "reason": "Change"})).await;
+    let counter = RowCounter::named("test", "print-queue");
+    let count_rows = || {
+        let (_guard, before) = (counter.enter(), counter.rows());
+        assert_eq!(unprinted_receipts(&show.house.app, till).unwrap(), [22]);
+        counter.rows() - before
+    };
+    let skipping = async {
+        while count_rows() > 10 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    with_timeout("the print queue to skip the printed receipts", skipping).await;
     show.close().await;
 }
