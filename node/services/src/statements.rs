@@ -86,8 +86,10 @@ pub struct StatementList {
     pub from: Date,
     /// The last value date.
     pub to: Date,
-    /// The entries, by descending [position](ListedStatement::position).
+    /// One page of entries, by descending [position](ListedStatement::position).
     pub entries: Vec<ListedStatement>,
+    /// The first position of the next page, if there is one.
+    pub next: Option<StatementPosition>,
     /// The venues that did not respond.
     pub unreachable: Vec<(VenueBooks, Failure)>,
 }
@@ -151,7 +153,8 @@ pub fn guests(books: &Books) -> BTreeSet<OrganizationId> {
     guests.map(|(seller, _venue)| seller).collect()
 }
 
-/// Lists the entries whose value date is one of `days`, including imported and reversed ones.
+/// Lists up to `limit` entries whose value date is one of `days`, including imported and reversed ones, from the
+/// position `first` on. It reads whole value dates, because the index does not sort a day's entries by position.
 ///
 /// # Errors
 /// If the caller may not view sales, or a parameter is invalid.
@@ -161,15 +164,22 @@ pub async fn list_entries(
     organization: OrganizationId,
     venue_id: &Option<String>,
     days: &ReportPeriod,
+    first: Option<StatementPosition>,
+    limit: usize,
 ) -> Result<StatementList, Problem> {
     let grant = context.authorize(Permission::ViewSales, Resource::AnyVenueOf(organization))?;
     let may_settle = context.is_allowed(Permission::SettleBalances, Resource::AnyVenueOf(organization));
     let mut books = open_books(context, organization, venue_id)?;
     let (from, to) = select_period(&mut books, &None, days).await?;
-    let mut list = StatementList { from, to, entries: Vec::new(), unreachable: Vec::new() };
+    let mut list = StatementList { from, to, entries: Vec::new(), next: None, unreachable: Vec::new() };
+    let end_ms = first.as_ref().map_or(u64::MAX, |first| first.0.saturating_add(1));
     for venue in &books.venues {
-        let mut next = Some(StatementSelection::ValueTime(venue.time.clone(), [0; 16]));
+        // Once the page is full, earlier entries of the remaining venues cannot enter it.
+        let start_ms = list.entries.get(limit).map_or(0, |listed| listed.entry.value_at_ms);
+        let time = venue.time.start.max(start_ms)..venue.time.end.min(end_ms);
+        let mut next = Some(StatementSelection::Latest(time.clone(), limit + 1));
         while let Some(selection) = next.take() {
+            let is_latest = matches!(selection, StatementSelection::Latest(..));
             match read_page(context, venue, organization, selection).await {
                 Ok(page) => {
                     next = page.next;
@@ -182,13 +192,20 @@ pub async fn list_entries(
                         entry,
                     }));
                 }
-                // A leader of an older version has no entries.
+                // A leader of an older version sends the whole period, or has no entries.
+                Err(Failure::TooNew { .. }) if is_latest => {
+                    next = Some(StatementSelection::ValueTime(time.clone(), [0; 16]));
+                }
                 Err(Failure::TooNew { .. }) => {}
                 Err(failure) => list.unreachable.push((venue.clone(), failure)),
             }
         }
+        list.entries.retain(|listed| first.as_ref().is_none_or(|first| listed.position() <= *first));
+        list.entries.sort_by_cached_key(|listed| Reverse(listed.position()));
+        list.entries.truncate(limit + 1);
     }
-    list.entries.sort_by_cached_key(|listed| Reverse(listed.position()));
+    list.next = list.entries.get(limit).map(ListedStatement::position);
+    list.entries.truncate(limit);
     Ok(list)
 }
 

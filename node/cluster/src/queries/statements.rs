@@ -57,6 +57,9 @@ pub enum StatementSelection {
     Reference(OrganizationId, String),
     /// The entries with a value time in this range of Unix milliseconds, starting at this big-endian key.
     ValueTime(Range<u64>, [u8; 16]),
+    /// The entries in the last millisecond of this range, and at least this many of the latest ones before it. Entries
+    /// with the same value time stay together.
+    Latest(Range<u64>, usize),
 }
 
 /// A page of entries. It can be empty without being the last.
@@ -88,32 +91,52 @@ impl ReadQuery for StatementsQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<StatementsPage, Failure> {
         let Self { venue, organization, selection } = self;
-        let (ledger, mut page) = (state.ledger()?, StatementsPage::default());
-        match selection {
+        let mut page = match selection {
             StatementSelection::Reference(seller, reference) => {
+                let (ledger, mut page) = (state.ledger()?, StatementsPage::default());
                 for host in [None, Some(organization)] {
                     page.entries.extend(ledger.statement_entry(venue, seller, host, &reference)?);
                 }
+                page
             }
             StatementSelection::ValueTime(time, first) => {
-                let (index, first, mut rows) = (state.sales_index()?, u128::from_be_bytes(first), Vec::new());
-                if index.covers(&[venue])? {
-                    let mut keys = index.statement_keys(Scope::new(venue, organization), &time)?;
-                    keys.sort_unstable();
-                    for key in keys.into_iter().filter(|key| *key >= first).take(SCAN_MAX + 1) {
-                        rows.append(&mut ledger.statement_entries(venue, key, 1)?);
-                    }
-                } else {
-                    rows = ledger.statement_entries(venue, first, SCAN_MAX + 1)?;
-                }
-                page.next = rows
-                    .get(SCAN_MAX)
-                    .map(|(key, _entry)| StatementSelection::ValueTime(time.clone(), key.to_be_bytes()));
-                let entries = rows.into_iter().take(SCAN_MAX).map(|(_key, entry)| entry);
-                page.entries.extend(entries.filter(|entry| time.contains(&entry.value_at_ms)));
+                read_period(state, venue, organization, &time, u128::from_be_bytes(first))?
             }
-        }
+            StatementSelection::Latest(mut time, count) => {
+                let (index, earlier) = (state.sales_index()?, time.start..time.end.saturating_sub(1));
+                if index.covers(&[venue])? && !earlier.is_empty() {
+                    let scope = Scope::new(venue, organization);
+                    time.start = index.start_of_latest_statements(scope, &earlier, count)?;
+                }
+                read_period(state, venue, organization, &time, 0)?
+            }
+        };
         page.entries.retain(|entry| entry.parties().any(|party| party == organization));
         Ok(page)
     }
+}
+
+/// Reads the entries with a value time in `time`, starting at the key `first`.
+fn read_period(
+    state: &Snapshot,
+    venue: u32,
+    organization: OrganizationId,
+    time: &Range<u64>,
+    first: u128,
+) -> Result<StatementsPage, Failure> {
+    let (ledger, index, mut rows) = (state.ledger()?, state.sales_index()?, Vec::new());
+    if index.covers(&[venue])? {
+        let mut keys = index.statement_keys(Scope::new(venue, organization), time)?;
+        keys.sort_unstable();
+        for key in keys.into_iter().filter(|key| *key >= first).take(SCAN_MAX + 1) {
+            rows.append(&mut ledger.statement_entries(venue, key, 1)?);
+        }
+    } else {
+        rows = ledger.statement_entries(venue, first, SCAN_MAX + 1)?;
+    }
+    let next = rows
+        .get(SCAN_MAX)
+        .map(|(key, _entry)| StatementSelection::ValueTime(time.clone(), key.to_be_bytes()));
+    let entries = rows.into_iter().take(SCAN_MAX).map(|(_key, entry)| entry);
+    Ok(StatementsPage { entries: entries.filter(|entry| time.contains(&entry.value_at_ms)).collect(), next })
 }

@@ -71,14 +71,14 @@ async fn list_statement_entries(
     page: Pagination,
 ) -> Result<axum::Json<PagedList<StatementEntryBody>>, Problem> {
     let cursor: Option<statements::StatementPosition> = page.decode_cursor()?;
-    let mut list = statements::list_entries(&context, grant.organization, &venue.venue_id, &days).await?;
+    let mut list =
+        statements::list_entries(&context, grant.organization, &venue.venue_id, &days, cursor, page.limit)
+            .await?;
     if let Some((_venue, failure)) = list.unreachable.pop() {
         return Err(failure.into());
     }
-    list.entries.retain(|listed| cursor.as_ref().is_none_or(|first| listed.position() <= *first));
-    let next = list.entries.get(page.limit).map(ListedStatement::position);
-    let items = list.entries.iter().take(page.limit).map(StatementEntryBody::new).collect();
-    Ok(axum::Json(PagedList::new(items, next)))
+    let items = list.entries.iter().map(StatementEntryBody::new).collect();
+    Ok(axum::Json(PagedList::new(items, list.next)))
 }
 
 /// Record a statement entry

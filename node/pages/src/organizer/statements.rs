@@ -159,9 +159,9 @@ impl StatementContext {
             (self.page_context.context(), &self.localizer, self.grant.organization);
         let days =
             ReportPeriod { from: filled.fields.get_non_empty("from"), to: filled.fields.get_non_empty("to") };
-        let mut list = statements::list_entries(&caller, organization, &None, &days).await?;
-        list.entries.retain(|listed| first.as_ref().is_none_or(|first| listed.position() <= *first));
-        let next = list.entries.get(PAGE_SIZE).map(ListedStatement::position).and_then(encode_cursor);
+        let mut list =
+            statements::list_entries(&caller, organization, &None, &days, first, PAGE_SIZE).await?;
+        let next = list.next.take().and_then(encode_cursor);
         let (path, from, to) = (self.path(), list.from, list.to);
         let books = Books::new(caller.replica(), &self.grant);
         let warnings: Vec<String> = list
@@ -191,7 +191,7 @@ impl StatementContext {
             from,
             to,
             warnings,
-            rows: list.entries.into_iter().take(PAGE_SIZE).map(|listed| self.row(&books, listed)).collect(),
+            rows: list.entries.into_iter().map(|listed| self.row(&books, listed)).collect(),
             next_href: next.map(|cursor| {
                 format!("{path}?organization={organization}&from={from}&to={to}&cursor={cursor}")
             }),

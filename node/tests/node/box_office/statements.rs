@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use marquee_cluster::queries::statements::{StatementSelection, StatementsQuery};
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, OrganizationId};
 use marquee_node::accounts::Role;
 use marquee_services::outbox::run_gateway_jobs;
+use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
 use super::shared_venue::share_venue;
@@ -246,5 +248,32 @@ async fn the_page_reaches_every_entry_of_one_day() {
     assert_eq!(counts, [50, 2]);
     assert!(["slip-00", "slip-01"].into_iter().all(|reference| body_text(&second).contains(reference)));
     assert!(!body_text(&second).contains("rel=\"next\""));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_page_reads_only_its_own_value_dates() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let seller = OfficeClient { at: show.house.address, bearer: show.bearer(ORGANIZER, &[Role::Organizer]) };
+    let (deposit, mut expected) = (entry(&venue_id(&show), "cash_deposit", 100), Vec::new());
+    for number in 0..15 {
+        let reference = json!(format!("slip-{number:02}"));
+        let dated = with(deposit.clone(), "value_date", format!("2024-02-1{}", number / 3));
+        seller.post(ENTRIES, with(dated, "reference", reference.clone())).await;
+        expected.insert(0, reference);
+    }
+    let (venue, organization) = (show.performance.partition(), OrganizationId::from_owner(ORGANIZER));
+    let query = StatementsQuery::new(venue, organization, StatementSelection::Latest(0..u64::MAX, 4));
+    let latest =
+        Box::pin(show.house.app.replica.query_nearest(Partition::Venue(venue), query)).await.unwrap();
+    assert_eq!(latest.entries.len(), 6);
+
+    let (mut listed, mut cursor) = (Vec::new(), Some(String::new()));
+    while let Some(parameter) = cursor {
+        let page = seller.get(&format!("{ENTRIES}?{ALL_DAYS}&limit=2{parameter}")).await;
+        listed.extend(page["items"].as_array().unwrap().iter().map(|item| item["reference"].clone()));
+        cursor = page["next"].as_str().map(|next| format!("&cursor={next}"));
+    }
+    assert_eq!(listed, expected);
     show.close().await;
 }

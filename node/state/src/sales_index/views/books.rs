@@ -173,6 +173,24 @@ impl SalesIndex {
             .map(|row| id_at(row?.key(), 8))
             .collect()
     }
+
+    /// Returns the latest start of `time` that leaves `count` statement entries in it, or all if it has fewer.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn start_of_latest_statements(
+        &self,
+        scope: Scope,
+        time: &Range<u64>,
+        count: usize,
+    ) -> Result<u64, FatalError> {
+        let keys = KeyRange::default().starting_at(&time.start.to_be_bytes()).below(&time.end.to_be_bytes());
+        let mut start = time.end;
+        for row in self.scan(View::Statements, &[scope], &keys, Direction::Descending)?.take(count) {
+            start = u64::from_be_bytes(bytes_at(row?.key(), 0)?);
+        }
+        Ok(start)
+    }
 }
 
 impl FigureSums {
