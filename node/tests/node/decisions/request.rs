@@ -33,7 +33,8 @@ impl Outcome {
 }
 
 /// Sends `METHOD PATH [+HEADER:VALUE]... [BODY] [=> SUMMARY=DECISION...]` as an API client or as a browser.
-/// The body `@image` stands for an image file. In an API body that is not JSON, `\n` is a line break.
+/// The body `@image` stands for an image file. In an API body that is not JSON, `\n` is a line break. In a header,
+/// `%20` is a space.
 pub(super) async fn send_line(
     node: SocketAddr,
     token: &str,
@@ -80,9 +81,8 @@ pub(super) async fn send_line(
     let method = if path.ends_with("/stream") { "HEAD" } else { method };
     let mut request = build_request(method, path).body(Full::<Bytes>::from(body)).unwrap();
     for (name, value) in headers {
-        request
-            .headers_mut()
-            .insert(name.parse::<HeaderName>().unwrap(), HeaderValue::from_str(value).unwrap());
+        let value = HeaderValue::from_str(&value.replace("%20", " ")).unwrap();
+        request.headers_mut().insert(name.parse::<HeaderName>().unwrap(), value);
     }
     let response = try_send_unlogged(node, request).await.unwrap_or_else(|error| panic!("{line}: {error}"));
     let summary =

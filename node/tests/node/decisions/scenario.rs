@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use marquee_config::Settings;
+use marquee_http::selling::guest_tokens;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::Role;
+use marquee_services::selling::use_cases::buyer_proof;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::accounts::second_factor::TotpSecret;
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations};
@@ -36,15 +38,21 @@ pub(super) struct Scenario {
 
 impl Scenario {
     pub(super) async fn open(status: &'static str) -> Self {
-        let mut scenario = Self::start(tempfile::tempdir().unwrap(), status, Vec::new()).await;
+        let mut scenario = Self::start(tempfile::tempdir().unwrap(), status, Vec::new(), "").await;
         scenario.run_once("Setup").await;
         scenario
     }
 
     /// Starts a node without creating any resource. `definitions` take precedence over those of `resources.txt`.
-    pub(super) async fn start(data: TempDir, status: &'static str, mut definitions: Vec<Section>) -> Self {
+    /// `more_settings` is appended to `settings.toml`.
+    pub(super) async fn start(
+        data: TempDir,
+        status: &'static str,
+        mut definitions: Vec<Section>,
+        more_settings: &str,
+    ) -> Self {
         let endpoint = MockEndpoint::start(Vec::new()).await;
-        let settings = read_file("settings.toml").replace("<endpoint-url>", &endpoint.url);
+        let settings = read_file("settings.toml").replace("<endpoint-url>", &endpoint.url) + more_settings;
         let settings = Settings::parse(&settings, "settings.toml").unwrap();
         let (fixture, mail) = Box::pin(start_with_mail_in(data, settings)).await;
         definitions.extend(read_sections("resources.txt", "resource"));
@@ -154,7 +162,7 @@ impl Scenario {
 
     async fn run_step(&mut self, step: &str) -> Result<Value, String> {
         let (verb, template) = split_word(step);
-        if ["as", "page", "await"].contains(&verb) {
+        if ["as", "page", "headers", "await"].contains(&verb) {
             let (caller, template) = split_word(template);
             let mut outcome = self.send(caller, template).await?;
             for _attempt in 0..1_500 {
@@ -171,6 +179,9 @@ impl Scenario {
             if verb == "page" {
                 return Ok(json!(body_text(response)));
             }
+            if verb == "headers" {
+                return Ok(json!(format!("{:?}", response.headers)));
+            }
             return Ok(serde_json::from_slice(&response.body).unwrap_or_else(|_not_json| {
                 let names =
                     body_text(response).split(" name=\"").skip(1).filter_map(|rest| rest.split('"').next());
@@ -186,6 +197,11 @@ impl Scenario {
             "token" => json!({"access_token": text}),
             "match" => json!(capture(first, rest).ok_or_else(|| format!("no match: {text}"))?),
             "mail" => json!(self.find_in_email(first, rest).await?),
+            "sms" => json!(self.find_sms_code(first).await),
+            "proof" => {
+                let (order, secret) = (first.parse().unwrap(), guest_tokens::decode(rest).unwrap());
+                json!(guest_tokens::encode(buyer_proof(&self.node().app, order, secret)))
+            }
             "until" => {
                 self.wait_for_text(first, rest).await?;
                 Value::Null
@@ -249,6 +265,17 @@ impl Scenario {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         Err(format!("the response to {call} lacks {text}"))
+    }
+
+    /// Returns the code in the relay's next text message to a number.
+    async fn find_sms_code(&mut self, number: &str) -> String {
+        loop {
+            let (_id, _headers, body) = self.endpoint.next_delivery().await;
+            let message: Value = serde_json::from_slice(&body).unwrap();
+            if message.to_string().contains(number) {
+                return message["data"]["text"].as_str().unwrap()[..6].to_owned();
+            }
+        }
     }
 
     async fn find_in_email(&self, recipient: &str, pattern: &str) -> Result<String, String> {

@@ -1,7 +1,7 @@
 //! Wallet passes: who can get one, and how it changes after a reschedule, cancellation or transfer.
 
 mod branding;
-mod providers;
+pub(crate) mod providers;
 
 use std::net::SocketAddr;
 

@@ -59,16 +59,16 @@ pub(super) struct ProviderState {
     pub(super) missed: Vec<String>,
 }
 
-pub(super) struct MockProviders {
+pub(crate) struct MockProviders {
     pub(super) told: watch::Sender<ProviderState>,
     /// Node settings that point at these mocks.
-    pub(super) toml: String,
+    pub(crate) toml: String,
     pub(super) folder: TempDir,
     _serving: JoinSet<()>,
 }
 
 impl MockProviders {
-    pub(super) async fn start(recheck: &str) -> Self {
+    pub(crate) async fn start(recheck: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         run_shell(folder.path(), CERTIFICATE_SCRIPT);
         let apple = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -106,7 +106,7 @@ impl MockProviders {
     }
 
     /// Verifies a pass archive's signature chain and manifest, and returns its `pass.json`.
-    pub(super) fn verify_pass(&self, answer: &TestResponse) -> Value {
+    pub(crate) fn verify_pass(&self, answer: &TestResponse) -> Value {
         assert_eq!(answer.header("content-type"), "application/vnd.apple.pkpass", "{answer:?}");
         let unpacked = tempfile::tempdir_in(&self.folder).unwrap();
         let run = |script| run_shell(unpacked.path(), script);

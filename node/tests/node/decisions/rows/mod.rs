@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use marquee_ledger::OrganizationId;
 use marquee_ledger::rows_read::{RowCounter, WORKER_SCOPE};
 use marquee_state::directory;
 use serde::{Deserialize, Serialize};
@@ -21,7 +22,10 @@ use tokio::process::Command;
 
 use super::read_sections;
 use super::scenario::Scenario;
+use crate::host_fixture::give_host;
+use crate::sales_fixture::ORGANIZER;
 use crate::test_node::wait_until_ready;
+use crate::wallets::providers::MockProviders;
 
 const TABLE: &str = "rows.txt";
 const TEST_NAME: &str = "decisions::rows::rows_read_grow_only_with_the_result";
@@ -130,7 +134,8 @@ async fn generate_chain(data: &Path, weeks: &str) -> Value {
 async fn measure_chain(weeks: &str) -> Report {
     let data = tempfile::tempdir().unwrap();
     let truth = generate_chain(data.path(), weeks).await;
-    let mut scenario = Box::pin(Scenario::start(data, "active", read_sections(TABLE, "resource"))).await;
+    let (wallets, definitions) = (MockProviders::start("1h").await, read_sections(TABLE, "resource"));
+    let mut scenario = Box::pin(Scenario::start(data, "active", definitions, &wallets.toml)).await;
     define_resources(&mut scenario, &truth);
     let (app, node) = (scenario.node().app.clone(), Arc::clone(&scenario.node().node));
     // The fixture reserves no number for its venue.
@@ -143,6 +148,7 @@ async fn measure_chain(weeks: &str) -> Report {
         scenario.run_once("Setup").await;
         let before = command_costs();
         report.costs = Box::pin(workers::measure(&mut scenario)).await;
+        Box::pin(define_pass_and_host(&mut scenario, &wallets)).await;
         Box::pin(requests::measure(&mut scenario, &mut report)).await;
         for (name, after) in command_costs() {
             let before = before.get(&name).copied().unwrap_or_default();
@@ -176,6 +182,15 @@ fn define_resources(scenario: &mut Scenario, truth: &Value) {
         let caller = scenario.caller(account.parse().unwrap(), email, None);
         scenario.define(name, caller);
     }
+}
+
+/// Defines the resources that no request of a table can create.
+async fn define_pass_and_host(scenario: &mut Scenario, wallets: &MockProviders) {
+    let pass = scenario.call("Buyer", "GET /v1/tickets/<Booking.tickets.0.id>/ticket.pkpass").await.unwrap();
+    scenario.define("Pass", wallets.verify_pass(&pass.response));
+    let (seller, name) = (OrganizationId::from_owner(ORGANIZER), "tickets.fox.test");
+    give_host(&scenario.node().app, seller, name).await;
+    scenario.define("Host", json!({"seller": seller.to_string(), "name": name}));
 }
 
 /// Returns a date in UTC, which is the chain's time zone.
