@@ -1,7 +1,9 @@
 //! Snapshot queries for box offices. They fail only on a storage error or a corrupt record.
 
+use std::collections::BTreeSet;
+
 use super::allotment::{Allotment, AllotmentGrant, AllottedSeat, Branch, Consignment, SalesLogEntry};
-use super::door::{AdmissionRules, TicketAttendance, Visitors};
+use super::door::{AdmissionRules, Denial, TicketAttendance, Visitors};
 use super::member::Member;
 use super::rows::{
     AllottedSeatList, BranchOrder, HostedBranch, MemberCreator, OfficeRecord, OfficeRows, OpenAllotment,
@@ -154,6 +156,56 @@ impl Reader<'_> {
     /// Returns a performance's attendance counts.
     pub fn visitors(&self, performance: PerformanceId) -> Result<Visitors, FatalError> {
         Ok(self.read_office_record(performance.0, 0)?.unwrap_or_default())
+    }
+
+    /// Returns the used tickets that have an entry with an objection, sorted by ticket id. Reads every used ticket.
+    ///
+    /// The door admits a branch's unreported sales. If the allotment then closes, the venue can sell their seats again.
+    /// Those entries have the objection [`Denial::Unknown`] here, for as long as the ledger lacks the order.
+    pub fn scan_conflicts(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Vec<(TicketId, TicketAttendance)>, FatalError> {
+        let (mut used, unreported) = (self.attendances(performance)?, self.unreported_tickets(performance)?);
+        for (_ticket, attendance) in used.iter_mut().filter(|(ticket, _scans)| unreported.contains(ticket)) {
+            for entry in attendance.passages.iter_mut().filter(|passage| !passage.is_exit) {
+                entry.objection = entry.objection.or(Some(Denial::Unknown));
+            }
+        }
+        used.retain(|(_ticket, scans)| scans.passages.iter().any(|passage| passage.objection.is_some()));
+        Ok(used)
+    }
+
+    /// Like [`visitors`](Self::visitors), but also counts the objections that
+    /// [`scan_conflicts`](Self::scan_conflicts) adds. Reads only the allotments and their unreported tickets.
+    pub fn visitors_with_conflicts(&self, performance: PerformanceId) -> Result<Visitors, FatalError> {
+        let mut count = self.visitors(performance)?;
+        for ticket in self.unreported_tickets(performance)? {
+            let passages = self.attendance(performance, ticket)?.passages;
+            let added = passages.iter().filter(|passage| !passage.is_exit && passage.objection.is_none());
+            count.objections += added.count() as u32;
+        }
+        Ok(count)
+    }
+
+    /// Returns the scanned tickets that have an id of a closed allotment and no order.
+    fn unreported_tickets(&self, performance: PerformanceId) -> Result<BTreeSet<TicketId>, FatalError> {
+        self.with_office_table(|rows| {
+            let mut tickets = BTreeSet::new();
+            for allotment in rows.allotments(performance)?.iter().filter(|allotment| !allotment.is_open()) {
+                let (start, end) = (allotment.id.order(0).0, allotment.id.order(allotment.seats).0);
+                // A branch issues and reports its order ids in ascending order.
+                let reported = rows.items_down_from::<ReportedOrder>(performance.0, end - 1, 1)?;
+                let first = reported.first().map_or(start, |last| start.max(*last | 0xff));
+                for item in rows.items_between::<TicketAttendance>(performance.0, first, end)? {
+                    // An order that was adopted after a takeover exists without a report.
+                    if self.order(TicketId(item).order())?.is_none() {
+                        tickets.insert(TicketId(item));
+                    }
+                }
+            }
+            Ok(tickets)
+        })
     }
 
     /// Returns a venue's branches. Call it on the ledger that sells the venue.

@@ -207,3 +207,31 @@ fn offline_entries_are_recorded_with_any_denial_reason() {
         ",
     );
 }
+
+#[test]
+fn entry_on_an_unreported_sale_is_a_conflict_while_its_allotment_is_seized() {
+    run_script(
+        "....",
+        "
+        level 9
+        allot 0,1,2,3
+        branch accept 0
+        branch resell 0
+        report 0        => has 1
+        branch resell 1
+        branch resell 2
+        branch resell 3
+        enter 0
+        enter 1
+        leave 1
+        enter 2
+        conflicts       => []
+        seize 0
+        conflicts       => [Unknown, Unknown]
+        undo 2
+        conflicts       => [Unknown]
+        report 0        => has 4
+        conflicts       => []
+        ",
+    );
+}

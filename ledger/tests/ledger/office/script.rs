@@ -569,6 +569,14 @@ impl ScriptRunner {
             "tasks" => ledger.counts().unwrap().tasks.to_string(),
             "reservations" => ledger.reservations(PERFORMANCE).unwrap().len().to_string(),
             "visitors" => format!("{:?}", ledger.visitors(PERFORMANCE).unwrap()),
+            "conflicts" => {
+                let listed = ledger.scan_conflicts(PERFORMANCE).unwrap();
+                let passages = listed.iter().flat_map(|(_ticket, attendance)| &attendance.passages);
+                let objections = Vec::from_iter(passages.filter_map(|passage| passage.objection));
+                let count = ledger.visitors_with_conflicts(PERFORMANCE).unwrap();
+                assert_eq!(count.objections as usize, objections.len());
+                format!("{objections:?}")
+            }
             "scans" => {
                 let attendance = ledger.attendance(PERFORMANCE, self.parse_ticket_id(words.0[1])).unwrap();
                 let scans = attendance.scans().into_iter().map(|(scan, undone)| match undone {

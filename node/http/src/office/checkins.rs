@@ -156,7 +156,8 @@ pub(super) struct AttendanceBody {
     admitted: u32,
     /// Number of attendees inside: entries minus exits.
     inside: u32,
-    /// Entries allowed by an offline scanner that the ledger would have refused.
+    /// Entries allowed by an offline scanner that the ledger would have refused. A performance's `door/count` also
+    /// includes the entries on lost branch sales.
     objections: u32,
 }
 

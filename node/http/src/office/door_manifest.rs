@@ -157,10 +157,10 @@ struct AttendanceTotals {
     sold: u32,
 }
 
-/// An offline scan conflict: a scanner admitted a ticket that the ledger would have refused.
+/// A ticket that an offline scanner admitted although it was invalid, or an admitted ticket of a lost branch sale.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DoorObjection)]
-struct OfflineScanConflict {
+struct ScanConflict {
     ticket: Option<ScannedTicket>,
     /// The ticket's entries and exits, in chronological order.
     passages: Vec<GateScan>,
@@ -410,8 +410,9 @@ async fn read_attendance(
     who: StaffCredentials,
 ) -> Result<axum::Json<AttendanceTotals>, Problem> {
     who.authorize(&app, id.office(), StaffPermission::Scanning)?;
-    let (count, sold) =
-        read_ledger(&app.replica, |ledger| Ok((ledger.visitors(id)?, ledger.performance(id)?)))?;
+    let (count, sold) = read_ledger(&app.replica, |ledger| {
+        Ok((ledger.visitors_with_conflicts(id)?, ledger.performance(id)?))
+    })?;
     let sold = sold.ok_or(Refusal::UnknownPerformance)?;
     Ok(axum::Json(AttendanceTotals {
         count: count.into(),
@@ -419,34 +420,33 @@ async fn read_attendance(
     }))
 }
 
-/// List offline scan conflicts
+/// List scan conflicts
 ///
-/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline.
+/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline. Also lists, as `unknown`, the
+/// admitted tickets of a branch's sales that are still unreported after the venue took the allotment back.
 #[utoipa::path(
     get, operation_id = "door_objections", path = routes::DOOR_OBJECTIONS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<OfflineScanConflict>)),
+    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<ScanConflict>)),
 )]
 async fn list_scan_conflicts(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
     who: StaffCredentials,
     RequestLanguage(texts): RequestLanguage,
-) -> Result<axum::Json<PagedList<OfflineScanConflict>>, Problem> {
+) -> Result<axum::Json<PagedList<ScanConflict>>, Problem> {
     who.authorize(&app, id.office(), StaffPermission::Searching)?;
     run_blocking_read(move || {
         let mut items = Vec::new();
-        for (ticket, used) in read_ledger(&app.replica, |ledger| ledger.attendances(id))? {
-            if used.passages.iter().any(|passage| passage.objection.is_some()) {
-                items.push(OfflineScanConflict {
-                    ticket: ScannedTicket::load(&app, ticket, id, texts)?,
-                    passages: used
-                        .scans()
-                        .into_iter()
-                        .map(|(scan, undone)| GateScan::new(scan, undone))
-                        .collect(),
-                });
-            }
+        for (ticket, used) in read_ledger(&app.replica, |ledger| ledger.scan_conflicts(id))? {
+            items.push(ScanConflict {
+                ticket: ScannedTicket::load(&app, ticket, id, texts)?,
+                passages: used
+                    .scans()
+                    .into_iter()
+                    .map(|(scan, undone)| GateScan::new(scan, undone))
+                    .collect(),
+            });
         }
         Ok(PagedList::new(items, None::<()>))
     })

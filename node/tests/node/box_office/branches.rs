@@ -2,7 +2,8 @@
 
 use marquee_config::Settings;
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
-use marquee_ledger::{ExtendedCommand, Money, OfficeId};
+use marquee_ledger::{AllotmentId, ExtendedCommand, Money, OfficeId};
+use marquee_services::selling::codes::TicketClaims;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
@@ -104,6 +105,40 @@ async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
     clerk.post(&trades, json!({"return": back, "tender": "card"})).await;
     organizer.poll_until(&allotments, "/items/0/status", json!("reclaimed")).await;
     assert_eq!(show.seat_statuses().await.0, "ffffffffff");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn guest_who_entered_on_a_lost_branch_sale_is_listed_after_the_seizure() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let venue = clerk.get(&format!("offices/{office}")).await["venue"]["id"].take();
+    let named = json!({"name": "Foyer", "rule": {"share": {"percent": 100, "rows": "B"}}});
+    organizer.post(&format!("venues/{}/branches", expect_str(&venue)), named).await;
+    let performance = show.performance;
+    let (allotments, door) =
+        (format!("performances/{performance}/allotments"), format!("performances/{performance}/door"));
+    organizer.poll_until(&allotments, "/items/0/status", json!("allotted")).await;
+    let allotment: AllotmentId =
+        expect_str(&organizer.get(&allotments).await["items"][0]["id"]).parse().unwrap();
+
+    // The code has a valid signature and the allotment's first id, but neither office has the sale.
+    let claims =
+        TicketClaims { ticket: allotment.order(0).ticket(0), performance, serial: 0, starts_at_ms: 0 };
+    let scan = json!({"code": show.house.app.selling.ticket_keys().sign_code(&claims), "key": "1"});
+    assert_eq!(clerk.scan(scan.clone()).await, "admitted");
+    let (count, conflicts) = (format!("{door}/count"), format!("{door}/objections"));
+    assert_eq!(organizer.get(&count).await["objections"], 0);
+    assert_eq!(organizer.get(&conflicts).await["items"], json!([]));
+
+    organizer.post(&format!("allotments/{allotment}/recall"), json!({"accept_loss": true})).await;
+    assert_eq!(organizer.get(&count).await["objections"], 1);
+    let listed = organizer.get(&conflicts).await["items"][0].take();
+    assert_eq!(listed["ticket"]["id"], json!(claims.ticket));
+    assert_eq!(listed["passages"][0]["objection"], "unknown");
+
+    clerk.post("checkins/undo", scan).await;
+    assert_eq!(organizer.get(&count).await["objections"], 0);
+    assert_eq!(organizer.get(&conflicts).await["items"], json!([]));
     show.close().await;
 }
 
