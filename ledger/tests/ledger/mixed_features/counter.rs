@@ -317,7 +317,6 @@ impl World {
             ticket,
             scan,
             is_reported: !is_offline,
-            precedes_seizure: !is_offline && !self.counters.is_seized,
             is_undone: false,
         });
         Some(())
@@ -330,17 +329,8 @@ impl World {
         let Some(OfficeOutcome::Scanned(result)) = outcome else { panic!("{}", self.trace()) };
         if !is_reported {
             self.check_door_decision(purchase, ticket, scan.serial, result.denial.is_none());
-            let admission = &mut self.admissions[index];
-            (admission.is_reported, admission.precedes_seizure) = (true, !self.counters.is_seized);
+            self.admissions[index].is_reported = true;
         }
-    }
-
-    /// Presents an admitted code again at an online scanner.
-    pub(super) fn scan_again(&mut self, admission: &Admission) -> Option<Denial> {
-        let scan = Scan { key: !admission.scan.key, passed_at_ms: None, ..admission.scan.clone() };
-        let outcome = self.apply_at(VENUE_OFFICE, OfficeCommand::Door(DoorCommand::Scan(scan)));
-        let Some(OfficeOutcome::Scanned(result)) = outcome else { panic!("{}", self.trace()) };
-        result.denial
     }
 
     pub(super) fn undo_scan(&mut self) -> Option<()> {
@@ -570,7 +560,7 @@ fn sale(seats: &[SeatIndex]) -> Sale {
 
 /// The general sequences rarely admit the holder of a lost branch sale and then sell that seat again.
 #[test]
-fn a_seizure_voids_the_code_of_a_lost_branch_sale_that_was_admitted() {
+fn a_seizure_lists_the_guest_who_entered_on_a_lost_branch_sale() {
     let is_reached = (0..SEARCH_SEQUENCES_MAX).any(|seed| {
         let mut world = World::new(seed, NEWEST_LEVEL, true);
         world.take_backup().unwrap();

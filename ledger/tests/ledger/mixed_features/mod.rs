@@ -34,10 +34,8 @@
 //! a lost refund that followed a chargeback or an exchange counts as goodwill. A sequence with an upgrade therefore has
 //! no rollback before it, and a branch's voids arrive after it.
 //!
-//! From level 15 on, no amount has a tolerance. The oracle expects three outcomes that cost the seller something:
+//! From level 15 on, no amount has a tolerance. The oracle expects two outcomes that cost the seller something:
 //!
-//! - A guest who entered on a branch sale that both offices lost keeps the seat when the venue seizes and sells it. No
-//!   list of conflicts has that entry. The ledger must have the scan and the lost id, and must reject the code.
 //! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
 //!   the unrounded difference.
 //! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the

@@ -8,7 +8,6 @@ use std::fmt::Debug;
 
 use marquee_ledger::audit::audit;
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::office::door::Denial;
 use marquee_ledger::order::{OrderStatus, RefundId};
 use marquee_ledger::{Order, OrderId, TicketId, TillId};
 
@@ -128,6 +127,21 @@ struct Listings {
     open_balances: Vec<Order>,
     used_returns: Vec<OrderId>,
     clashes: Vec<OrderId>,
+    /// The ticket and key of each entry that is listed with an objection.
+    scan_conflicts: Vec<(TicketId, u128)>,
+}
+
+impl Listings {
+    fn has_scan_conflict(&self, Admission { scan, .. }: &Admission) -> bool {
+        self.scan_conflicts.contains(&(scan.ticket, scan.key))
+    }
+
+    fn is_listed(&self, admission: &Admission) -> bool {
+        let order = admission.scan.ticket.order();
+        self.has_scan_conflict(admission)
+            || self.used_returns.contains(&order)
+            || self.clashes.contains(&order)
+    }
 }
 
 /// What the seller has from a purchase, and may have. Exchanges move money between purchases, so only the sum over a
@@ -337,6 +351,14 @@ impl World {
                 .into_iter()
                 .flat_map(|one| one.clashes)
                 .collect(),
+            scan_conflicts: self
+                .performances()
+                .flat_map(|id| reader.scan_conflicts(id).unwrap())
+                .flat_map(|(ticket, attendance)| {
+                    let entries = attendance.passages.into_iter().filter(|entry| entry.objection.is_some());
+                    entries.map(move |entry| (ticket, entry.key))
+                })
+                .collect(),
         });
         self.reached.extend((!listings.clashes.is_empty()).then_some("Clash"));
         (0..self.purchases.len()).for_each(|index| self.check_final_order(index, &listings));
@@ -477,9 +499,9 @@ impl World {
         }
     }
 
-    /// Of the people who sit on one seat, all but one must appear in a list of conflicts, unless a seizure took the seat
-    /// from a guest who had already entered.
+    /// Of the people who sit on one seat, all but one must appear in a list of conflicts.
     fn check_admissions(&mut self, listings: &Listings) {
+        self.check_scan_conflicts(listings);
         for seat in 0..2 * SEAT_COUNT {
             let sits_there =
                 |one: &&Admission| !one.is_undone && self.purchases[one.purchase].seats[one.ticket] == seat;
@@ -488,40 +510,37 @@ impl World {
                 continue;
             }
             self.reached.insert("DoubleAdmission");
-            seated.retain(|one| !self.is_listed(one, listings));
-            seated.sort_by_key(|one| !one.precedes_seizure);
-            let holds = match &seated[..] {
-                [] | [_] => continue,
-                [earlier, later] => !later.precedes_seizure && self.is_displaced_by_seizure(earlier),
-                _ => false,
-            };
-            self.check(holds, Invariant::DoubleAdmissionIsListed, seated[0].purchase);
+            if seated.iter().any(|one| !self.has_stored_objection(one) && listings.has_scan_conflict(one))
+                && seated.iter().any(|one| self.purchases[one.purchase].order.is_some())
+            {
+                self.reached.insert("DisplacedBySeizure");
+            }
+            seated.retain(|one| !listings.is_listed(one));
+            if seated.len() > 1 {
+                self.check(false, Invariant::DoubleAdmissionIsListed, seated[0].purchase);
+            }
         }
     }
 
-    fn is_listed(&self, Admission { scan, .. }: &Admission, listings: &Listings) -> bool {
-        let attendance = self.ledger.read(|reader| reader.attendance(scan.performance, scan.ticket)).unwrap();
-        attendance.passages.iter().any(|passage| passage.key == scan.key && passage.objection.is_some())
-            || listings.used_returns.contains(&scan.ticket.order())
-            || listings.clashes.contains(&scan.ticket.order())
+    /// The scan conflicts are exactly the entries that the door objected to, and those on seized sales without an order.
+    fn check_scan_conflicts(&mut self, listings: &Listings) {
+        for index in 0..self.admissions.len() {
+            let admission = &self.admissions[index];
+            let purchase = &self.purchases[admission.purchase];
+            let is_lost = purchase.order.is_none()
+                && self.counters.is_branch_order(purchase.id)
+                && self.counters.is_seized;
+            let is_conflict = self.has_stored_objection(admission)
+                || (is_lost && admission.is_reported && !admission.is_undone);
+            let (holds, purchase) =
+                (listings.has_scan_conflict(admission) == is_conflict, admission.purchase);
+            self.check(holds, Invariant::DoubleAdmissionIsListed, purchase);
+        }
     }
 
-    /// Returns whether the guest entered on a branch sale that both offices lost, before the seizure. No ledger knows that
-    /// sale's seats. The venue must have the entry among those of its lost ids, and must now reject the code.
-    fn is_displaced_by_seizure(&mut self, admission: &Admission) -> bool {
-        let (purchase, scan) = (&self.purchases[admission.purchase], &admission.scan);
-        let is_lost_sale = purchase.is_lost && self.counters.is_branch_order(purchase.id);
-        let (entries, lost) = self.ledger.read(|reader| {
-            (reader.attendances(scan.performance).unwrap(), reader.lost_counters(scan.performance).unwrap())
-        });
-        let is_traceable = entries.iter().any(|(ticket, _attendance)| *ticket == scan.ticket)
-            && lost.iter().any(|range| range.contains(&id_counter(purchase.id)));
-        let denial = if self.is_cancelled { Denial::Cancelled } else { Denial::Unknown };
-        self.reached.insert("DisplacedBySeizure");
-        is_lost_sale
-            && admission.precedes_seizure
-            && is_traceable
-            && self.scan_again(admission) == Some(denial)
+    fn has_stored_objection(&self, Admission { scan, .. }: &Admission) -> bool {
+        let attendance = self.ledger.read(|reader| reader.attendance(scan.performance, scan.ticket)).unwrap();
+        attendance.passages.iter().any(|passage| passage.key == scan.key && passage.objection.is_some())
     }
 
     pub(super) fn report(&mut self, invariant: Invariant, details: String) {

@@ -162,8 +162,6 @@ pub(super) struct Admission {
     pub(super) ticket: usize,
     pub(super) scan: Scan,
     pub(super) is_reported: bool,
-    /// Whether the scan reached the ledger before the venue seized the branch's allotment.
-    pub(super) precedes_seizure: bool,
     pub(super) is_undone: bool,
 }
 
