@@ -39,7 +39,8 @@
 //! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
 //!   the unrounded difference.
 //! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the
-//!   [refunds for that exchange](abandoned_exchanges).
+//!   [refunds for that exchange](abandoned_exchanges). The booked amount is exact, but the part that needs no consent
+//!   has only an upper bound. If the exchange is rebooked later, that bound is the price of its extras.
 //!
 //! The model computes the [opening balances](opening_books) at an upgrade from its own record of the money. It reads
 //! these results of the older rules from the ledger:
@@ -48,6 +49,7 @@
 //! |---|---|
 //! | Each order's share of the money, in a chain of exchanges | The chain's sum is exact. |
 //! | The chargeback balances, in a chain of exchanges | Their sum is at most the lost disputes. |
+//! | The unpaid refunds | The reductions that they imply are between zero and what staff granted or banks took. |
 //! | The cash and card parts of a split payment | Their sum is exact. |
 //! | The sales of each day | Their sum is exact. |
 //! | The documents | They equal the books once the purchase is converted. |
