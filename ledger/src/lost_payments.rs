@@ -272,6 +272,18 @@ impl Order {
         })
     }
 
+    /// Returns the gateway's ids of the lost refunds that a recovery booked as paid, including those that failed later.
+    #[must_use]
+    pub fn recovered_refund_ids(&self) -> Vec<&str> {
+        let mut ids = Vec::new();
+        for refund in self.refunds.iter().filter(|refund| refund.epoch == Refund::RECOVERED_EPOCH) {
+            if let RefundStatus::AtGateway { name, .. } = &refund.status {
+                ids.push(name.as_str());
+            }
+        }
+        ids
+    }
+
     /// Returns whether the order has an entry with this id of the gateway.
     #[must_use]
     pub fn has_gateway_entry(&self, id: &str) -> bool {

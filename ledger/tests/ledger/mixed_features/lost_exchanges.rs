@@ -92,6 +92,7 @@ impl World {
                     .chain(history.orders[0].id)
                     .any(|books| books.order.has_refunded_since(entry.id, is_outbox_waiting));
             if self.purchases[index].order.is_some()
+                || self.is_exchange_given_up(entry.id)
                 || is_repeated
                 || self.submit_exchange(history, index, true).is_none()
             {
@@ -101,6 +102,16 @@ impl World {
             self.reached.insert("LostExchangeRebooked");
         }
         rebooked
+    }
+
+    /// Returns whether the ledger has booked a lost refund without the missing `exchange` that preceded it.
+    fn is_exchange_given_up(&self, exchange: OrderId) -> bool {
+        self.gateway.iter().enumerate().any(|(name, item)| {
+            let payer = self.purchases[item.purchase].order.as_ref();
+            item.metadata.history.as_ref().is_some_and(|history| history.order(exchange).is_some())
+                && payer
+                    .is_some_and(|order| order.recovered_refund_ids().contains(&name.to_string().as_str()))
+        })
     }
 
     fn submit_exchange(&mut self, history: &PurchaseHistory, index: usize, rebooks: bool) -> Option<()> {

@@ -54,6 +54,9 @@ impl Outbox {
                 Some(_unpaid_or_refunded) => return Ok(Err(ExchangeRefusal::TicketsChanged.into())),
                 None => {}
             }
+            if Box::pin(self.is_exchange_given_up(history, entry.id)).await? {
+                return Ok(Err(ExchangeRefusal::TicketsChanged.into()));
+            }
             let payment = self.payment_of(merchant.gateway, exchange).await?;
             if payment.as_ref().is_some_and(|payment| payment.refunded > 0)
                 && Box::pin(self.may_have_repeated_refund(history, entry.id, is_outbox_waiting)).await?
@@ -68,6 +71,31 @@ impl Outbox {
             }
         }
         Ok(Ok(()))
+    }
+
+    /// Returns whether the ledger has booked a lost refund without the missing `exchange` that preceded it. The refund
+    /// then lowered other prices, so rebooking the exchange would grant the buyer that money again.
+    async fn is_exchange_given_up(
+        &self,
+        history: &PurchaseHistory,
+        exchange: OrderId,
+    ) -> Result<bool, RecoveryError> {
+        let Some(first) = history.orders.first() else { return Ok(false) };
+        for order in self.fetch_purchase(first.id).await? {
+            let recovered = order.recovered_refund_ids();
+            let Some(intent) = order.intent.as_deref().filter(|_intent| !recovered.is_empty()) else {
+                continue;
+            };
+            let Some(record) = self.list_refunds(&order, IntentId::new(intent)).await? else { continue };
+            for (refund, sent) in self.decode_refunds(&record) {
+                if recovered.contains(&refund.name.as_str())
+                    && sent.is_some_and(|sent| sent.order(exchange).is_some())
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// Returns whether the purchase was refunded since the rollback that lost `exchange`.

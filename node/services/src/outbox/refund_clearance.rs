@@ -191,7 +191,7 @@ impl Outbox {
     }
 
     /// Returns `None` if this node cannot list the payment's refunds, as on a confined box office.
-    async fn list_refunds(
+    pub(super) async fn list_refunds(
         &self,
         order: &Order,
         intent: IntentId,

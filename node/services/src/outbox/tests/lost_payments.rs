@@ -195,7 +195,11 @@ async fn buy_before_exchange(stage: &Stage, price: i64) -> OrderId {
 
 /// Exchanges the first ticket for one of the other performance, and returns the new order.
 async fn exchange(stage: &Stage, order: OrderId) -> OrderId {
-    let (performance, selection, secret) = (OTHER_PERFORMANCE, Selection::Seats(vec![(0, 0)]), Secret(2));
+    exchange_into(stage, order, OTHER_PERFORMANCE).await
+}
+
+async fn exchange_into(stage: &Stage, order: OrderId, performance: PerformanceId) -> OrderId {
+    let (selection, secret) = (Selection::Seats(vec![(0, 0)]), Secret(2));
     let hold = HoldRequest { performance, holder: Holder::Guest(1), selection, secret, options: None };
     let (tickets, by) = (vec![order.ticket(0)], Some(marquee_ledger::AccountId::from_parts(1, 0, 1)));
     let request = ExchangeRequest { order, tickets, hold, pass: None, by, waives_difference: false };
@@ -268,6 +272,33 @@ async fn exchange_that_was_given_up_is_not_rebooked_with_its_lost_order() {
     assert_eq!(tickets_and_balance(&third, order), expected);
     assert!(!third.order(order).has_exchanges());
     third.close().await;
+}
+
+#[tokio::test]
+async fn exchange_that_was_given_up_is_not_rebooked_for_a_later_payment() {
+    let (lost, stage) = (new_stage().await, new_stage().await);
+    let order = buy_before_exchange(&lost, PRICE / 2).await;
+    assert_eq!(buy_before_exchange(&stage, PRICE / 2).await, order);
+    let cheaper = exchange(&lost, order).await;
+    settle(&lost, order).await;
+    let back = exchange_into(&lost, cheaper, PERFORMANCE).await;
+    settle(&lost, back).await;
+
+    roll_back(lost, &stage, START_MS + 1_000).await;
+    stage.submit(Command::ReopenSales).await;
+    // Another buyer holds the seat of the first exchange until the operator has given that up.
+    let (performance, selection, secret) = (OTHER_PERFORMANCE, Selection::Seats(vec![(0, 0)]), Secret(3));
+    let hold = HoldRequest { performance, holder: Holder::Guest(2), selection, secret, options: None };
+    let Outcome::Held(held) = stage.submit(Command::Hold(hold)).await else { panic!("the seat is taken") };
+    assert_eq!(recover(&stage, false).await, RecoveryOutcome::Refunded);
+    stage.submit(Command::ReleaseHold { hold: held.hold, secret }).await;
+
+    let resolve = |rebooks| stage.outbox.recover_payment("forgetful", IntentId::new("pi_1"), rebooks);
+    assert!(matches!(resolve(true).await.unwrap(), RecoveryOutcome::Rejected(_)));
+    assert_eq!(resolve(false).await.unwrap(), RecoveryOutcome::RefundedAtGateway);
+    assert_eq!(tickets_and_balance(&stage, order), (vec![Valid, Valid], 2 * PRICE - PRICE / 2));
+    assert!(stage.order(order).debts().is_empty());
+    stage.close().await;
 }
 
 #[tokio::test]
