@@ -40,15 +40,6 @@ pub(super) struct AbandonedRefunds {
     booked: i64,
 }
 
-impl AbandonedRefunds {
-    /// Returns the part of `lost` that these refunds explain, if they can explain at most `limit` in all.
-    pub(super) fn book(&mut self, lost: i64, limit: i64) -> i64 {
-        let part = lost.min(self.submitted.min(limit) - self.booked).max(0);
-        self.booked += part;
-        part
-    }
-}
-
 impl ExchangeFunds {
     pub(super) fn of(chain: &[OrderBooks]) -> Self {
         let (mut funds, released) = (Self::default(), |line: &LineBooks| line.reversed - line.open.gross());
@@ -109,6 +100,9 @@ impl World {
                 *refunded = funds.refunded_for_missing(&self.books).max(*refunded);
             }
         }
-        refunds.book(lost, by_history.values().sum())
+        let unbooked = refunds.submitted.min(by_history.values().sum()) - refunds.booked;
+        let part = lost.min(unbooked).max(0);
+        refunds.booked += part;
+        part
     }
 }

@@ -266,10 +266,7 @@ impl World {
         history: &mut ChainHistory,
     ) -> i64 {
         let first = after[0].order.id;
-        if let Some(order) = exchange.map(|new| &self.books.orders[&new].order)
-            && let Some(quote) = order.replacement()
-        {
-            let extras = order.pricing.as_ref().map_or(0, |pricing| pricing.extras());
+        if let Some(quote) = exchange.and_then(|new| self.books.orders[&new].order.replacement()) {
             let surplus = step.reversed() - quote.credit;
             let holds = [step.retained, step.discount, step.on_sold, step.on_reversed]
                 == [quote.fee.min(surplus).max(0), (-surplus).max(0), 0, 0];
@@ -277,9 +274,7 @@ impl World {
             let (old, uncollected) = (quote.order, quote.fee - step.retained);
             self.books.orders.get_mut(&old).unwrap().fees -= uncollected;
             self.require(holds, Invariant::RecoveryRepeatsHistory, &(first, step));
-            // An exchange that was given up for one payment can be rebooked for another. It then sells extras again that
-            // the first payment has refunded.
-            return history.abandoned.book(step.lowered().min(extras), history.abandoned.submitted);
+            return 0;
         }
         let mut lost = std::mem::take(&mut self.recovery.submitted);
         if lost.cancels_rest && !lost.has_gap {

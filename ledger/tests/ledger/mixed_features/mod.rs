@@ -39,8 +39,8 @@
 //! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
 //!   the unrounded difference.
 //! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the
-//!   [refunds for that exchange](abandoned_exchanges). The booked amount is exact, but the part that needs no consent
-//!   has only an upper bound. If the exchange is rebooked later, that bound is the price of its extras.
+//!   [refunds for that exchange](abandoned_exchanges). The exchange is not rebooked afterward. The model computes
+//!   the recovery's exact loss, and attributes it to those refunds first. Any rest needs the seller's consent.
 //!
 //! The model computes the [opening balances](opening_books) at an upgrade from its own record of the money. It reads
 //! these results of the older rules from the ledger:
