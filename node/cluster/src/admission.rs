@@ -146,6 +146,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::PaymentPage(_)
             | ExtendedQuery::OpenDisputes(_)
             | ExtendedQuery::NotificationList(_)
+            | ExtendedQuery::ScheduledMessageIds(_)
             | ExtendedQuery::Extras(_)
             | ExtendedQuery::CustomerCandidates(_)
             | ExtendedQuery::CustomerOrders(_)

@@ -14,6 +14,7 @@ mod bank_transfers;
 mod best_seats;
 mod booking_lookup;
 mod bookings;
+mod bounded_deletion;
 mod box_office;
 mod branding;
 mod browsing;

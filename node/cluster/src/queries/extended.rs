@@ -68,6 +68,7 @@ extended_queries! {
     PaymentPage(super::payment_list::PaymentPageQuery),
     OpenDisputes(super::disputes::IndexedOpenDisputes),
     NotificationList(super::waitlist::NotificationListQuery),
+    ScheduledMessageIds(super::messages::ScheduledMessageIdsQuery),
     Extras(super::extras::IndexedExtras),
     CustomerCandidates(crate::reports::customer_list::IndexedCandidates),
     CustomerOrders(super::customers::IndexedCustomerOrders),

@@ -171,3 +171,19 @@ impl ReadQuery for ReminderOptInQuery {
         Ok(wanting)
     }
 }
+
+/// Lists the ids of an organizer's scheduled messages, including those whose deletion was interrupted.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ScheduledMessageIdsQuery(pub AccountId);
+
+impl ReadQuery for ScheduledMessageIdsQuery {
+    type Answer = Vec<u128>;
+
+    fn shards(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.messages().scheduled_message_ids(self.0)?.into_iter().collect())
+    }
+}

@@ -12,6 +12,7 @@ use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use marquee_cluster::pacing::{Lane, SLICE_COST};
+use marquee_cluster::queries::messages::ScheduledMessageIdsQuery;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::order::Ticket;
 use marquee_ledger::terms::PerformanceStatus;
@@ -69,14 +70,17 @@ pub async fn delete_scheduled_message(replica: &Replica, by: AccountId, id: u128
     Ok(())
 }
 
-/// Deletes an organizer's scheduled messages in paced steps, if this node has a replica of their group.
-/// [`Command::ForgetAccount`] deletes any others in one step.
+/// Deletes an organizer's scheduled messages in paced steps, so that [`Command::ForgetAccount`] finds none.
 pub(crate) async fn delete_all_scheduled(replica: &Replica, by: AccountId) -> Result<(), Failure> {
-    let Some(local) = replica.replica_for(Partition::Shard(by.partition())) else { return Ok(()) };
-    let messages = local.snapshot()?.messages().scheduled_messages(by)?;
-    for message in messages {
+    let query = replica.query_nearest(Partition::Shard(by.partition()), ScheduledMessageIdsQuery(by));
+    let ids = match Box::pin(query).await {
+        // The leader runs an earlier version, and deletes the messages in one step.
+        Err(Failure::TooNew { .. }) => return Ok(()),
+        ids => ids?,
+    };
+    for id in ids {
         replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
-        Box::pin(delete_scheduled_message(replica, by, message.id)).await?;
+        Box::pin(delete_scheduled_message(replica, by, id)).await?;
     }
     Ok(())
 }

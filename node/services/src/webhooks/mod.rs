@@ -10,6 +10,7 @@ pub mod use_cases;
 #[doc(hidden)]
 pub use crate::compat::webhooks::*;
 use marquee_cluster::pacing::{Lane, SLICE_COST};
+use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, FatalError};
@@ -196,10 +197,14 @@ async fn prepare_removal(
     account: AccountId,
     only: Option<EndpointId>,
 ) -> Result<(), Failure> {
-    let Some(local) = replica.replica_for(Partition::Shard(account.partition())) else { return Ok(()) };
-    let mut endpoints = local.snapshot()?.webhooks().endpoints(account)?;
-    endpoints.retain(|endpoint| only.is_none_or(|id| id == endpoint.id));
-    for endpoint in endpoints {
+    let shard = Partition::Shard(account.partition());
+    let mut endpoints = match replica.query_nearest(shard, EndpointCreatorsQuery(account)).await {
+        // The leader runs an earlier version, and removes the endpoints in one step.
+        Err(Failure::TooNew { .. }) => return Ok(()),
+        endpoints => endpoints?,
+    };
+    endpoints.retain(|(endpoint, _creator)| only.is_none_or(|id| id == endpoint.id));
+    for (endpoint, _creator) in endpoints {
         for _step in 0..endpoint.kept / REMOVAL_BATCH_MAX {
             replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
             let step = ExtendedCommand::PrepareRemoval { account, id: endpoint.id };

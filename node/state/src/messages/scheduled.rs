@@ -9,7 +9,10 @@
 //! Due times are computed from the current catalog rather than stored, so rescheduling or canceling a
 //! performance cannot make them stale.
 
+use std::collections::BTreeSet;
+
 use marquee_ledger::record::{decode, encode};
+use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
@@ -208,7 +211,10 @@ impl<'t> ScheduledTables<'t> {
     /// Deletes an account's scheduled messages, so that none is sent.
     pub(super) fn remove_by_author(&mut self, by: AccountId) -> Result<(), FatalError> {
         self.all.retain_in((by.0, 0)..=(by.0, u128::MAX), |_key, _record| false)?;
-        self.sent.retain_in((by.0, 0, 0)..=(by.0, u128::MAX, u128::MAX), |_sent, _recipients| false)?;
+        self.sent.retain_in((by.0, 0, 0)..=(by.0, u128::MAX, u128::MAX), |sent, _recipients| {
+            count_key(&sent);
+            false
+        })?;
         Ok(())
     }
 }
@@ -228,6 +234,25 @@ pub(super) fn list_by_author(
 ) -> Result<Vec<ScheduledMessage>, FatalError> {
     let table = read_table::<ScheduledKey, &'static [u8]>(state, &names.all)?;
     table.map_or_else(|| Ok(Vec::new()), |table| read_by_author(&table, by))
+}
+
+/// Returns the ids of an account's scheduled messages, and of deleted ones whose send records remain.
+pub(super) fn stored_ids(
+    state: &ReadTransaction,
+    names: &ScheduledTableNames,
+    by: AccountId,
+) -> Result<BTreeSet<u128>, FatalError> {
+    let mut ids: BTreeSet<u128> =
+        list_by_author(state, names, by)?.iter().map(|message| message.id).collect();
+    let Some(sent) = read_table::<SentKey, u32>(state, &names.sent)? else { return Ok(ids) };
+    let mut next = Some(0_u128);
+    while let Some(from) = next {
+        let (first, last): (SentKey, SentKey) = ((by.0, from, 0), (by.0, u128::MAX, u128::MAX));
+        let found = sent.range(first..=last)?.next().transpose()?.map(|row| row.0.value().1);
+        ids.extend(found);
+        next = found.and_then(|id| id.checked_add(1));
+    }
+    Ok(ids)
 }
 
 /// Returns up to `limit` scheduled messages of all accounts, starting after `after`.

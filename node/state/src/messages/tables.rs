@@ -635,6 +635,14 @@ impl<'t> Snapshot<'t> {
         scheduled::list_by_author(self.state, &self.names.timed, by)
     }
 
+    /// Returns the ids of an organizer's scheduled messages, including those whose deletion was interrupted.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn scheduled_message_ids(&self, by: AccountId) -> Result<BTreeSet<u128>, FatalError> {
+        scheduled::stored_ids(self.state, &self.names.timed, by)
+    }
+
     /// Returns up to `limit` scheduled messages of all organizers, starting after `after`.
     ///
     /// # Errors
