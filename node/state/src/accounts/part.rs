@@ -51,7 +51,19 @@ impl Accounts {
     /// # Errors
     /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
-        Tables::open(state, &self.names)?.shards()
+        Tables::open(state, &self.names)?.shards(|_found| false)
+    }
+
+    /// Removes the shards that contain an account from `shards`. E-mail addresses spread evenly over the shards, so a few
+    /// hundred accounts usually cover all of them, and the scan stops there.
+    pub(crate) fn retain_empty(
+        &self,
+        state: &WriteTransaction,
+        shards: &mut BTreeSet<u32>,
+    ) -> Result<(), FatalError> {
+        let occupied = Tables::open(state, &self.names)?.shards(|found| found.is_superset(shards))?;
+        shards.retain(|shard| !occupied.contains(shard));
+        Ok(())
     }
 }
 

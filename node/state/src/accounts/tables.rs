@@ -154,11 +154,16 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Returns the shards that contain at least one account.
-    pub(super) fn shards(&self) -> Result<BTreeSet<u32>, FatalError> {
+    /// Returns the shards that contain at least one account. Stops early once those found are `is_enough`.
+    pub(super) fn shards(
+        &self,
+        is_enough: impl Fn(&BTreeSet<u32>) -> bool,
+    ) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
         for row in self.accounts.range::<u128>(..)?.inspect(count_key) {
-            shards.insert(AccountId(row?.0.value()).partition());
+            if shards.insert(AccountId(row?.0.value()).partition()) && is_enough(&shards) {
+                break;
+            }
         }
         Ok(shards)
     }

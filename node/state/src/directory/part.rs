@@ -43,6 +43,16 @@ pub trait ShardOccupancy {
     /// # Errors
     /// Fails on a storage error.
     fn occupied(&self) -> Result<BTreeSet<u32>, FatalError>;
+
+    /// Removes the shards that contain data from `shards`. An implementation can stop reading once none is left.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    fn retain_empty(&self, shards: &mut BTreeSet<u32>) -> Result<(), FatalError> {
+        let occupied = self.occupied()?;
+        shards.retain(|shard| !occupied.contains(shard));
+        Ok(())
+    }
 }
 
 /// The directory of one group.
@@ -316,14 +326,15 @@ impl ApplyContext<'_, '_> {
     /// share.
     fn spare_shards(&self) -> Result<Vec<u32>, FatalError> {
         let shards = self.tables.shards()?;
-        let mut occupied = self.residents.occupied()?;
-        occupied.extend(shards.moving.map(|moving| moving.shard));
         let all: Vec<GroupRecord> = self.tables.groups.all()?;
         let groups =
             all.iter().filter(|group| group.kind == GroupKind::Shared && !group.is_written_off()).count() + 1;
         let ours = (0u32..).zip(&shards.groups).filter(|(_, group)| **group == super::DIRECTORY_GROUP);
-        let empty = ours.map(|(shard, _)| shard).filter(|shard| !occupied.contains(shard));
-        Ok(empty.take(shards.groups.len() / groups).collect())
+        let moving = shards.moving.map(|moving| moving.shard);
+        let mut empty: BTreeSet<u32> =
+            ours.map(|(shard, _)| shard).filter(|shard| Some(*shard) != moving).collect();
+        self.residents.retain_empty(&mut empty)?;
+        Ok(empty.into_iter().take(shards.groups.len() / groups).collect())
     }
 
     fn assign_shards(&mut self, given: Vec<u32>, to: GroupId) -> Result<(), FatalError> {

@@ -16,6 +16,8 @@
 mod command;
 mod erased_tables;
 mod extended;
+#[cfg(test)]
+mod join_tests;
 mod parts;
 mod placements;
 mod row_counters;
@@ -48,7 +50,7 @@ use crate::catalog::entity::Venue;
 use crate::catalog::{Catalog, LedgerAccess};
 #[doc(hidden)]
 pub use crate::compat::machine::*;
-use crate::directory::{Directory, ShardOccupancy};
+use crate::directory::{Directory, SHARD_COUNT, ShardOccupancy};
 use crate::levels;
 use crate::messages::Messages;
 use crate::organizations::Organizations;
@@ -444,12 +446,22 @@ struct ShardedParts<'a> {
 
 impl ShardOccupancy for ShardedParts<'_> {
     fn occupied(&self) -> Result<BTreeSet<u32>, FatalError> {
-        let mut shards = self.accounts.shards(self.state)?;
-        shards.extend(self.messages.shards(self.state)?);
-        shards.extend(self.conversations.shards(self.state)?);
-        shards.extend(self.endpoints.shards(self.state)?);
-        shards.extend(self.audit.shards(self.state)?);
-        Ok(shards)
+        let mut empty: BTreeSet<u32> = (0..SHARD_COUNT).collect();
+        self.retain_empty(&mut empty)?;
+        Ok((0..SHARD_COUNT).filter(|shard| !empty.contains(shard)).collect())
+    }
+
+    fn retain_empty(&self, shards: &mut BTreeSet<u32>) -> Result<(), FatalError> {
+        self.accounts.retain_empty(self.state, shards)?;
+        let mut occupied = self.messages.shards(self.state)?;
+        occupied.extend(self.conversations.shards(self.state)?);
+        occupied.extend(self.endpoints.shards(self.state)?);
+        // The other parts take one lookup per shard, but the audit logs take one per organization.
+        if !occupied.is_superset(shards) {
+            occupied.extend(self.audit.shards(self.state)?);
+        }
+        shards.retain(|shard| !occupied.contains(shard));
+        Ok(())
     }
 }
 
