@@ -53,12 +53,9 @@ impl LedgerEntry<'_> {
                 (true, true) | (false, false) => {}
             }
         }
-        for order in self.venue_orders(venue)? {
-            if order.changed_at_index > base.link.index {
-                let origin =
-                    if base.is_before(order.id) { ConflictCause::Late } else { ConflictCause::Changed };
-                self.save_conflict(venue, &Conflict::new(order.id, origin))?;
-            }
+        for order in self.orders_changed_after(venue, base.link.index)? {
+            let origin = if base.is_before(order) { ConflictCause::Late } else { ConflictCause::Changed };
+            self.save_conflict(venue, &Conflict::new(order, origin))?;
         }
         self.delete_tracked_changes(venue)?;
         Ok(self.save_migration_state(venue, after)?)
@@ -273,19 +270,18 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    fn venue_orders(&self, venue: u32) -> Result<Vec<Order>, FatalError> {
+    fn orders_changed_after(&self, venue: u32, index: u64) -> Result<Vec<OrderId>, FatalError> {
         let mut orders = Vec::new();
         for performance in self.memory.venue_performances(venue) {
             let (first, last) =
                 (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
             for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
                 let id = OrderId(split_pair(row?.0.value()).1);
-                let order = tables::read_order(&*self.tables.orders, id)?;
-                orders.push(
-                    order.ok_or_else(|| {
-                        FatalError::contradiction(format!("{performance} has no order {id}"))
-                    })?,
-                );
+                let order = tables::read_order(&*self.tables.orders, id)?
+                    .ok_or_else(|| FatalError::contradiction(format!("{performance} has no order {id}")))?;
+                if order.changed_at_index > index {
+                    orders.push(id);
+                }
             }
         }
         Ok(orders)
