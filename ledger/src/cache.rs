@@ -17,7 +17,7 @@ use crate::hold::Hold;
 use crate::ids::{EventId, HallId, HoldId, PerformanceId};
 use crate::inventory::Inventory;
 use crate::log_position::LogPosition;
-use crate::migration::MigrationState;
+use crate::migration::{CleanupCursors, MigrationState};
 use crate::record;
 use crate::refusal::Refusal;
 use crate::rollback::{self, Rollback};
@@ -60,27 +60,13 @@ pub(crate) struct LedgerCache {
     pub(crate) sellers: BTreeMap<(u32, EventId), Seller>,
     /// Hall schedules by venue. A missing one is loaded on first use.
     halls: BTreeMap<u32, HallSchedule<HallId, PerformanceId>>,
-    /// The progress of each venue whose rows are being deleted.
+    /// The progress of each venue whose rows are being deleted below feature level 19.
     pub(crate) cleanups: BTreeMap<u32, CleanupCursors>,
     /// Sales totals used by the current log entry. `None` means that the performance has no record of totals
     /// yet.
     turnovers: BTreeMap<PerformanceId, Option<SalesTotals>>,
     /// The entry after which idle inventories were last evicted.
     last_sweep: Option<LogPosition>,
-}
-
-/// For each table, the id below which a venue that is being deleted has no rows left. Such a venue gains no rows, so
-/// starting over from zero gives the same result.
-#[derive(Default)]
-pub(crate) struct CleanupCursors {
-    /// Covers a performance's orders, customer counts and seats.
-    pub(crate) performances: u128,
-    pub(crate) kills: u128,
-    pub(crate) holds: u128,
-    pub(crate) sales_totals: u128,
-    pub(crate) offices: u128,
-    pub(crate) inventory_counts: u128,
-    pub(crate) layouts: u128,
 }
 
 impl LedgerCache {

@@ -118,7 +118,7 @@ pub enum MigrationAction {
     /// Deletes the venue's rows at the source. Allowed only after the cutover at the destination.
     #[stored(since = 0, fields = 1)]
     Forget {
-        /// Maximum number of rows to delete.
+        /// Maximum number of rows to delete or, from feature level 19 on, to skip. Repeat the step until it counts fewer.
         limit: u32,
     },
     /// Makes the destination accept row batches from one migration attempt.
@@ -136,7 +136,7 @@ pub enum MigrationAction {
     /// Permanently rejects this migration at the destination and deletes the rows received.
     #[stored(since = 0, fields = 1)]
     Discard {
-        /// Maximum number of rows to delete.
+        /// Maximum number of rows to delete or, from feature level 19 on, to skip. Repeat the step until it counts fewer.
         limit: u32,
     },
     /// Stops sales here because another group has taken over the venue.
@@ -313,6 +313,24 @@ pub struct DestinationProgress {
     pub through: u64,
     /// Digest of all rows received.
     pub digest: Digest,
+}
+
+/// For each table, the id below which a venue that is being deleted has no rows left. Such a venue gains no rows.
+///
+/// From feature level 19 on, results depend on the cursors, so they are stored as the trailer of the venue's
+/// [`MigrationState`]. Below that level, starting over from zero gives the same result.
+#[derive(Debug, Default, Stored, Deserialize)]
+#[stored(since = 19, fields = 8)]
+pub(crate) struct CleanupCursors {
+    /// Covers a performance's orders, customer counts and seats.
+    pub(crate) performances: u128,
+    pub(crate) kills: u128,
+    pub(crate) holds: u128,
+    pub(crate) sales_totals: u128,
+    pub(crate) offices: u128,
+    pub(crate) tasks: u64,
+    pub(crate) inventory_counts: u128,
+    pub(crate) layouts: u128,
 }
 
 impl HandoverPoint {

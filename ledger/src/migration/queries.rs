@@ -146,7 +146,7 @@ impl Reader<'_> {
             self.visit_performance_rows(performance, &mut visit)?;
         }
         if let Some(offices) = self.open_office_table()? {
-            offices.each_of(venue, 0, |key, value| {
+            offices.each_of(venue, |key, value| {
                 visit(RowKey::new(TableKind::Office, key), value.to_vec()).map(|()| true)
             })?;
         }

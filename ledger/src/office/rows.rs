@@ -349,15 +349,14 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         }
     }
 
-    /// Calls `visit` for each row of a venue from `first_scope` on, until it returns `false`. Skips other venues'
+    /// Calls `visit` for each row of a venue, until it returns `false`. Skips other venues'
     /// scopes after reading one row of each.
     fn each_of<E: From<FatalError>>(
         &self,
         venue: u32,
-        first_scope: u128,
         mut visit: impl FnMut(&PairKey, &[u8]) -> Result<bool, E>,
     ) -> Result<(), E> {
-        let mut next = Some(first_scope);
+        let mut next = Some(0_u128);
         while let Some(scope) = next.take() {
             for row in self.range::<&PairKey>(&pair_key(scope, 0)..).map_err(FatalError::from)? {
                 let (key, bytes) = row.map_err(FatalError::from)?;

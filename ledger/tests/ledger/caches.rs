@@ -1,11 +1,13 @@
 //! In-memory caches and indexes affect only speed, never results.
 
-use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState, MigrationStep};
+use marquee_ledger::migration::{MigrationAction, MigrationPhase};
+use marquee_ledger::rows_read::RowCounter;
 use marquee_ledger::terms::{HallOccupancy, Terms};
-use marquee_ledger::{Command, HallId, Options, Outcome, PerformanceId, Refusal};
+use marquee_ledger::{Command, HallId, Level, Options, Outcome, PerformanceId, Refusal, levels};
 use redb::{ReadableTable, TableDefinition};
 
 use crate::fixture::{self, HALL, TestLedger};
+use crate::migration_coordinator::migration_command;
 
 /// Holds a few seats in each of ten performances, alternating between them.
 fn hold_across_performances(seats_cached_max: usize) -> TestLedger {
@@ -147,32 +149,52 @@ fn commands_for_a_performance_read_no_rows_of_other_venues() {
     stage.audit();
 }
 
+/// Deletes venue 7, whose three performances lie between `others` of another venue. Every step but the last must
+/// use its limit. Returns the ledger and the most rows that one step read.
+fn delete_among_others(level: Level, others: usize, limit: u32, restarts: bool) -> (TestLedger, u64) {
+    let mut stage = TestLedger { level, ..TestLedger::new() };
+    let half = [vec![7], vec![8; others / 2]].concat();
+    for (number, venue) in (1..).zip(half.iter().chain(&half).chain(&[7])) {
+        open_with_kills_and_hold(&mut stage, *venue, number);
+    }
+    stage.apply_command(migration_command(1, MigrationAction::Prepare)).unwrap();
+    stage.apply_command(migration_command(1, MigrationAction::Depart { attempt: 1 })).unwrap();
+    // Concurrent tests need separate counters.
+    let counter = RowCounter::named("test", format!("delete {level} {others} {restarts}").leak());
+    let mut rows_max = 0;
+    while stage.ledger.migration_state(7).stage != MigrationPhase::Gone {
+        if restarts {
+            stage.reopen();
+        }
+        let (before, _attribution) = (counter.rows(), counter.enter());
+        let outcome = stage.apply_command(migration_command(1, MigrationAction::Forget { limit })).unwrap();
+        rows_max = rows_max.max(counter.rows() - before);
+        let is_gone = stage.ledger.migration_state(7).stage == MigrationPhase::Gone;
+        assert_eq!(outcome == Outcome::Treated { count: limit }, !is_gone);
+    }
+    assert_eq!(stage.read(|reader| reader.performances(None, 999).unwrap().len()), others);
+    stage.audit();
+    (stage, rows_max)
+}
+
 #[test]
 fn restarts_do_not_affect_the_deletion_of_a_moved_venue() {
-    let [resumed, restarted] = [false, true].map(|restarts| {
-        let mut stage = TestLedger::new();
-        for (number, venue) in (1..).zip([7, 8, 7, 8, 7]) {
-            open_with_kills_and_hold(&mut stage, venue, number);
-        }
-        let mut step = |act| {
-            if restarts {
-                stage.reopen();
-            }
-            stage
-                .apply_command(Command::Transfer(Box::new(MigrationStep { venue: 7, epoch: 1, act })))
-                .unwrap()
-        };
-        let prepared = step(MigrationAction::Prepare);
-        let Outcome::Stands(MigrationState { stage: MigrationPhase::Copied(progress), .. }) = prepared else {
-            panic!("{prepared:?}")
-        };
-        step(MigrationAction::Depart { attempt: progress.attempt });
-        while step(MigrationAction::Forget { limit: 2 }) == (Outcome::Treated { count: 2 }) {}
-        assert_eq!(stage.read(|reader| reader.performances(None, 9).unwrap().len()), 2);
-        stage.audit();
-        stage.ledger.chain_head()
-    });
-    assert_eq!(resumed, restarted);
+    for level in [Level::FIRST, levels::BOUNDED_CLEANUP] {
+        let [resumed, restarted] =
+            [false, true].map(|restarts| delete_among_others(level, 2, 2, restarts).0.ledger.chain_head());
+        assert_eq!(resumed, restarted);
+    }
+}
+
+#[test]
+fn deleting_a_moved_venue_reads_no_more_rows_per_entry_in_a_larger_group() {
+    let (_stage, small) = delete_among_others(levels::BOUNDED_CLEANUP, 20, 10, false);
+    let (mut stage, large) = delete_among_others(levels::BOUNDED_CLEANUP, 100, 10, false);
+    assert!(small >= 10 && small.max(large) <= 30, "{small} and {large} rows");
+    let (_stage, unbounded) = delete_among_others(levels::CAMPAIGNS, 100, 10, false);
+    assert!(unbounded >= 50, "{unbounded} rows");
+    let repeated = stage.apply_command(migration_command(1, MigrationAction::Forget { limit: 10 }));
+    assert_eq!(repeated, Ok(Outcome::Treated { count: 0 }));
 }
 
 #[test]

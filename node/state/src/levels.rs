@@ -29,6 +29,7 @@
 //! | 16 | 18 | The work of one log entry is bounded: waitlists are closed and webhook endpoints and scheduled messages removed in steps. Confirmations overtake notices to all ticket holders. Lost refunds replace repeated ones, and a till's card sale takes effect once it is confirmed. |
 //! | 17 | 19 | Price lists and inherited terms. Tiers by quantity and add-on stock. Answers can be corrected. Promo codes in any script. Going live removes sandbox sales. |
 //! | 18 | 20 | Storefronts and their host names. Imported orders and their old barcodes, which going live keeps. Orders record their campaign. |
+//! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -70,7 +71,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(18);
+pub const LATEST: Level = Level(19);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
@@ -217,6 +218,9 @@ pub const PRICE_LISTS: Level = Level(17);
 
 /// Organizations have storefronts, which can have their own host names.
 pub const STOREFRONTS: Level = Level(18);
+
+/// Deleting a moved venue reads a bounded number of rows per log entry.
+pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

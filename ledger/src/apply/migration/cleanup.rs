@@ -9,57 +9,94 @@ use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::hold::CustomerKey;
 use crate::ids::{OrderId, PerformanceId};
-use crate::migration::{MigrationPhase, MigrationState, TrackedTable, venue_from_key};
-use crate::office::rows::OfficeRows;
-use crate::record;
+use crate::levels;
+use crate::migration::{CleanupCursors, MigrationPhase, MigrationState, TrackedTable, venue_from_key};
 use crate::tables::{PairKey, SeatsKey, block_key, customer_key, id_key, order_key, split_pair};
+use crate::{record, rows_read};
+
+/// The work that is left to one step.
+struct Budget {
+    left: usize,
+    /// The cost of a key that is read but not deleted: 1 from feature level 19 on, and 0 before.
+    skip_cost: usize,
+}
 
 impl LedgerEntry<'_> {
-    /// Deletes up to `limit` rows of the venue. A count below `limit` means that none remain.
+    /// Deletes or skips up to `limit` rows. A count below `limit` means that the venue has none left.
     pub(super) fn delete_venue_rows(
         &mut self,
         venue: u32,
         epoch: u64,
         limit: u32,
     ) -> Result<Outcome, FatalError> {
-        let mut cursors = self.memory.cleanups.remove(&venue).unwrap_or_default();
-        self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Leaving })?;
+        let is_bounded = self.level >= levels::BOUNDED_CLEANUP;
+        let [leaving, gone] =
+            [MigrationPhase::Leaving, MigrationPhase::Gone].map(|stage| MigrationState { epoch, stage });
+        if is_bounded && self.migration_state(venue).stage == MigrationPhase::Gone {
+            self.save_migration_state(venue, gone)?;
+            return Ok(Outcome::Treated { count: 0 });
+        }
+        let mut cursors = match is_bounded {
+            true => self.stored_cursors(venue)?,
+            false => self.memory.cleanups.remove(&venue).unwrap_or_default(),
+        };
+        self.save_migration_state(venue, leaving)?;
         self.note_erased(Erased::Buyer);
-        let mut left = limit as usize;
+        let mut budget = Budget { left: limit as usize, skip_cost: usize::from(is_bounded) };
+        self.delete_next_rows(venue, &mut cursors, &mut budget)?;
+        if budget.left > 0 {
+            self.delete_tracked_changes(venue)?;
+            self.delete_conflicts(venue)?;
+            self.save_migration_state(venue, gone)?;
+        } else if is_bounded {
+            let row =
+                record::join_trailer(&record::encode_without_checksum(&leaving), &record::encode(&cursors));
+            self.tables.standings.insert(venue, row.as_slice())?;
+        } else {
+            self.memory.cleanups.insert(venue, cursors);
+        }
+        Ok(Outcome::Treated { count: limit - budget.left as u32 })
+    }
+
+    fn stored_cursors(&self, venue: u32) -> Result<CleanupCursors, FatalError> {
+        let Some(row) = self.tables.standings.get(venue)? else { return Ok(CleanupCursors::default()) };
+        let (_state, trailer) = record::split_trailer(row.value())?;
+        if trailer.is_empty() { Ok(CleanupCursors::default()) } else { record::decode(trailer) }
+    }
+
+    fn delete_next_rows(
+        &mut self,
+        venue: u32,
+        cursors: &mut CleanupCursors,
+        budget: &mut Budget,
+    ) -> Result<(), FatalError> {
         let performances = self.memory.venue_performances(venue);
         let first = performances.partition_point(|performance| performance.0 < cursors.performances);
         for performance in &performances[first..] {
-            if left == 0 {
+            self.delete_performance_rows(*performance, &mut budget.left)?;
+            if budget.left == 0 {
                 break;
             }
-            cursors.performances = performance.0;
-            self.delete_performance_rows(*performance, &mut left)?;
+            cursors.performances = performance.0.saturating_add(1);
+            budget.left -= budget.skip_cost;
         }
-        left -= delete_table_rows(&mut self.tables.kills, venue, &mut cursors.kills, left)?;
-        left -= delete_table_rows(&mut self.tables.holds, venue, &mut cursors.holds, left)?;
-        left -= delete_table_rows(&mut self.tables.turnovers, venue, &mut cursors.sales_totals, left)?;
-        left -= self.delete_office_rows(venue, &mut cursors.offices, left)?;
-        left -= self.delete_venue_tasks(venue, left)?;
+        delete_table_rows(&mut self.tables.kills, venue, &mut cursors.kills, budget)?;
+        delete_table_rows(&mut self.tables.holds, venue, &mut cursors.holds, budget)?;
+        delete_table_rows(&mut self.tables.turnovers, venue, &mut cursors.sales_totals, budget)?;
+        delete_table_rows(&mut self.tables.offices, venue, &mut cursors.offices, budget)?;
+        self.delete_venue_tasks(venue, &mut cursors.tasks, budget)?;
         // Delete the performances last, because their ids are needed to find their orders, seats and customer
         // counts.
-        if left > 0 {
+        if budget.left > 0 {
             performances.iter().for_each(|performance| self.memory.evict_performance(*performance));
-            left -= delete_table_rows(&mut self.tables.headers, venue, &mut cursors.inventory_counts, left)?;
+            delete_table_rows(&mut self.tables.headers, venue, &mut cursors.inventory_counts, budget)?;
         }
-        for performance in performances.into_iter().take(left) {
+        for performance in performances.into_iter().take(budget.left) {
             self.tables.offers.remove(&id_key(performance.0))?;
             self.memory.unindex_performance(performance);
-            left -= 1;
+            budget.left -= 1;
         }
-        left -= delete_table_rows(&mut self.tables.layouts, venue, &mut cursors.layouts, left)?;
-        if left == 0 {
-            self.memory.cleanups.insert(venue, cursors);
-        } else {
-            self.delete_tracked_changes(venue)?;
-            self.delete_conflicts(venue)?;
-            self.save_migration_state(venue, MigrationState { epoch, stage: MigrationPhase::Gone })?;
-        }
-        Ok(Outcome::Treated { count: limit - left as u32 })
+        delete_table_rows(&mut self.tables.layouts, venue, &mut cursors.layouts, budget)
     }
 
     fn delete_performance_rows(
@@ -98,41 +135,29 @@ impl LedgerEntry<'_> {
             self.tables.seats.remove(key)?;
         }
         *left -= blocks.len();
+        rows_read::count((orders.len() + customers.len() + blocks.len()) as u64);
         Ok(())
     }
 
-    fn delete_office_rows(
+    /// Deletes the venue's outbox tasks, including those received by an unfinished migration.
+    fn delete_venue_tasks(
         &mut self,
         venue: u32,
-        cursor: &mut u128,
-        limit: usize,
-    ) -> Result<usize, FatalError> {
-        if limit == 0 {
-            return Ok(0);
-        }
-        let mut keys: Vec<PairKey> = Vec::new();
-        self.tables.offices.each_of::<FatalError>(venue, *cursor, |key, _value| {
-            keys.push(*key);
-            Ok(keys.len() < limit)
-        })?;
-        *cursor = next_cursor(&keys, limit);
-        for key in &keys {
-            self.tables.offices.remove(key)?;
-        }
-        Ok(keys.len())
-    }
-
-    /// Deletes up to `limit` of the venue's outbox tasks, including those received by an unfinished
-    /// migration. Returns the number deleted.
-    fn delete_venue_tasks(&mut self, venue: u32, limit: usize) -> Result<usize, FatalError> {
+        cursor: &mut u64,
+        budget: &mut Budget,
+    ) -> Result<(), FatalError> {
         let mut numbers = Vec::new();
-        for row in self.tables.outbox.flush()?.range::<u64>(..)? {
-            if numbers.len() == limit {
+        for row in self.tables.outbox.flush()?.range::<u64>(*cursor..)? {
+            if budget.left == 0 {
                 break;
             }
             let (number, bytes) = row?;
+            *cursor = number.value().saturating_add(1);
             if record::decode::<OutboxTask>(bytes.value())?.partition() == venue {
                 numbers.push(number.value());
+                budget.left -= 1;
+            } else {
+                budget.left -= budget.skip_cost;
             }
         }
         for number in &numbers {
@@ -140,48 +165,43 @@ impl LedgerEntry<'_> {
         }
         let mut arrived = Vec::new();
         let arriving = self.tables.arriving.range((venue, 0)..=(venue, u64::MAX))?;
-        for row in arriving.take(limit - numbers.len()) {
+        for row in arriving.take(budget.left) {
             arrived.push(row?.0.value());
         }
         for key in &arrived {
             self.tables.arriving.remove(*key)?;
         }
-        Ok(numbers.len() + arrived.len())
+        budget.left -= arrived.len();
+        Ok(())
     }
 }
 
-/// Deletes up to `limit` of a venue's rows and returns the number deleted. Scans the keys of all venues from the
-/// id `cursor` on, and advances it.
+/// Deletes a venue's rows from the id `cursor` on, and advances it. Reads one key of each id of another venue.
 fn delete_table_rows<const N: usize>(
     table: &mut TrackedTable<'_, N>,
     venue: u32,
     cursor: &mut u128,
-    limit: usize,
-) -> Result<usize, FatalError> {
-    if limit == 0 {
-        return Ok(0);
-    }
-    let mut first = [0_u8; N];
-    first[..16].copy_from_slice(&id_key(*cursor));
-    let mut keys: Vec<[u8; N]> = Vec::new();
-    for row in table.range::<&[u8; N]>(&first..)? {
-        if keys.len() == limit {
+    budget: &mut Budget,
+) -> Result<(), FatalError> {
+    while budget.left > 0 && *cursor < u128::MAX {
+        let mut first = [0_u8; N];
+        first[..16].copy_from_slice(&id_key(*cursor));
+        let next = table.range::<&[u8; N]>(&first..)?.next().transpose()?.map(|row| *row.0.value());
+        let Some(key) = next else {
+            *cursor = u128::MAX;
             break;
-        }
-        let key = *row?.0.value();
+        };
+        rows_read::count(1);
+        let id = key.first_chunk::<16>().map_or(u128::MAX, |id| u128::from_be_bytes(*id));
         if venue_from_key(&key) == venue {
-            keys.push(key);
+            table.remove(&key)?;
+            *cursor = id;
+            budget.left -= 1;
+        } else {
+            // In the office table, the last byte of the id is the kind of the record.
+            *cursor = (id | 0xff).saturating_add(1);
+            budget.left -= budget.skip_cost;
         }
     }
-    *cursor = next_cursor(&keys, limit);
-    for key in &keys {
-        table.remove(key)?;
-    }
-    Ok(keys.len())
-}
-
-/// Returns the id at which to resume a search for `limit` rows that found `keys`.
-fn next_cursor<const N: usize>(keys: &[[u8; N]], limit: usize) -> u128 {
-    let last = keys.last().filter(|_last| keys.len() == limit);
-    last.and_then(|key| key.first_chunk::<16>()).map_or(u128::MAX, |id| u128::from_be_bytes(*id))
+    Ok(())
 }

@@ -25,7 +25,7 @@ const FREEZE_THRESHOLD_ROWS: u64 = 200;
 const MAX_COPY_ROUNDS: u32 = 12;
 /// Maximum attempts to pass the destination's completeness check before the move is cancelled.
 const MAX_HANDOVER_ATTEMPTS: u32 = 3;
-/// Number of rows deleted per step.
+/// Number of rows deleted or skipped per step.
 pub(super) const DELETE_BATCH_SIZE: u32 = 1_000;
 /// Pause between deletion steps, so that sales get priority in the log.
 const DELETE_PAUSE: Duration = Duration::from_millis(5);
@@ -343,6 +343,9 @@ impl<'h> MoveCoordinator<'h> {
     /// Cancels the move. The order matters: fence off the destination permanently, resume sales here, then
     /// abort the move in the directory so that no other group gets this epoch.
     pub(super) async fn cancel(self) -> Result<(), MoveError> {
+        // The venue may be frozen, so sales resume before the destination's deletion, which can take minutes.
+        self.delete_batch_at_destination(MigrationAction::Discard { limit: 0 }).await?;
+        self.step_at_source(MigrationAction::Stay).await?;
         self.discard_at_destination().await?;
         self.resume_at_source().await
     }

@@ -47,6 +47,7 @@ struct TestGroup {
     state: Database,
     machine: GroupStateMachine,
     index: u64,
+    level: Level,
     news: Arc<ChangeCollector>,
 }
 
@@ -60,7 +61,7 @@ impl TestGroup {
             publisher: Arc::clone(&news) as _,
         };
         let machine = GroupStateMachine::new(group, marquee_ledger::Options::default(), audience);
-        let mut bench = Self { group, state, machine, index: 0, news };
+        let mut bench = Self { group, state, machine, index: 0, level: Level::FIRST, news };
         let write = bench.state.begin_write().unwrap();
         bench.machine.open(&write).unwrap();
         write.commit().unwrap();
@@ -82,7 +83,7 @@ impl TestGroup {
 
     fn apply_encoded(&mut self, command: bytes::Bytes) -> Answer {
         self.index += 1;
-        let at = EntryPosition { index: self.index, now_ms: 1_800_000_000_000, level: Level::FIRST };
+        let at = EntryPosition { index: self.index, now_ms: 1_800_000_000_000, level: self.level };
         let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
         self.machine.apply(&write, at, &[command], &mut answers).unwrap();
         write.commit().unwrap();
@@ -295,6 +296,43 @@ fn catalog_moves_with_the_ledger() {
     {}
     assert_eq!(from.manifest().items, []);
     assert_eq!(from.take_published_changes(), [], "deleting the moved rows must not publish changes");
+}
+
+#[test]
+fn catalog_is_deleted_in_steps_before_the_ledger_finishes() {
+    for others in [4, 40] {
+        let (mut from, ..) = source_and_destination();
+        for number in (VENUE + 1..).take(others) {
+            from.create_entity(Action::CreateVenue {
+                number: Some(number),
+                key: None,
+                facts: venue_details("Other"),
+            });
+        }
+        from.apply_step(MigrationAction::Prepare, Vec::new(), None).unwrap();
+        from.apply_step(MigrationAction::Depart { attempt: 1 }, Vec::new(), None).unwrap();
+        from.level = marquee_state::levels::BOUNDED_CLEANUP;
+        let prefix = from.group.table_prefix();
+        // A new leader continues for as long as the ledger's stage is not `Gone`.
+        let is_gone = |group: &TestGroup| {
+            let state = group.snapshot();
+            let ledger = marquee_ledger::read::Reader::open(&state, &prefix).unwrap();
+            ledger.migration_state(VENUE).unwrap().stage == MigrationPhase::Gone
+        };
+        let mut steps = 0;
+        while !is_gone(&from) {
+            from.apply_step(MigrationAction::Forget { limit: 2 }, Vec::new(), None).unwrap();
+            steps += 1;
+            assert!(steps < others / 2 + 10, "each step resumes at the cursor");
+        }
+        assert!(steps > others / 2, "other venues' records count toward the limit");
+        assert_eq!(from.manifest().items, []);
+        assert_eq!(from.ledger_rows(), []);
+        let state = from.snapshot();
+        assert_eq!(catalog::Snapshot::new(&state, &prefix).manifest(VENUE + 1).unwrap().len(), 1);
+        let repeated = from.apply_step(MigrationAction::Forget { limit: 2 }, Vec::new(), None);
+        assert_eq!(repeated, Ok(Outcome::Transferred(marquee_ledger::Outcome::Treated { count: 0 })));
+    }
 }
 
 #[test]

@@ -204,6 +204,7 @@ impl Catalog {
             has_drafts: entry.level >= levels::IMAGES_AND_DRAFTS,
             announces_venue_changes: entry.level >= levels::CANCELLATION_FOLLOW_UP,
             keeps_kinds,
+            bounds_cleanup: entry.level >= levels::BOUNDED_CLEANUP,
         };
         let result = rule(&mut step);
         if entry.level >= levels::PRICE_LISTS {
@@ -342,6 +343,8 @@ struct ApplyContext<'t, 's> {
     /// Whether, at this feature level, an update must not renumber the price categories and concessions of
     /// sold tickets.
     keeps_kinds: bool,
+    /// Whether the feature level deletes a moved venue from a stored cursor on.
+    bounds_cleanup: bool,
 }
 
 impl ApplyContext<'_, '_> {

@@ -12,7 +12,7 @@
 //! | | owner's account id, 100, event id as text | id of a promoted event |
 //! | `catalog_meta` | `last_counter`, `last_venue` | the last number issued |
 //! | | `news_lead` | the offset between the log index and change event stamps |
-//! | `catalog_passages` | venue number | [`MigrationStatus`]: the status of a venue that is moving or has moved |
+//! | `catalog_passages` | venue number | [`MigrationStatus`]: the status of a venue that is moving or has moved. From feature level 19 on, its trailer is the [`RecordId`] at which the venue's deletion resumes. |
 //!
 //! All table names are prefixed with the group's namespace. Values are checksummed records. Ids of all kinds
 //! come from one counter and never collide, so one table of children serves every kind. The row of a venue, event or
@@ -211,6 +211,45 @@ impl<'t> Tables<'t> {
     pub(super) fn put_migration(&mut self, venue: u32, migration: MigrationStatus) -> Result<(), FatalError> {
         self.migrations.insert(venue, encode(&migration).as_slice())?;
         Ok(())
+    }
+
+    /// Returns the record at which the deletion of a moved venue resumes. A change of the venue's status resets it.
+    pub(super) fn purge_cursor(&self, venue: u32) -> Result<Option<RecordId>, FatalError> {
+        let Some(row) = self.migrations.get(venue)? else { return Ok(None) };
+        let (_status, trailer) = split_trailer(row.value())?;
+        (!trailer.is_empty()).then(|| decode(trailer)).transpose()
+    }
+
+    /// Does nothing unless the venue has a migration status.
+    pub(super) fn put_purge_cursor(&mut self, venue: u32, cursor: RecordId) -> Result<(), FatalError> {
+        let Some(row) = self.migrations.get(venue)?.map(|row| row.value().to_vec()) else { return Ok(()) };
+        let (status, _trailer) = split_trailer(&row)?;
+        self.migrations.insert(venue, join_trailer(status, &encode(&cursor)).as_slice())?;
+        Ok(())
+    }
+
+    /// Returns the first record of any venue that does not sort before `from`.
+    pub(super) fn next_record_id(&self, from: RecordId) -> Result<Option<RecordId>, FatalError> {
+        let first_key = |table: &EntityTable<'t>, id: u128| -> Result<Option<(u128, u32)>, FatalError> {
+            let row = table.0.range::<u128>(id..)?.next().transpose()?;
+            Ok(row.map(|row| (row.0.value(), 0)))
+        };
+        let kinds = [RecordKind::Venue, RecordKind::Hall, RecordKind::Map, RecordKind::Performance];
+        for kind in kinds.into_iter().filter(|kind| *kind >= from.kind) {
+            let start = if kind == from.kind { (from.id, from.version) } else { (0, 0) };
+            let found = match kind {
+                RecordKind::Venue => first_key(&self.venues, start.0)?,
+                RecordKind::Hall => first_key(&self.halls, start.0)?,
+                RecordKind::Map => {
+                    self.maps.range::<(u128, u32)>(start..)?.next().transpose()?.map(|row| row.0.value())
+                }
+                RecordKind::Performance => first_key(&self.performances, start.0)?,
+            };
+            if let Some((id, version)) = found.inspect(count_key) {
+                return Ok(Some(RecordId { kind, id, version }));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns an item's encoded record.

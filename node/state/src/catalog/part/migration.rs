@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState};
+use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState, MigrationStep};
 use marquee_ledger::{AccountId, FatalError, HallId, record};
 
 use super::{ApplyContext, ApplyError};
@@ -58,8 +58,11 @@ impl ApplyContext<'_, '_> {
                 Ok(outcome)
             }
             MigrationAction::Settle(_) => self.take_ownership(step),
-            MigrationAction::Forget { limit } | MigrationAction::Discard { limit } => {
-                self.purge_venue(step, *limit)
+            MigrationAction::Forget { limit } => {
+                self.purge_venue(&step.ledger, *limit, |limit| MigrationAction::Forget { limit })
+            }
+            MigrationAction::Discard { limit } => {
+                self.purge_venue(&step.ledger, *limit, |limit| MigrationAction::Discard { limit })
             }
         }
     }
@@ -148,32 +151,63 @@ impl ApplyContext<'_, '_> {
         Ok(())
     }
 
-    /// Deletes up to `limit` of a venue's rows, starting with the ledger's. If the result counts fewer than
-    /// `limit` rows, none remain.
+    /// Deletes or skips up to `limit` rows. If the result counts fewer, the venue has none left. `action` builds the
+    /// step's action with another limit.
     fn purge_venue(
         &mut self,
-        step: &migration::CatalogMigrationStep,
+        step: &MigrationStep,
         limit: u32,
+        action: fn(u32) -> MigrationAction,
     ) -> Result<Outcome, ApplyError> {
-        let ledger = self.sales.ask(marquee_ledger::Command::Transfer(Box::new(step.ledger.clone())))?;
+        let (venue, epoch) = (step.venue, step.epoch);
+        let with_limit = |limit| MigrationStep { venue, epoch, act: action(limit) };
+        // With a limit of 0, the ledger only checks the step and marks the venue as leaving.
+        let mut count = self.purge_ledger(with_limit(if self.bounds_cleanup { 0 } else { limit }))?;
+        self.set_migration_status(venue, MigrationStatus { epoch, stage: MigrationStage::Gone })?;
+        if self.bounds_cleanup {
+            // The ledger finishes last, because a new leader resumes the deletion only while the ledger has not.
+            count = self.purge_next_records(venue, limit)?;
+            if count < limit {
+                count += self.purge_ledger(with_limit(limit - count))?;
+            }
+        } else if count < limit {
+            for name in self.tables.venue_record_ids(venue)?.into_iter().take((limit - count) as usize) {
+                self.remove_record(name)?;
+                count += 1;
+            }
+        }
+        Ok(Outcome::Transferred(marquee_ledger::Outcome::Treated { count }))
+    }
+
+    fn purge_ledger(&mut self, step: MigrationStep) -> Result<u32, ApplyError> {
+        let ledger = self.sales.ask(marquee_ledger::Command::Transfer(Box::new(step)))?;
         let marquee_ledger::Outcome::Treated { count } = ledger.map_err(Refusal::Sale)? else {
             return Err(FatalError::Contradiction {
                 what: "rows go, and the ledger answers otherwise".to_owned(),
             }
             .into());
         };
-        let venue = step.ledger.venue;
-        self.set_migration_status(
-            venue,
-            MigrationStatus { epoch: step.ledger.epoch, stage: MigrationStage::Gone },
-        )?;
-        let left = limit.saturating_sub(count) as usize;
-        let items = if left == 0 { Vec::new() } else { self.tables.venue_record_ids(venue)? };
-        let removed = items.len().min(left);
-        for name in items.into_iter().take(left) {
-            self.remove_record(name)?;
+        Ok(count)
+    }
+
+    /// Reads up to `limit` of the group's records from the venue's cursor on, and deletes those of the venue.
+    /// Returns the number read.
+    fn purge_next_records(&mut self, venue: u32, limit: u32) -> Result<u32, FatalError> {
+        let start = RecordId { kind: RecordKind::Venue, id: 0, version: 0 };
+        let mut cursor = self.tables.purge_cursor(venue)?.unwrap_or(start);
+        let mut count = 0;
+        while count < limit {
+            let Some(name) = self.tables.next_record_id(cursor)? else { break };
+            count += 1;
+            if venue_number_of(name.id) == venue {
+                self.remove_record(name)?;
+                cursor = name;
+            } else {
+                cursor = RecordId { kind: name.kind, id: name.id.saturating_add(1), version: 0 };
+            }
         }
-        Ok(Outcome::Transferred(marquee_ledger::Outcome::Treated { count: count + removed as u32 }))
+        self.tables.put_purge_cursor(venue, cursor)?;
+        Ok(count)
     }
 
     fn put_records(&mut self, items: &[CatalogRecord]) -> Result<(), FatalError> {
