@@ -3,7 +3,7 @@
 use marquee_config::{ByteSize, PasswordCost};
 use marquee_ledger::rows_read::RowCounter;
 use marquee_ledger::{LogPosition, Options};
-use marquee_replication::{EntryPosition, Machine as _};
+use marquee_replication::{EntryPosition, Machine as _, NodeId};
 use redb::Database;
 use redb::backends::InMemoryBackend;
 
@@ -36,6 +36,11 @@ fn join_command(token: u8) -> Command {
     }
 }
 
+/// A joined node's first description creates its group.
+fn start_command(node: u64) -> Command {
+    Command::Describe { node: NodeId(node), facts: node_description(&format!("node-{node}")) }
+}
+
 /// Gives the lower half of the shards to a second node, and creates `count` accounts in the upper half, from
 /// `first_shard` on. Returns the rows that a third node's join reads, and the shards that its group gets.
 fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
@@ -44,7 +49,14 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
     let mut machine = GroupStateMachine::new(DIRECTORY_GROUP, Options::default(), Subscribers::empty());
     machine.open(&state).unwrap();
     let issue = |token: u8| Command::IssueToken { hash: [token; 32], expires_ms: 1_000 };
-    let steps = [Command::Found(node_description("node-1")), issue(2), issue(3), join_command(2)];
+    let steps = [
+        Command::Found(node_description("node-1")),
+        issue(2),
+        issue(3),
+        join_command(2),
+        start_command(2),
+        join_command(3),
+    ];
     let mut commands = Vec::from(steps.map(|step| encode_command(&Directory::command(None, step))));
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let password = PasswordHash::from_password(&Password::new("correct horse"), &cost).unwrap();
@@ -85,7 +97,7 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
     // The state machine would count the rows together with those of other tests.
     let counter = RowCounter::named("test", "join");
     let (before, _attribution, mut changes) = (counter.rows(), counter.enter(), Vec::new());
-    machine.parts.directory.part.apply(&mut entry, &join_command(3), &mut changes).unwrap().unwrap();
+    machine.parts.directory.part.apply(&mut entry, &start_command(3), &mut changes).unwrap().unwrap();
     let mut given = Vec::new();
     for change in changes {
         if let Change::Shards(map) = change {
