@@ -3,7 +3,8 @@
 use futures_util::future::join_all;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::rows_read::RowCounter;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId};
+use marquee_node::accounts::Role;
 use marquee_replication::GroupId;
 use marquee_services::messaging::queueing::delete_account_messages;
 use marquee_services::webhooks::delete_account_endpoints;
@@ -11,8 +12,11 @@ use marquee_state::directory::SHARD_COUNT;
 use marquee_state::messages::{self, MessageAudience, ScheduledMessageSpec};
 use marquee_state::partition::Partition;
 use marquee_state::webhooks::{self, DeliveryId, EndpointId, Secret, WebhookEvent, WebhookEventType};
+use serde_json::{Value, json};
 
-use crate::test_cluster::TestCluster;
+use crate::organizations::{call, call_ok};
+use crate::sales_fixture::{PASSWORD, STRANGER, SalesFixture};
+use crate::test_cluster::{TestCluster, with_timeout};
 use crate::webhooks::MockEndpoint;
 
 /// The rows that a test creates at a time. It is more than one step deletes.
@@ -103,4 +107,46 @@ async fn webhook_deliveries_are_deleted_in_steps() {
         assert!(total("PrepareRemoval", RowCounter::runs) - before >= steps);
     }
     cluster.stop_all().await;
+}
+
+#[tokio::test]
+async fn organization_data_is_deleted_before_its_last_owner_leaves() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let replica = &show.house.app.replica;
+    let (ann, bob) =
+        (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);
+    let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": "Riverside"})).await;
+    let organization: OrganizationId = created["id"].as_str().unwrap().parse().unwrap();
+    let path = |rest: &str| format!("organizations/{organization}{rest}");
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    call_ok(&show, &operator, "PUT", &path("/status"), json!({"status": "active"})).await;
+    let endpoint = MockEndpoint::start(Vec::new()).await;
+    let (account, kinds) = (organization.owner(), [WebhookEventType::BookingPaid].into_iter().collect());
+    let (id, url) = (EndpointId(1), endpoint.url.clone());
+    let add = webhooks::Command::Add { account, id, url, kinds, secret: Secret([1; 32]) };
+    replica.submit_webhooks(add).await.unwrap().unwrap();
+    let endpoint_count = || replica.snapshot().unwrap().webhooks().endpoints(account).unwrap().len();
+    let member_count =
+        || replica.catalog_cache().read().organizations().get(organization).unwrap().members.len();
+    let delete =
+        || Box::pin(call(&show, &ann, "DELETE", "accounts/me", json!({"current_password": PASSWORD})));
+
+    let invite = json!({"email": "bob@example.com", "role": "support"});
+    let invitation = call_ok(&show, &ann, "POST", &path("/invitations"), invite).await;
+    let token = json!({"token": invitation["url"].as_str().unwrap().rsplit('/').next()});
+    call_ok(&show, &bob, "POST", "invitations/acceptance", token).await;
+    delete().await.assert_problem(409, "last-owner");
+    assert_eq!(endpoint_count(), 1, "a rejected deletion must delete nothing");
+    call_ok(&show, &bob, "DELETE", &path("/members/me"), Value::Null).await;
+
+    // A request that is interrupted once the owner has left cannot find the organization again.
+    let remaining = async {
+        while member_count() > 0 {
+            tokio::task::yield_now().await;
+        }
+        endpoint_count()
+    };
+    let (response, remaining) = tokio::join!(delete(), with_timeout("the owner leaves", remaining));
+    assert_eq!((response.status.as_u16(), remaining), (204, 0), "{response:?}");
+    show.close().await;
 }

@@ -615,16 +615,9 @@ impl<'a> AccountService<'a> {
                 .await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
+        // This also covers data that an API key added just before its organization ended.
         for owner in closed {
-            webhooks::delete_account_endpoints(self.replica, owner).await?;
-            if owner != id {
-                crate::messaging::scheduled::delete_all_scheduled(self.replica, owner).await?;
-                let forget = messages::Command::ForgetAccount { account: owner };
-                match queueing::submit_message_command(self.replica, forget).await {
-                    Err(Failure::TooNew { .. }) => {}
-                    answered => answered?,
-                }
-            }
+            Box::pin(self.delete_organization_data(owner, id)).await?;
         }
         match self
             .replica
@@ -641,9 +634,24 @@ impl<'a> AccountService<'a> {
         }
     }
 
+    /// Deletes the webhook endpoints and messages of an organization that ends with the account `member`.
+    async fn delete_organization_data(&self, owner: AccountId, member: AccountId) -> Result<(), Failure> {
+        webhooks::delete_account_endpoints(self.replica, owner).await?;
+        // The messages of the account's own organization are deleted with those of the account.
+        if owner == member {
+            return Ok(());
+        }
+        crate::messaging::scheduled::delete_all_scheduled(self.replica, owner).await?;
+        let forget = messages::Command::ForgetAccount { account: owner };
+        match queueing::submit_message_command(self.replica, forget).await {
+            Err(Failure::TooNew { .. }) => Ok(()),
+            answered => answered,
+        }
+    }
+
     /// Removes an account from all teams. Returns the owner ids of the organizations that end with it.
     async fn leave_organizations(&self, id: AccountId) -> Result<Vec<AccountId>, Error> {
-        let (is_member, closed) = {
+        let (is_member, is_needed, closed) = {
             let catalog = self.replica.catalog_cache().read();
             let index = catalog.organizations();
             let owned = index.of_member(id).filter(|record| record.is_last_owner(id));
@@ -655,9 +663,19 @@ impl<'a> AccountService<'a> {
                 closed.push(id);
             }
             let is_member = index.of_member(id).next().is_some();
-            (is_member, closed)
+            let is_needed = index.of_member(id).any(|record| record.needs_owner(id));
+            (is_member, is_needed, closed)
         };
         closed.iter().try_for_each(|owner| self.check_no_upcoming_events(*owner))?;
+        if is_needed {
+            return Err(Error::LastOwner);
+        }
+        // A retry finds these organizations only while the account is still their member.
+        for &owner in &closed {
+            if owner != id {
+                Box::pin(self.delete_organization_data(owner, id)).await?;
+            }
+        }
         if is_member {
             let forget = organizations::Command::ForgetAccount(id);
             crate::organizations::submit(self.replica, None, forget)

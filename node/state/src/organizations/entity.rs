@@ -80,6 +80,12 @@ impl Organization {
         let owners = self.members.iter().filter(|member| member.membership.role == MemberRole::Owner);
         owners.map(|member| member.account).eq([account])
     }
+
+    /// Returns whether other members would be left without an owner if `account` were deleted.
+    #[must_use]
+    pub fn needs_owner(&self, account: AccountId) -> bool {
+        self.is_last_owner(account) && self.members.len() > 1
+    }
 }
 
 /// The operator's decision about an organization. It determines each [`Capability`](super::Capability).

@@ -438,8 +438,7 @@ impl ApplyContext<'_, '_> {
         for id in self.tables.organizations_of(account)? {
             records.extend(self.tables.get(id)?);
         }
-        let is_needed = |record: &Organization| record.is_last_owner(account) && record.members.len() > 1;
-        ensure(!records.iter().any(is_needed), Refusal::LastOwner)?;
+        ensure(!records.iter().any(|record| record.needs_owner(account)), Refusal::LastOwner)?;
         for mut record in records {
             let mut invitations = self.tables.invitations(record.id, self.now_ms)?;
             let mut extension = self.tables.extension(record.id)?;
