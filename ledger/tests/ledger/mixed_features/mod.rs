@@ -56,6 +56,9 @@
 //!
 //! The model has no lost refund that is still pending, and no unconfirmed refund that never reached the gateway. Lost
 //! till sales, scans and bank transfers disappear from the model too.
+//!
+//! An archive may omit a chargeback that only replaced a pending refund. The model then replays the gateway's events
+//! for that order before it compares the adopted books with the discarded ones.
 
 mod abandoned_exchanges;
 mod answers;
