@@ -120,3 +120,6 @@ pub const CAMPAIGNS: Level = Level(18);
 /// From this feature level on, each step that deletes a moved venue resumes at a stored cursor, and the keys of other
 /// venues count toward its limit.
 pub const BOUNDED_CLEANUP: Level = Level(19);
+
+/// From this feature level on, the cash of an adopted purchase is not counted again when a till closes.
+pub const ADOPTED_CASH: Level = Level(19);

@@ -26,7 +26,7 @@ impl LedgerEntry<'_> {
         } else {
             // Only an exchange adds a test payment, so all refunds of this order stay.
             let purchase = read_purchase(&*self.tables.offices, &order)?;
-            self.steps.import_purchase(self, purchase.as_ref(), slice::from_ref(&order))?;
+            self.rebook_purchase(purchase.as_ref(), slice::from_ref(&order))?;
             self.save_order(&mut order)?;
         }
         let admissions = order

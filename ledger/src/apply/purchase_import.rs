@@ -14,22 +14,33 @@ use crate::refusal::Refusal;
 use crate::tables;
 
 impl LedgerEntry<'_> {
-    /// Writes the transactions that turn the stored purchase, if there is one, into the imported one, and stores that.
-    /// `orders` are all its orders, which the caller must save afterward. `record` must pass [`check_imported_record`].
+    /// Like [`rebook_purchase`](Self::rebook_purchase), for a purchase whose till receipts stay in the other history.
     pub(super) fn import_purchase(
         &mut self,
         record: Option<&Purchase>,
         orders: &[Order],
     ) -> Result<(), FatalError> {
+        let transactions = self.rebook_purchase(record, orders)?;
+        self.steps.journal_adopted_cash(self, &transactions, orders)
+    }
+
+    /// Writes and returns the transactions that turn the stored purchase, if any, into the imported one, and stores that.
+    /// `orders` are all its orders, which the caller must save afterward. `record` must pass [`check_imported_record`].
+    pub(super) fn rebook_purchase(
+        &mut self,
+        record: Option<&Purchase>,
+        orders: &[Order],
+    ) -> Result<Vec<Transaction>, FatalError> {
         let mut orders = orders.to_vec();
         orders.sort_by_key(|order| (order.id != order.purchase_id(), order.id));
-        let Some(first) = orders.first() else { return Ok(()) };
+        let Some(first) = orders.first() else { return Ok(Vec::new()) };
         // The other history must not write to another seller's books.
         let (seller, venue, now_ms) = (self.seller_of(first)?, first.performance.partition(), self.at.now_ms);
         let purchase = record.map_or_else(
             || Purchase::from_orders(seller, &orders),
             |record| Purchase { seller, ..record.clone() },
         );
+        let mut transactions = Vec::new();
         for order in &orders {
             let stored = tables::read_order(&*self.tables.orders, order.id)?;
             let before =
@@ -37,12 +48,13 @@ impl LedgerEntry<'_> {
             let mut transaction = purchase.difference(order, before.as_ref().zip(stored.as_ref()), now_ms);
             transaction.reverse_imported_tax(order, self.imported_rate(order)?);
             self.append_transaction(venue, &transaction)?;
+            transactions.push(transaction);
         }
         // The sale of an unpaid order would not update its row.
         if first.was_booked() || first.capture_posting().is_some() {
             self.tables.offices.put_record(first.performance.office().0, first.id.0, &purchase)?;
         }
-        Ok(())
+        Ok(transactions)
     }
 
     /// Stores the rows of an adopted order, whose promo code uses must be counted already.

@@ -188,4 +188,8 @@ steps! {
     below UNPAID_CHARGEBACKS {
         has_unpaid_chargeback(entry: &LedgerEntry<'_>, order: &Order) -> Result<bool, FatalError> = Ok(false);
     }
+    below ADOPTED_CASH {
+        journal_adopted_cash(entry: &mut LedgerEntry<'_>, transactions: &[Transaction], orders: &[Order])
+            -> Result<(), FatalError> = Ok(());
+    }
 }

@@ -26,7 +26,7 @@ fn histories() -> (Theater, Theater, OrderId) {
 }
 
 impl Theater {
-    fn record_changes_of(&mut self, lost: &Self) {
+    pub(super) fn record_changes_of(&mut self, lost: &Self) {
         let changes =
             lost.0.read(|last| self.0.read(|restored| last.changes_missing_from(restored, PERFORMANCE)));
         for change in changes.unwrap() {
@@ -35,7 +35,7 @@ impl Theater {
         }
     }
 
-    fn adopt_change(&mut self, first_order: OrderId) -> Result<(), ExtendedRefusal> {
+    pub(super) fn adopt_change(&mut self, first_order: OrderId) -> Result<(), ExtendedRefusal> {
         let command = ExtendedCommand::Discarded(DiscardedCommand::Adopt(first_order.into()));
         let result = self.0.apply_extended(None, &command);
         self.0.audit();

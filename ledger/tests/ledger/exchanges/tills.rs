@@ -1,5 +1,6 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
+use marquee_ledger::Level;
 use marquee_ledger::accounting::JournalAccount;
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
@@ -9,8 +10,10 @@ use marquee_ledger::office::till::{
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
+use marquee_ledger::rollback::RollbackCause;
 
 use super::*;
+use crate::imported_orders::books;
 
 const CASH: Tender = Tender::Cash { given: None };
 
@@ -411,4 +414,66 @@ fn order_fee_keeps_its_own_tax_rate_beside_a_ticket_fee_of_the_same_name() {
     let old = theater.buy(&[0]);
     let (_amount, new) = theater.swap(old, sale(LATER, &[0]), CASH).unwrap();
     assert_eq!(theater.order(new).lines().iter().map(|line| line.tax).collect::<Vec<_>>(), [0, 0, 19]);
+}
+
+/// Returns a restored theater and the orders to adopt. Its drawer took 20.00 before the backup. The discarded history
+/// refunded that and sold for 40.00, in the same session or in a later one.
+fn restore_without_cash_trades(level: Level, is_session_lost: bool) -> (Theater, [OrderId; 2]) {
+    let [(mut lost, known), (mut restored, _known)] = [(); 2].map(|()| {
+        let mut theater = Theater::with_till(0);
+        theater.0.level = level;
+        let known = theater.sell(&[10], CASH);
+        if is_session_lost {
+            theater.ring(Operation::Close(2_000)).unwrap();
+        }
+        (theater, known)
+    });
+    lost.0.now_ms += 1_000;
+    if is_session_lost {
+        lost.ring(Operation::Open(fixture::default_terms().currency, 2_000)).unwrap();
+    }
+    assert_eq!(lost.take_back(known, CASH), Ok(-2_000));
+    let sold = lost.sell(&[18, 19], CASH);
+    restored.0.now_ms += 2_000;
+    restored.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
+    restored.apply(Command::ReopenSales).unwrap();
+    restored.record_changes_of(&lost);
+    (restored, [known, sold])
+}
+
+fn cash_accounts(theater: &Theater) -> [i64; 3] {
+    let balances = books(&theater.0);
+    ["cash", "cash_in_transit", "drawer_differences"]
+        .map(|account| balances.iter().find(|balance| balance.0 == account).map_or(0, |balance| balance.1))
+}
+
+#[test]
+fn adopted_cash_is_counted_once_whether_the_till_closes_before_or_after() {
+    for (level, expected) in [(levels::ADOPTED_CASH, [0, 4_000, 0]), (Level(18), [2_000, 4_000, -2_000])] {
+        for closes_first in [false, true] {
+            let (mut theater, orders) = restore_without_cash_trades(level, false);
+            if closes_first {
+                theater.ring(Operation::Close(4_000)).unwrap();
+            }
+            for order in orders {
+                theater.adopt_change(order).unwrap();
+            }
+            if !closes_first {
+                theater.ring(Operation::Close(4_000)).unwrap();
+            }
+            assert_eq!(cash_accounts(&theater), expected, "{level:?}, closes first: {closes_first}");
+        }
+    }
+}
+
+#[test]
+fn adopted_cash_of_a_lost_session_goes_to_the_safe() {
+    let (mut theater, [refunded, sold]) = restore_without_cash_trades(levels::ADOPTED_CASH, true);
+    theater.adopt_change(sold).unwrap();
+    assert_eq!(cash_accounts(&theater), [0, 6_000, 0]);
+    // A session that opens after the restore does not expect the adopted cash either.
+    theater.ring(Operation::Open(fixture::default_terms().currency, 4_000)).unwrap();
+    theater.adopt_change(refunded).unwrap();
+    theater.ring(Operation::Close(4_000)).unwrap();
+    assert_eq!(cash_accounts(&theater), [0, 4_000, 0]);
 }

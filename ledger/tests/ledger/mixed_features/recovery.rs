@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::accounting::Account;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::discarded::{DiscardedCommand, DiscardedRefusal};
 use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery};
@@ -17,7 +18,7 @@ use marquee_ledger::waitlist::WaitlistCommand;
 use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, Money, OrderId};
 use redb::Savepoint;
 
-use super::books::{Books, OpenBalances, OrderBooks};
+use super::books::{Books, OpenBalances, OrderBooks, journal_rows};
 use super::checkout::Shop;
 use super::counter::Counters;
 use super::gateway::{GatewayItem, ItemKind, Stage};
@@ -158,6 +159,7 @@ impl World {
             (Vec::new(), self.ledger.read(|reader| reader.discarded_changes(None, 999)).unwrap());
         changes.retain(|change| !change.orders.is_empty());
         self.rng.shuffle(&mut changes);
+        let last_row = self.books.last_row;
         for change in &changes {
             let mut result = self.submit(ExtendedCommand::Discarded(DiscardedCommand::Adopt(change.id)));
             if result.is_err() {
@@ -181,6 +183,7 @@ impl World {
                 self.reached.insert("Adopted");
             }
         }
+        self.check_adopted_cash(last_row);
         let summary = |books: &OrderBooks| {
             let open: Vec<_> = books.lines.iter().map(|line| line.open).collect();
             // The gateway pays a requested refund in either history.
@@ -209,6 +212,21 @@ impl World {
         self.check_reports();
         self.check_audit();
         Some(())
+    }
+
+    /// Checks the rows after `last_row`. The restored sessions are open and do not expect the adopted cash, so their
+    /// true counts will show it as a difference. The adoption must book the opposite one.
+    fn check_adopted_cash(&mut self, last_row: u64) {
+        let rows = journal_rows(&self.ledger, last_row);
+        let debit = |account: Account, has_order: bool| -> i64 {
+            let rows = rows.values().filter(|row| row.order().is_some() == has_order);
+            let lines = rows.flat_map(|row| row.lines().into_iter().chain(row.host_lines()));
+            lines.filter(|line| line.account == account).map(|line| line.amount).sum()
+        };
+        let adopted = debit(Account::Cash, true);
+        let booked = [Account::Cash, Account::DrawerDifferences, Account::CashInTransit]
+            .map(|account| debit(account, false));
+        self.require(booked == [-adopted, adopted, 0], Invariant::BooksMatchMoney, &(adopted, booked));
     }
 
     pub(super) fn adopt_code_uses(&mut self, chain: &[OrderBooks]) {
