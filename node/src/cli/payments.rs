@@ -428,6 +428,7 @@ impl ReconciliationResult {
     fn is_settled(&self) -> bool {
         self.unread == 0
             && self.unreadable.is_empty()
+            && self.covers_restore != Some(false)
             && self.discarded.is_settled()
             && self.differences.iter().all(|difference| difference.mended)
     }
@@ -685,6 +686,18 @@ mod tests {
         assert!(planned.contains("review at the gateway"), "the ledger has this order: {planned}");
         let left = told(vec![difference("paid", true), difference("paid", false)], 0, false);
         assert!(left.contains("repaired") && left.contains("review at the gateway"), "{left}");
+    }
+
+    #[test]
+    fn period_that_does_not_reach_the_restored_data_is_no_match() {
+        for (covers_restore, summary) in
+            [(true, "The ledger matches"), (false, "The comparison is incomplete")]
+        {
+            let result = ReconciliationResult { covers_restore: Some(covers_restore), ..Default::default() };
+            assert_eq!(result.is_settled(), covers_restore);
+            let text = format_reconciliation(&result, true);
+            assert!(text.starts_with(summary), "{text}");
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
-use marquee_ledger::{AccountId, OrderId, Request};
+use marquee_ledger::{AccountId, ExtendedCommand, OrderId, Request};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
 use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
@@ -73,6 +73,33 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
     let customer = show.bearer(ORGANIZER, &[]);
     let refused = show.get("/v1/payments", &[("authorization", &*customer)]).await;
     assert_eq!(refused.status, 403);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn reconciliation_is_incomplete_unless_it_reaches_back_to_the_loss() {
+    let show = SalesFixture::open().await;
+    let lost_since_ms = show.house.app.now_ms() - 10 * 86_400_000;
+    let pause = ExtendedCommand::PauseSales { venue: show.performance.partition(), lost_since_ms };
+    show.house.app.replica.submit_extended(None, pause).await.unwrap().result.unwrap();
+
+    let operator = show.bearer(ORGANIZER, &[Role::Operator]);
+    for (days, is_incomplete) in [(7, true), (11, false)] {
+        let mut after = String::new();
+        let last = loop {
+            let path = format!("/v1/payments/reconciliation?plan=true&days={days}{after}");
+            let batch = show.post(&path, &[("authorization", &*operator)], &json!({})).await.json();
+            let Some(next) = batch["next"].as_str() else { break batch };
+            after = format!("&after={next}");
+        };
+        assert_eq!(last["unread"], 0, "{last}");
+        let item = last["unreadable"][0].as_str();
+        assert_eq!(
+            item.map(|item| item.starts_with("earlier payments")),
+            is_incomplete.then_some(true),
+            "{last}"
+        );
+    }
     show.close().await;
 }
 

@@ -43,6 +43,9 @@ const DEFAULT_MIN_AGE_MINUTES: u64 = 0;
 /// Allowed reconciliation period, in days.
 pub(crate) const RECONCILE_DAYS_RANGE: RangeInclusive<usize> = 1..=30;
 const DEFAULT_RECONCILE_DAYS: usize = 7;
+/// The entry in a reconciliation's `unreadable` list if the period does not reach back to a paused venue's loss.
+const EARLIER_PAYMENTS: &str =
+    "earlier payments: a paused venue may have lost sales before the period compared; raise `days`, up to 30";
 /// Maximum number of domains registered per request.
 const DOMAINS_MAX: usize = 100;
 
@@ -293,7 +296,8 @@ pub struct ReconciliationBody {
     #[serde(default)]
     pub failed_accounts: Vec<String>,
     /// Items that need manual review, each followed by the reason: a gateway event that could not be parsed, a refused
-    /// list of connected accounts and, in the last batch, open discarded changes. A match requires an empty list.
+    /// list of connected accounts and, in the last batch, open discarded changes and a paused venue's loss that is older
+    /// than `days`. A match requires an empty list.
     #[serde(default)]
     pub unreadable: Vec<String>,
     /// Value to send as `after` for the next batch; null after the last batch.
@@ -354,19 +358,24 @@ async fn reconcile_payments(
     let after = query.after.map(EventId::new);
     let mut compared = app.outbox.reconcile(app.selling.gateway_name(), since, after, !query.plan).await?;
     tracing::info!(account = %by.account, events = compared.events, differences = compared.differences.len(), "operator ran a payment reconciliation");
+    let since_ms = u64::try_from(since.as_millisecond()).unwrap_or(0);
+    let mut restore_point_ms = None;
     if compared.next.is_none() {
         match has_open_changes(&app.replica).await {
             Some(true) => compared.unreadable.push(discarded::OPEN_CHANGES.to_owned()),
             Some(false) => {}
             None => compared.unread = compared.unread.max(1),
         }
+        match Box::pin(paused_sales::has_pause(&app.replica, |pause| pause.lost_since_ms < since_ms)).await {
+            Ok(true) => compared.unreadable.push(EARLIER_PAYMENTS.to_owned()),
+            Ok(false) => {}
+            Err(_failure) => compared.unread = compared.unread.max(1),
+        }
+        match paused_sales::restore_point_ms(&app.replica).await {
+            Ok(point_ms) => restore_point_ms = point_ms,
+            Err(_failure) => compared.unread = compared.unread.max(1),
+        }
     }
-    let restore_point_ms = match compared.next {
-        // A group that does not respond is already counted in `unread`.
-        None => paused_sales::restore_point_ms(&app.replica).await.unwrap_or_default(),
-        Some(_) => None,
-    };
-    let since_ms = u64::try_from(since.as_millisecond()).unwrap_or(0);
     let differences = compared.differences.into_iter().map(|difference| DiscrepancyBody {
         order_id: difference.order,
         intent: difference.intent.to_string(),
