@@ -1,12 +1,20 @@
 //! Receipts, invoices and credit notes through the API and the pages.
 
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use marquee_http::selling::guest_tokens;
+use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_node::accounts::Role;
+use marquee_node::catalog::entity::VenueDetails;
+use marquee_node::catalog::{Action, CreatedEntity};
 use serde_json::{Value, json};
 
 use crate::organizer::signed_in_browser;
 use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::sales_fixture::{
+    HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, default_seat_map,
+    venue_facts,
+};
 
 fn column(list: &Value, field: &str) -> Value {
     list["items"].as_array().unwrap().iter().map(|item| item[field].clone()).collect()
@@ -15,6 +23,59 @@ fn column(list: &Value, field: &str) -> Value {
 fn venue_path(show: &SalesFixture) -> String {
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
     format!("/venues/{venue}/documents")
+}
+
+/// The performance is half a year away, so its UTC offset usually differs from today's.
+async fn create_performance_in_berlin(show: &SalesFixture) -> PerformanceId {
+    let (country, time_zone) = ("DE".to_owned(), "Europe/Berlin".to_owned());
+    let facts = VenueDetails { country, time_zone, ..venue_facts("Volksbühne") };
+    let action = Action::CreateVenue { number: None, key: None, facts };
+    let CreatedEntity::Venue(venue) = create_in_catalog(&show.house, action).await else { panic!() };
+    let seat_map = Box::new(default_seat_map());
+    let action = Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map };
+    let CreatedEntity::Hall(hall) = create_in_catalog(&show.house, action).await else { panic!() };
+    let terms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
+    let offer = default_offer(&terms, show.house.app.now_ms() + 180 * 86_400_000);
+    let action = Action::CreatePerformance { key: None, event: show.event, event_owner: None, hall, offer };
+    let CreatedEntity::Performance(id) = create_in_catalog(&show.house, action).await else { panic!() };
+    id
+}
+
+#[tokio::test]
+async fn a_new_german_seller_gets_the_content_check_and_local_dates() {
+    let mut show = Box::pin(SalesFixture::open()).await;
+    show.performance = Box::pin(create_performance_in_berlin(&show)).await;
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let id = order["id"].as_str().unwrap();
+    let (path, form) =
+        (format!("/v1/bookings/{id}/documents"), json!({"billing_address": "Acme\n1 Main St"}));
+    let buyer = [("x-order-token", order["token"].as_str().unwrap())];
+    show.post(&path, &buyer, &form).await.assert_problem(409, "invoice-incomplete");
+
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let organizer = [("authorization", organizer.as_str())];
+    let organization = format!("/v1/organizations/{}", OrganizationId::from_owner(ORGANIZER));
+    let settings = json!({"taxes": [{"exemption": "Article 132"}]});
+    assert_eq!(
+        show.send("PUT", &format!("{organization}/invoicing"), &organizer, &settings).await.status,
+        200
+    );
+    let profile = json!({"legal_name": "Riverside GmbH", "street_address": "Mühlweg 4", "tax_number": "DE1"});
+    assert_eq!(show.send("PATCH", &organization, &organizer, &profile).await.status, 200);
+    assert_eq!(column(&show.post(&path, &buyer, &form).await.json(), "kind"), json!(["invoice"]));
+
+    let invoice = show.house.app.selling.unconfirmed_documents(id.parse().unwrap()).unwrap().remove(0);
+    let details = show.house.app.selling.document_details(invoice.number).unwrap().unwrap();
+    let berlin = TimeZone::get("Europe/Berlin").unwrap();
+    for (at_ms, offset_s) in [
+        (invoice.issued_at_ms, invoice.heading.utc_offset_s),
+        (invoice.supplied_at_ms, invoice.heading.supply_utc_offset_s),
+        details.paid_at.unwrap(),
+    ] {
+        let at = Timestamp::from_millisecond(i64::try_from(at_ms).unwrap()).unwrap();
+        assert_eq!(offset_s, berlin.to_offset(at).seconds(), "{at}");
+    }
+    show.close().await;
 }
 
 #[tokio::test]

@@ -221,3 +221,127 @@ fn text_lines(text: &str) -> Vec<PrintoutLine> {
 fn local_time(texts: Texts, at_ms: u64, utc_offset_s: i32) -> FormattedTime {
     texts.format_time(shift_to_local_ms(at_ms, utc_offset_s), &TimeZone::UTC, 0)
 }
+
+#[cfg(test)]
+mod tests {
+    use jiff::Timestamp;
+    use marquee_ledger::commerce::Tender;
+    use marquee_ledger::documents::{DocumentHeading, DocumentPayment, DocumentPaymentMethod};
+    use marquee_ledger::{OrderId, OrganizationId};
+
+    use super::*;
+
+    const TAX_RATE: Option<Percent> = Some(Percent(149_750));
+    const WINTER_OFFSET_S: i32 = 3_600;
+    const SUMMER_OFFSET_S: i32 = 7_200;
+
+    fn unix_ms(time: &str) -> u64 {
+        time.parse::<Timestamp>().unwrap().as_millisecond().unsigned_abs()
+    }
+
+    /// Each time of the invoice and its details is just after midnight at the venue, and on the previous day in UTC.
+    fn invoice() -> Document {
+        let [concession, section, row, seat] = ["adult", "Stalls", "A", "1"].map(str::to_owned);
+        let ticket = DocumentItem::Ticket(TicketLabel { concession, section, row, seat });
+        let programs = DocumentItem::Extra { name: "Program".to_owned(), quantity: 3 };
+        Document {
+            number: "7-1-2027-00012".parse().unwrap(),
+            kind: DocumentKind::Invoice,
+            order: OrderId::from_parts(0, 7, 1),
+            issued_at_ms: unix_ms("2026-12-31T23:30:00Z"),
+            refers_to: None,
+            heading: DocumentHeading {
+                organization: OrganizationId(1),
+                seller: "Riverside Ltd".to_owned(),
+                street_address: "Mill Lane 4".to_owned(),
+                tax_number: "DE1".to_owned(),
+                event: "Hamlet".to_owned(),
+                venue: "Globe, Berlin".to_owned(),
+                language: "en".to_owned(),
+                utc_offset_s: WINTER_OFFSET_S,
+                supply_utc_offset_s: SUMMER_OFFSET_S,
+            },
+            recipient: "Acme\n1 Main St".to_owned(),
+            is_redacted: false,
+            names_former_buyer: false,
+            supplied_at_ms: unix_ms("2027-07-02T22:30:00Z"),
+            currency: "USD".parse().unwrap(),
+            is_tax_recorded: true,
+            lines: vec![
+                DocumentLine { position: 0, item: ticket, tax_rate: TAX_RATE, net: 10_000, tax: 1_498 },
+                DocumentLine { position: 1, item: programs, tax_rate: None, net: 2_000, tax: 0 },
+            ],
+            payment: DocumentPayment {
+                method: DocumentPaymentMethod::BankTransfer,
+                amount_due: 5_000,
+                due_at_ms: Some(unix_ms("2027-06-01T22:30:00Z")),
+                bank_details: "IBAN DE89".to_owned(),
+            },
+        }
+    }
+
+    fn invoice_details() -> DocumentDetails {
+        let mut combined = TaxDescription::default();
+        combined.rate = TAX_RATE;
+        combined.name = "sales tax".to_owned();
+        combined.components = vec![("GST".to_owned(), Percent(50_000)), ("QST".to_owned(), Percent(99_750))];
+        let mut exempt = TaxDescription::default();
+        exempt.exemption = "Exempt under article 132".to_owned();
+        let mut details = DocumentDetails::default();
+        details.taxes = vec![combined, exempt];
+        details.note = "Cash accounting".to_owned();
+        details.tenders = vec![Tender::Cash];
+        details.paid_at = Some((unix_ms("2026-10-01T22:30:00Z"), SUMMER_OFFSET_S));
+        details.due_utc_offset_s = SUMMER_OFFSET_S;
+        details
+    }
+
+    #[test]
+    fn invoice_has_the_content_of_article_226() {
+        let invoice = invoice();
+        let lines = lay_out(&invoice, Some(&invoice_details())).lines;
+        let printed: Vec<String> = lines
+            .into_iter()
+            .filter_map(|line| match line {
+                Heading(text) | Text(text) => Some(text),
+                Pair(label, value) | Total(label, value) => Some(format!("{label} | {value}")),
+                Rule | PrintoutLine::Code(_) => None,
+            })
+            .collect();
+        let number = BookingNumber::from(invoice.order);
+        let (booking, reference) =
+            (format!("Booking number | {number}"), format!("Payment reference | {number}"));
+        let expected = [
+            "Riverside Ltd | ",
+            "Mill Lane 4",
+            "Tax number: DE1",
+            "Billed to:",
+            "Acme",
+            "1 Main St",
+            "Invoice 7-1-2027-00012",
+            "Date of issue | Friday, January 1, 2027",
+            "Date of supply | Saturday, July 3, 2027, 12:30 AM",
+            booking.as_str(),
+            "Hamlet",
+            "Globe, Berlin",
+            "1 × Ticket: Adult, Stalls, row A, seat 1 (14.975% sales tax) | $114.98",
+            "Unit price without tax: $100.00",
+            "3 × Program | $20.00",
+            "Unit price without tax: $6.67",
+            "Amount without tax | $20.00",
+            "Exempt under article 132",
+            "Net amount at 14.975% | $100.00",
+            "5% GST | $5.00",
+            "9.975% QST | $9.98",
+            "Total | $134.98",
+            "Payment | Cash",
+            "Date of payment | Friday, October 2, 2026",
+            "Amount due | $50.00",
+            "Due date | Wednesday, June 2, 2027",
+            reference.as_str(),
+            "IBAN DE89",
+            "Cash accounting",
+        ];
+        assert_eq!(printed, expected);
+    }
+}
