@@ -58,7 +58,7 @@ async fn till_charges_only_the_difference_for_an_online_ticket() {
 
 #[tokio::test]
 async fn exports_show_the_money_of_each_tender() {
-    let (show, office, _organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
+    let (show, office, organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
     let child = json!({"best_available": {"quantity": 1, "concessions": ["child"]}});
     let hold = show.post(&show.performance_path("holds"), &[], &child).await.json();
     let old = show.book(&hold, "card_ok").await.json();
@@ -66,6 +66,14 @@ async fn exports_show_the_money_of_each_tender() {
         (best_seats_sale(show.performance, 1), json!({"booking_id": old["id"], "reason": "Upgrade"}));
     let form = json!({"is_exchange": true, "sale": sale, "return": back, "tender": "cash"});
     clerk.post(&till_path(office, "/trades"), form).await;
+
+    // The new ticket costs 45.00, of which the old ticket's credit pays 20.00.
+    let settlement = organizer.get("accounting/settlement?from=2020-01-01&to=2999-01-01").await;
+    let payments = json!([
+        {"currency": "USD", "payment_method": "gateway", "received": 2_000, "refunded": 0, "amount": 2_000},
+        {"currency": "USD", "payment_method": "cash", "received": 2_500, "refunded": 0, "amount": 2_500},
+    ]);
+    assert_eq!(settlement["payments"], payments);
 
     let mut browser = organizer_browser(&show.house);
     for (per, prefix) in [("order", ""), ("ticket", "order_")] {
