@@ -219,8 +219,8 @@ async fn stream_orders(
     format: Format,
 ) -> Result<Response, Problem> {
     let keys: Vec<String> = match &source {
-        OrderSource::Performance(id, _) => app.selling.question_keys(RevenueScope::Performance(*id)).await,
-        OrderSource::Event(id, _) => app.selling.question_keys(RevenueScope::Event(*id)).await,
+        OrderSource::Performance(id, _) => app.selling.question_keys(RevenueScope::Performance(*id)).await?,
+        OrderSource::Event(id, _) => app.selling.question_keys(RevenueScope::Event(*id)).await?,
         OrderSource::Seller(orders, _) => orders.question_keys().await?,
     };
     let mut more_columns: Row = keys.iter().map(|key| Cell::text(format!("answer_{key}"))).collect();

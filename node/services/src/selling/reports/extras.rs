@@ -11,6 +11,7 @@ use marquee_ledger::VenueId;
 
 use super::revenue_cache::RevenueScope;
 use crate::selling::SalesService;
+use crate::{Problem, kinds};
 
 /// The units of one add-on.
 #[derive(Debug, Clone, Copy, Default)]
@@ -60,12 +61,17 @@ impl SalesService {
         Ok((counts, gaps))
     }
 
-    /// Returns the keys of the present questions in their order, and then those of former ones that have answers. The
-    /// latter can be incomplete while the sales index is being built.
+    /// Returns the keys of the present questions in their order, and then those of former ones that have answers.
+    ///
+    /// # Errors
+    /// `result-incomplete`.
     #[compile_once]
-    pub async fn question_keys(&self, scope: RevenueScope) -> Vec<String> {
+    pub async fn question_keys(&self, scope: RevenueScope) -> Result<Vec<String>, Problem> {
         let (selection, filter) = self.select_scope(scope);
-        let (groups, _gaps) = self.0.replica.query_index(&selection, ExtrasQuery::Questions(filter)).await;
+        let (groups, gaps) = self.0.replica.query_index(&selection, ExtrasQuery::Questions(filter)).await;
+        if !gaps.is_empty() {
+            return Err(Problem::new(kinds::RESULT_INCOMPLETE));
+        }
         let performances: Vec<_> = match scope {
             RevenueScope::Performance(id) => self.performance_or_draft(id).into_iter().collect(),
             RevenueScope::Event(id) => {
@@ -80,7 +86,7 @@ impl SalesService {
                 keys.push(key.clone());
             }
         }
-        keys
+        Ok(keys)
     }
 
     fn select_scope(&self, scope: RevenueScope) -> (Selection, OrderFilter) {

@@ -1,0 +1,77 @@
+//! While the sales index is incomplete, pages, the API and the cluster status report that, and exports fail.
+
+use marquee_ledger::sales_totals::UtcOffsets;
+use marquee_ledger::terms::Terms;
+use marquee_ledger::{Command, EventId, OrganizationId, PerformanceId};
+use marquee_node::accounts::Role;
+
+use super::organizer_browser;
+use crate::accounts::apply_ledger_command;
+use crate::pages::body_text;
+use crate::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::status::wait_for_status;
+
+/// Opens a performance of an event that the catalog lacks. Its sales totals cannot be indexed without a seller, so the
+/// venue's index stays incomplete until the performance is withdrawn.
+async fn open_performance_without_seller(show: &SalesFixture) -> PerformanceId {
+    let performance = PerformanceId::from_parts(3, show.performance.partition(), 3);
+    let terms = show.house.app.selling.ledger_performance(show.performance).unwrap().unwrap().terms;
+    let terms = Terms { event: EventId::from_parts(3, 1, 3), occupancy: None, ..terms };
+    apply_ledger_command(&show.house, Command::OpenPerformance { performance, terms }).await;
+    let count = Command::CountTurnover { performance, clock: UtcOffsets::default(), limit: 1 };
+    apply_ledger_command(&show.house, count).await;
+    performance
+}
+
+async fn assert_results(show: &SalesFixture, is_indexing: bool) {
+    let index = show.house.app.replica.snapshot().unwrap().sales_index().unwrap();
+    assert_eq!(index.is_complete().unwrap(), !is_indexing);
+    drop(index);
+
+    let mut browser = organizer_browser(&show.house);
+    let event = format!("/organizer/events/{}", show.event);
+    let performance = format!("/organizer/performances/{}", show.performance);
+    for path in [
+        "/organizer",
+        "/organizer/orders",
+        "/organizer/customers",
+        "/organizer/analytics",
+        "/organizer/events",
+        event.as_str(),
+    ] {
+        let page = browser.get(path).await;
+        assert_eq!(page.status, 200, "{path}");
+        assert_eq!(body_text(&page).contains("data-testid=\"result-indexing\""), is_indexing, "{path}");
+    }
+    let order_exports =
+        ["/organizer", event.as_str(), performance.as_str()].map(|root| format!("{root}/orders.csv"));
+    for path in order_exports.iter().map(String::as_str).chain(["/organizer/customers.csv"]) {
+        let export = browser.get(path).await;
+        assert_eq!(export.status.as_u16(), if is_indexing { 503 } else { 200 }, "{path}");
+        assert_eq!(body_text(&export).contains("ada@example.com"), !is_indexing, "{path}");
+    }
+
+    let token = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let orders = format!("/v1/organizations/{}/orders", OrganizationId::from_owner(ORGANIZER));
+    for (path, field) in [("/v1/customers", "incomplete"), (orders.as_str(), "is_partial")] {
+        let list = show.get(path, &[("authorization", token.as_str())]).await.json();
+        assert_eq!(list[field], is_indexing, "{list}");
+        assert_eq!(list["items"].as_array().unwrap().len(), 1, "{list}");
+    }
+}
+
+#[tokio::test]
+async fn results_are_marked_and_exports_fail_until_the_sales_index_is_complete() {
+    let show = Box::pin(SalesFixture::open()).await;
+    show.book(&show.hold(&[0]).await, "card_ok").await;
+    let performance = Box::pin(open_performance_without_seller(&show)).await;
+    Box::pin(assert_results(&show, true)).await;
+    wait_for_status("the indexing notice", &show.house.app, &|status| {
+        status.notices.iter().any(|notice| notice.code == "sales-indexing")
+    })
+    .await;
+
+    apply_ledger_command(&show.house, Command::WithdrawPerformance { performance }).await;
+    Box::pin(assert_results(&show, false)).await;
+    show.close().await;
+}
