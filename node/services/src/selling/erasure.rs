@@ -52,8 +52,8 @@ pub struct GuestErasureReport {
 
 /// The orders that may have an e-mail address, and the numbers of the venues that did not respond.
 #[derive(Default)]
-struct Candidates {
-    orders: Vec<OrderId>,
+pub(super) struct Candidates {
+    pub(super) orders: Vec<OrderId>,
     unavailable: BTreeSet<u32>,
 }
 
@@ -196,12 +196,20 @@ impl SalesService {
             }
         }
         if !gaps.is_empty() {
-            let scans = self.performances_in_gaps(&gaps).into_values();
-            for scanned in join_all(scans.map(|venues| self.scan_group(email, venues))).await {
-                found.orders.extend(scanned.orders);
-                found.unavailable.extend(scanned.unavailable);
-            }
+            let scanned = self.scan_gaps(email, &gaps).await;
+            found.orders.extend(scanned.orders);
+            found.unavailable.extend(scanned.unavailable);
         }
+    }
+
+    /// Reads all orders that the sales index may lack, to find those with an e-mail address.
+    pub(super) async fn scan_gaps(&self, email: &EmailAddress, gaps: &Gaps) -> Candidates {
+        let (scans, mut found) = (self.performances_in_gaps(gaps).into_values(), Candidates::default());
+        for scanned in join_all(scans.map(|venues| self.scan_group(email, venues))).await {
+            found.orders.extend(scanned.orders);
+            found.unavailable.extend(scanned.unavailable);
+        }
+        found
     }
 
     /// Returns the performances whose orders the sales index may lack, by group and venue.

@@ -71,7 +71,11 @@ impl SalesService {
             return Ok(());
         }
         let Some(email) = self.verified_email(id).await? else { return Ok(()) };
-        let (mut orders, _gaps) = find_imported_orders(&self.0.replica, &email, true).await;
+        let (mut orders, gaps) = find_imported_orders(&self.0.replica, &email, true).await;
+        // No later search can link an order that this one misses.
+        if gaps.is_indexing {
+            orders.extend(self.scan_gaps(&email, &gaps).await.orders);
+        }
         orders.extend(self.emailed_guest_orders(&email).await?);
         orders.sort_unstable();
         orders.dedup();
