@@ -135,7 +135,7 @@ impl OfficeReport {
         Self::read_with(ledger, venue, &|id| sellers.get(&id).copied(), &performances, period)
     }
 
-    /// Like [`read`](Self::read). `performances` lists at least those that a branch could sell during the period.
+    /// Like [`read`](Self::read). `performances` lists at least those that a branch sold during the period.
     pub(super) fn read_with(
         ledger: &Reader<'_>,
         venue: u32,

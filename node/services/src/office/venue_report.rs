@@ -1,13 +1,18 @@
 //! Reads a venue's box office report for a period, on the venue's home node.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::read::Reader;
+use marquee_ledger::rules::Channel;
+use marquee_ledger::{FatalError, OrganizationId, PerformanceId, VenueId};
 use marquee_state::organizations::{Permission, Resource};
+use marquee_state::sales_index::views::orders::{OrderList, split_recency};
+use marquee_state::sales_index::{SalesIndex, View};
 
 use super::reports::{OfficeReport, RECORDS_MAX};
 use crate::report_params::{ReportPeriod, invalid_param, time_of_days};
@@ -73,7 +78,7 @@ fn read_figures(
     let (ledger, mut performances) = (snapshot.ledger()?, Vec::new());
     if ledger.has_allotments(number)? {
         performances =
-            snapshot.sales_index()?.performances_open_from(number, time.start)?.unwrap_or_else(|| {
+            performances_sold_in(&snapshot.sales_index()?, &ledger, number, time)?.unwrap_or_else(|| {
                 let catalog = replica.catalog_cache().read();
                 catalog.upcoming_at_venue(venue, 0).map(|performance| performance.id).collect()
             });
@@ -83,4 +88,29 @@ fn read_figures(
         Some(OrganizationId::from_owner(catalog.event_or_draft(catalog.performance(id)?.event)?.stamp.owner))
     };
     Ok(OfficeReport::read_with(&ledger, number, &seller_of, &performances, time)?)
+}
+
+/// Returns at least the performances that a till, branch or reseller sold during `time`, or `None` while the index is
+/// incomplete. The journal cannot name them, because free sales have no transaction.
+fn performances_sold_in(
+    index: &SalesIndex,
+    ledger: &Reader<'_>,
+    venue: u32,
+    time: &Range<u64>,
+) -> Result<Option<Vec<PerformanceId>>, FatalError> {
+    if !index.covers(&[venue])? {
+        return Ok(None);
+    }
+    let scopes = index.scopes(View::Orders, &[venue], None)?;
+    let lists = [Channel::Counter, Channel::Reseller].map(OrderList::Channel);
+    let positions = index.newest_orders(&scopes, &lists, time, None, RECORDS_MAX)?;
+    if positions.len() >= RECORDS_MAX {
+        return index.performances_open_from(venue, time.start);
+    }
+    let mut performances = BTreeSet::new();
+    for position in &positions {
+        let (_placed_at_ms, id) = split_recency(position);
+        performances.extend(ledger.order(id)?.map(|order| order.performance));
+    }
+    Ok(Some(performances.into_iter().collect()))
 }

@@ -2,11 +2,12 @@
 
 use marquee_config::Settings;
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
-use marquee_ledger::{AllotmentId, ExtendedCommand, Money, OfficeId};
+use marquee_ledger::{AllotmentId, Command, ExtendedCommand, Money, OfficeId};
 use marquee_services::selling::codes::TicketClaims;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::accounts::apply_ledger_command;
 use crate::pages;
 use crate::test_node::{self, build_request};
 use crate::three_nodes::ThreeNodeCluster;
@@ -80,6 +81,29 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
         json!({"branch_id": branch, "seats": [show.seat_id(0).await], "back_minutes_before": 3 * 24 * 60});
     organizer.post(&allotments, due).await;
     organizer.poll_until(&allotments, "/items/1/status", json!("reclaimed")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn report_counts_a_resellers_free_tickets_which_have_no_transaction() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let performance = show.performance;
+    let mut terms = show.house.app.selling.ledger_performance(performance).unwrap().unwrap().terms;
+    terms.prices.iter_mut().for_each(|price| price.amount = 0);
+    apply_ledger_command(&show.house, Command::AmendPerformance { performance, terms, keeps_kinds: true })
+        .await;
+    let venue = clerk.get(&format!("offices/{office}")).await["venue"]["id"].take();
+    let named = json!({"name": "Library", "rule": {"share": {"percent": 100, "rows": "B"}}});
+    let branch = organizer.post(&format!("venues/{}/branches", expect_str(&venue)), named).await;
+    let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
+    let reseller = organizer.set_up_device(branch, json!({"name": "Shop", "duty": "reseller"})).await;
+    let stock = format!("offices/{branch}/stock?performance_id={performance}");
+    reseller.poll_until(&stock, "/items/0/free", json!(5)).await;
+    reseller.post(&format!("offices/{branch}/sales"), best_seats_sale(performance, 2)).await;
+
+    let report = format!("venues/{}/reports?from=2020-01-01", expect_str(&venue));
+    organizer.poll_until(&report, "/resellers/0/tickets", json!(2)).await;
+    assert_eq!(organizer.get(&report).await["resellers"][0]["sold"], 0);
     show.close().await;
 }
 
