@@ -1,6 +1,7 @@
 //! Tests of bit flips in the stored files, which the database does not detect on reads.
 
 use std::fs;
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -8,8 +9,9 @@ use bytes::Bytes;
 use marquee_replication::testing::{PowerSupply, SimulatedDisk};
 use marquee_replication::{Group, GroupError, GroupId, GroupNetwork, GroupOptions, Store, StoreOptions};
 
+use crate::cluster::with_timeout;
 use crate::journal::{JournalMachine, read_lines};
-use crate::{ManualClock, group_options};
+use crate::{ManualClock, group_options, store_options};
 
 const GROUP_ID: GroupId = GroupId(1);
 
@@ -150,6 +152,41 @@ async fn no_single_bit_flip_yields_a_different_state() {
         }
     }
     assert!(opened > FLIPS / 2 && refused > 0, "{opened} opened, {refused} refused");
+}
+
+#[tokio::test]
+async fn idle_store_repairs_a_flipped_bit_by_itself() {
+    const COMMAND: &[u8] = b"a command that nobody reads again";
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::open(store_options(folder.path())).unwrap();
+    let options = group_options(&ManualClock::default());
+    let group =
+        Group::open_or_create(&store, &GroupNetwork::standalone(), options, JournalMachine::new(GROUP_ID))
+            .await
+            .unwrap();
+    group.propose(Bytes::from_static(COMMAND)).await.unwrap();
+    group.close().await;
+    store.close().await.unwrap();
+
+    // Without a group, only the scrub reads the command's pages.
+    let store = Store::open(store_options(folder.path())).unwrap();
+    let path = folder.path().join("state.redb");
+    let intact_offsets = || -> Vec<usize> {
+        let bytes = fs::read(&path).unwrap();
+        (0..bytes.len()).filter(|offset| bytes[*offset..].starts_with(COMMAND)).collect()
+    };
+    let (offsets, file) = (intact_offsets(), fs::File::options().write(true).open(&path).unwrap());
+    assert!(!offsets.is_empty(), "the command is in the state");
+    for offset in offsets {
+        file.write_all_at(&[COMMAND[0] ^ 0x10], offset as u64).unwrap();
+    }
+    let repaired = async {
+        while intact_offsets().is_empty() {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    };
+    with_timeout("the scrub repairs the file", repaired).await;
+    store.close().await.unwrap();
 }
 
 #[tokio::test]
