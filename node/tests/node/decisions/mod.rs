@@ -9,6 +9,8 @@ mod request;
 mod rows;
 mod scenario;
 
+const KEYWORDS: &str = "resource group paths admit pair unpaired measure unavailable unmeasured intermittent";
+
 /// An unindented line of a table, with the indented lines below it.
 struct Section {
     title: String,
@@ -28,11 +30,7 @@ fn read_sections(file: &str, keyword: &str) -> Vec<Section> {
             sections.last_mut().unwrap().1.lines.push(line.trim().to_owned());
         } else {
             let (first, title) = split_word(line);
-            assert!(
-                ["resource", "group", "paths", "admit", "pair", "unpaired", "measure", "unavailable"]
-                    .contains(&first),
-                "{line}"
-            );
+            assert!(KEYWORDS.split(' ').any(|known| known == first), "{line}");
             sections.push((first == keyword, Section { title: title.to_owned(), lines: Vec::new() }));
         }
     }

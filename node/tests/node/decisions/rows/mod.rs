@@ -2,6 +2,7 @@
 //!
 //! The counters are process-wide, so the test runs itself in a child process for each chain.
 
+mod coverage;
 mod requests;
 mod totals;
 mod workers;
@@ -100,6 +101,7 @@ async fn rows_read_grow_only_with_the_result() {
             failures.push(format!("no rows were attributed to {name}"));
         }
     }
+    failures.extend(coverage::check(&small, &large));
     assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n"));
 }
 
@@ -155,6 +157,10 @@ async fn measure_chain(weeks: &str) -> Report {
             report
                 .costs
                 .insert(name, Cost { rows: after.rows - before.rows, size: after.size - before.size });
+        }
+        // A request may have registered a worker after the workers were measured.
+        for name in workers::rows_by_worker().into_keys() {
+            report.costs.entry(name).or_default();
         }
         app.stopping.cancel();
     });

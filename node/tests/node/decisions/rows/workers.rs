@@ -79,7 +79,7 @@ async fn advance_slowly() {
     }
 }
 
-fn rows_by_worker() -> BTreeMap<String, u64> {
+pub(super) fn rows_by_worker() -> BTreeMap<String, u64> {
     let workers = RowCounter::all().into_iter().filter(|counter| counter.scope == WORKER_SCOPE);
     let others = ("<changes>, and tasks outside any worker".to_owned(), rows_read::unattributed());
     workers.map(|counter| (format!("worker {}", counter.name), counter.rows())).chain([others]).collect()
