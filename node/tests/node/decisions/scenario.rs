@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use marquee_config::Settings;
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::Role;
+use marquee_node::payments::sandbox::DEFAULT_WEBHOOK_SECRET;
+use marquee_node::payments::{Secret, StandardWebhook};
 use marquee_services::selling::use_cases::buyer_proof;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::accounts::second_factor::TotpSecret;
@@ -202,6 +205,7 @@ impl Scenario {
                 let (order, secret) = (first.parse().unwrap(), guest_tokens::decode(rest).unwrap());
                 json!(guest_tokens::encode(buyer_proof(&self.node().app, order, secret)))
             }
+            "webhook" => json!(self.sign_payment_webhook(first)),
             "until" => {
                 self.wait_for_text(first, rest).await?;
                 Value::Null
@@ -217,6 +221,27 @@ impl Scenario {
             }
             _unknown => panic!("unknown step: {step}"),
         })
+    }
+
+    /// Returns the headers and body with which the sandbox gateway reports that an order's payment succeeded.
+    fn sign_payment_webhook(&self, id: &str) -> String {
+        let order = self.node().app.selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
+        let (event_id, now) = (format!("evt_{id}"), Timestamp::now());
+        let intent = json!({
+            "id": order.intent, "order": id, "amount_minor": order.total, "currency": "USD",
+            "captured_minor": order.total, "refunded_minor": 0, "status": "succeeded",
+        });
+        let event = json!({
+            "id": event_id, "created_ms": now.as_millisecond(), "type": "intent.updated", "object": intent,
+        });
+        let body = json!({"type": "events", "timestamp": now, "data": [event]}).to_string();
+        let signer = StandardWebhook::new(&Secret::new(DEFAULT_WEBHOOK_SECRET)).unwrap();
+        let mut words = Vec::new();
+        for (name, value) in &signer.sign(&event_id, body.as_bytes(), now) {
+            words.push(format!("+{name}:{}", value.to_str().unwrap()));
+        }
+        words.push(body);
+        words.join(" ")
     }
 
     async fn create_account(&self, email: &str, role: &str) -> Value {
