@@ -148,6 +148,10 @@ async fn measure_chain(weeks: &str) -> Report {
         wait_until_ready(&app).await;
         report.failures = Box::pin(totals::compare(&mut scenario, &truth)).await;
         scenario.run_once("Setup").await;
+        for sample in truth["chain"]["samples"].as_array().unwrap() {
+            scenario.define("Sample", sample.clone());
+            Box::pin(scenario.run_once("daily-history")).await;
+        }
         let before = command_costs();
         report.costs = Box::pin(workers::measure(&mut scenario)).await;
         Box::pin(define_pass_and_host(&mut scenario, &wallets)).await;
