@@ -1,8 +1,10 @@
 //! Compares the reports of both sellers with the generator's own record.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
+use marquee_ledger::OrderId;
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::days_ago;
@@ -17,6 +19,7 @@ struct SellerCheck<'s> {
 
 /// Returns the differences. The scenario must not have sold anything yet.
 pub(super) async fn compare(scenario: &mut Scenario, truth: &Value) -> Vec<String> {
+    assert!(!items(&truth["chain"]["open_disputes"]).is_empty(), "the chain has no open dispute");
     let mut check = SellerCheck { scenario, caller: "Owner", truth: &truth["chain"], failures: Vec::new() };
     check.reports().await;
     check.open_balances(items(&truth["venues"])).await;
@@ -32,6 +35,7 @@ pub(super) async fn compare(scenario: &mut Scenario, truth: &Value) -> Vec<Strin
 impl SellerCheck<'_> {
     async fn reports(&mut self) {
         self.dashboard().await;
+        self.open_disputes().await;
         self.analytics().await;
         self.customers().await;
         self.orders().await;
@@ -47,6 +51,24 @@ impl SellerCheck<'_> {
             let net = self.sum_since(&first, "sold") - self.sum_since(&first, "refunded");
             self.expect_equal(id, &cents.parse::<i64>().ok(), &Some(net));
         }
+    }
+
+    /// The dashboard links to each venue's oldest open dispute, and shows their number.
+    async fn open_disputes(&mut self) {
+        let mut expected = BTreeMap::<u32, (OrderId, u32)>::new();
+        for id in items(&self.truth["open_disputes"]) {
+            let order: OrderId = text(id).parse().unwrap();
+            expected.entry(order.partition()).or_insert((order, 0)).1 += 1;
+        }
+        let notice =
+            Regex::new(r#""dispute-notice"><a href="/organizer/orders/([^"]+)">[^<]*: (\d+)"#).unwrap();
+        let page = self.get("/organizer").await;
+        let mut shown = BTreeMap::<u32, (OrderId, u32)>::new();
+        for groups in notice.captures_iter(&page) {
+            let order: OrderId = groups[1].parse().unwrap();
+            shown.insert(order.partition(), (order, groups[2].parse().unwrap()));
+        }
+        self.expect_equal("the open disputes", &shown, &expected);
     }
 
     async fn analytics(&mut self) {
