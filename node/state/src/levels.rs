@@ -29,7 +29,7 @@
 //! | 16 | 18 | The work of one log entry is bounded: waitlists are closed and webhook endpoints and scheduled messages removed in steps. Confirmations overtake notices to all ticket holders. Lost refunds replace repeated ones, and a till's card sale takes effect once it is confirmed. |
 //! | 17 | 19 | Price lists and inherited terms. Tiers by quantity and add-on stock. Answers can be corrected. Promo codes in any script. Going live removes sandbox sales. |
 //! | 18 | 20 | Storefronts and their host names. Imported orders and their old barcodes, which going live keeps. Orders record their campaign. |
-//! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. |
+//! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
 //!
 //! # Changing a stored type or a rule
 //!
