@@ -236,17 +236,19 @@ async fn run_rounds(worker: &Worker, replica: &Replica) {
 }
 
 async fn repair_copies(replica: &Replica, confirmed: &mut ConfirmedCopies) -> Result<(), Failure> {
-    let events = replica.snapshot()?.ledger()?.events_with_codes(EVENT_PARTITION)?;
+    let after_ms = replica.now_ms().saturating_sub(LATE_SALES_MS);
+    // The catalog names the events on sale. The list of events with codes would grow with the history.
+    let events: BTreeSet<EventId> =
+        replica.catalog_cache().read().unfinished_schedule(after_ms).map(|shown| shown.event).collect();
     // An offline venue costs one timeout per round, however many events it has.
     let mut unreachable = BTreeSet::new();
     for event in events {
-        let venues = event_venues(replica, event, replica.now_ms().saturating_sub(LATE_SALES_MS));
-        if venues.is_empty() {
-            continue;
-        }
         tokio::task::yield_now().await;
         let original = replica.snapshot()?.ledger()?.unlimited_codes(EVENT_PARTITION, event)?;
-        for venue in venues {
+        if original.revision == 0 {
+            continue;
+        }
+        for venue in event_venues(replica, event, after_ms) {
             if unreachable.contains(&venue) || confirmed.get(&(event, venue)) == Some(&original.revision) {
                 continue;
             }
