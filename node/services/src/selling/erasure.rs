@@ -218,7 +218,8 @@ impl SalesService {
         let mut by_venue: BTreeMap<u32, Vec<PerformanceId>> = BTreeMap::new();
         {
             let catalog = replica.catalog_cache().read();
-            for performance in catalog.performances_between(0, u64::MAX) {
+            // Drafts and planned performances can have imported orders.
+            for performance in catalog.schedule(0..u64::MAX) {
                 by_venue.entry(performance.id.partition()).or_default().push(performance.id);
             }
         }

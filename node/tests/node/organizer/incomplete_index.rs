@@ -1,15 +1,27 @@
 //! While the sales index is incomplete, pages, the API and the cluster status report that, and exports fail.
+//! Erasures scan the orders that the index lacks.
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{Command, EventId, OrganizationId, PerformanceId};
 use marquee_node::accounts::Role;
+use marquee_node::catalog::{Change, Performance};
+use marquee_services::selling::imported_buyers::find_imported_orders;
+use marquee_state::accounts::EmailAddress;
+use serde_json::json;
 
 use super::organizer_browser;
 use crate::accounts::apply_ledger_command;
+use crate::email_verification::confirm_email;
+use crate::order_imports::{order_of, upload};
 use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::status::wait_for_status;
+use crate::test_cluster::with_timeout;
+use crate::transactional_email::start_with_mail;
 
 /// Opens a performance of an event that the catalog lacks. Its sales totals cannot be indexed without a seller, so the
 /// venue's index stays incomplete until the performance is withdrawn.
@@ -73,5 +85,36 @@ async fn results_are_marked_and_exports_fail_until_the_sales_index_is_complete()
 
     apply_ledger_command(&show.house, Command::WithdrawPerformance { performance }).await;
     Box::pin(assert_results(&show, false)).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn deleting_an_account_erases_an_imported_order_that_the_index_lacks() {
+    let (mut show, catcher) = Box::pin(start_with_mail()).await;
+    let ada = show.sign_up("ada@example.com", "Ada").await;
+    confirm_email(&show, &catcher, "ada@example.com").await;
+    // The catalog lists the performance as planned, under a known event. Its orders keep the ledger's unknown event.
+    let id = Box::pin(open_performance_without_seller(&show)).await;
+    let mut planned = Performance::clone(&show.house.app.selling.performance(show.performance).unwrap());
+    planned.id = id;
+    planned.schedule.on_sale_from_ms = planned.schedule.on_sale_until_ms;
+    show.house.app.replica.catalog_cache().publish([Change::Performance(Arc::new(planned))]);
+    show.performance = id;
+    let import =
+        upload(&show, "", "order,seat,price,status,email,barcode\n7,A1,45,paid,ada@example.com,001\n").await;
+    assert_eq!(import["tickets"]["imported"], 1, "{import}");
+    assert_eq!(order_of(&show, "001").buyer.email, "ada@example.com");
+    let email: EmailAddress = "ada@example.com".parse().unwrap();
+    let (indexed, gaps) = find_imported_orders(&show.house.app.replica, &email, true).await;
+    assert!(indexed.is_empty() && gaps.is_indexing, "{indexed:?}, {gaps:?}");
+
+    let (headers, proof) = ([("authorization", ada.as_str())], json!({"current_password": PASSWORD}));
+    assert_eq!(show.send("DELETE", "/v1/accounts/me", &headers, &proof).await.status, 204);
+    let erased = async {
+        while !order_of(&show, "001").buyer.email.is_empty() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    with_timeout("the order is erased", erased).await;
     show.close().await;
 }
