@@ -11,7 +11,12 @@ use crate::import_files::import_defaults;
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
 
-async fn upload(show: &SalesFixture, method: &str, path: &str, file: impl Into<Vec<u8>>) -> TestResponse {
+pub(crate) async fn upload(
+    show: &SalesFixture,
+    method: &str,
+    path: &str,
+    file: impl Into<Vec<u8>>,
+) -> TestResponse {
     let file: Vec<u8> = file.into();
     let request =
         build_request(method, path).header("authorization", show.bearer(ORGANIZER, &[Role::Organizer]));
@@ -27,13 +32,19 @@ fn assert_rejected(response: &TestResponse, reason: &str) {
 
 /// Builds a workbook whose cells repeat one shared string, to 5 MB in total.
 fn repetitive_workbook() -> Vec<u8> {
+    let sheet = r#"<row><c t="s"><v>0</v></c></row>"#.repeat(500);
+    build_workbook(&sheet, &format!("<si><t>{}</t></si>", "x".repeat(10_000)))
+}
+
+/// Builds an `.xlsx` file from the XML of its only sheet and of its shared strings.
+pub(crate) fn build_workbook(sheet: &str, shared_strings: &str) -> Vec<u8> {
     let links = r#"<Relationship Id="1" Type="worksheet" Target="a"/><Relationship Type="sharedStrings" Target="b"/>"#;
     let mut zip = rawzip::ZipArchiveWriter::new(Vec::new());
     for (name, xml) in [
-        ("xl/workbook.xml", r#"<sheet id="1"/>"#.to_owned()),
-        ("xl/_rels/workbook.xml.rels", links.to_owned()),
-        ("xl/a", r#"<row><c t="s"><v>0</v></c></row>"#.repeat(500)),
-        ("xl/b", format!("<si><t>{}</t></si>", "x".repeat(10_000))),
+        ("xl/workbook.xml", r#"<sheet id="1"/>"#),
+        ("xl/_rels/workbook.xml.rels", links),
+        ("xl/a", sheet),
+        ("xl/b", shared_strings),
     ] {
         let (mut file, config) = zip.new_file(name).start().unwrap();
         let mut content = config.wrap(&mut file);

@@ -14,6 +14,7 @@ use marquee_state::organizations::{Permission, Resource};
 use serde_json::{Value, json};
 
 use crate::email_verification::confirm_email;
+use crate::import_limits::{self, build_workbook};
 use crate::pages::Browser;
 use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::test_cluster::with_timeout;
@@ -93,6 +94,25 @@ fn error_positions(result: &Value) -> Value {
         .collect()
 }
 
+/// Converts [`FILE`] to a workbook. Prices are numbers, and the other cells are shared strings.
+fn file_as_workbook() -> Vec<u8> {
+    const PRICE_COLUMN: usize = 2;
+    let (mut sheet, mut strings) = (String::new(), Vec::new());
+    for (row, line) in FILE.lines().enumerate() {
+        sheet.push_str("<row>");
+        for (column, value) in line.split(',').enumerate() {
+            if row > 0 && column == PRICE_COLUMN {
+                sheet.push_str(&format!("<c><v>{value}</v></c>"));
+            } else {
+                sheet.push_str(&format!(r#"<c t="s"><v>{}</v></c>"#, strings.len()));
+                strings.push(format!("<si><t>{value}</t></si>"));
+            }
+        }
+        sheet.push_str("</row>");
+    }
+    build_workbook(&sheet, &strings.concat())
+}
+
 #[tokio::test]
 async fn file_is_previewed_imported_once_and_undone() {
     let show = SalesFixture::open().await;
@@ -119,6 +139,49 @@ async fn file_is_previewed_imported_once_and_undone() {
     assert_eq!(show.seat_statuses().await, unsold);
     assert_ne!(upload(&show, "", FILE).await["id"], import["id"]);
     assert_eq!(show.seat_statuses().await, sold);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn workbook_imports_the_same_orders_as_csv() {
+    let mut outcomes = Vec::new();
+    for file in [FILE.as_bytes().to_vec(), file_as_workbook()] {
+        let show = SalesFixture::open().await;
+        let path = format!("/v1/order-imports?performance={}", show.performance);
+        let import = import_limits::upload(&show, "POST", &path, file).await.json();
+        assert_eq!(import["tickets"]["imported"], 3, "{import}");
+        let orders = ["001", "002", "003"].map(|barcode| {
+            let order = order_of(&show, barcode);
+            (order.buyer, order.status, order.total, order.tickets)
+        });
+        outcomes.push((import["tickets"].clone(), orders, show.seat_statuses().await));
+        show.close().await;
+    }
+    assert_eq!(outcomes[0], outcomes[1]);
+}
+
+#[tokio::test]
+async fn unknown_column_names_are_rejected_until_they_are_mapped() {
+    let show = SalesFixture::open().await;
+    let unsold = show.seat_statuses().await;
+    let file = format!("Sale,Chair,Charge,Stage,Contact,Token\n{}", FILE.split_once('\n').unwrap().1);
+    let rejected = send(&show, ORGANIZER, "POST", &format!("?performance={}", show.performance), &file).await;
+    let problem = rejected.assert_problem(422, "invalid");
+    assert_eq!(error_positions(&problem), json!([[1, "order"], [1, "price"], [1, "status"]]));
+    let detail = problem["errors"][0]["detail"].as_str().unwrap();
+    assert!(detail.contains("the column with the order reference"), "{problem}");
+    assert_eq!(show.seat_statuses().await, unsold);
+
+    let columns = json!({
+        "order": "Sale", "seat": "Chair", "price": "Charge", "status": "Stage", "email": "Contact",
+        "barcode": "Token",
+    });
+    let encoded: String = form_urlencoded::byte_serialize(columns.to_string().as_bytes()).collect();
+    let import = upload(&show, &format!("columns={encoded}"), &file).await;
+    assert_eq!((&import["complete"], &import["tickets"]["imported"]), (&json!(true), &json!(3)), "{import}");
+    let order = order_of(&show, "001");
+    assert_eq!((order.buyer.email.as_str(), order.total, order.tickets.len()), ("ada@example.com", 6_550, 2));
+    assert_eq!(show.seat_statuses().await, (format!("bb{}", &unsold.0[2..]), 99));
     show.close().await;
 }
 
