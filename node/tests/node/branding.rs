@@ -74,6 +74,19 @@ async fn purchase_pages_have_the_sellers_brand_and_name_the_legal_seller_once() 
 }
 
 #[tokio::test]
+async fn waiting_room_has_the_sellers_brand() {
+    let show = open_branded_sale().await;
+    let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
+    let (room, bearer) = (show.performance_path("waiting-room"), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let organizer = [("authorization", bearer.as_str())];
+    assert_eq!(show.send("PUT", &room, &organizer, &json!({"require_account": false})).await.status, 200);
+    let page = Browser::new(&show.house).get(&format!("/performances/{}/queue", show.performance)).await;
+    assert!(body_text(&page).contains("data-testid=\"room\""), "{page:?}");
+    assert_sellers_brand(&page, &home);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn brand_does_not_reveal_another_buyers_booking() {
     let show = open_branded_sale().await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
