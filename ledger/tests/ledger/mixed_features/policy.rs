@@ -365,7 +365,10 @@ impl World {
             let is_refunded = step.balances.owed > 0 && !step.ended.is_empty();
             before.iter().zip(after).filter(|(_old, new)| new.was_booked()).all(|(old, new)| {
                 let OpenBalances { receivable, charged_back, bad_debt, .. } = new.balances;
-                (bad_debt == old.balances.bad_debt || receivable + charged_back == 0)
+                // A recovery credits the failed refunds first. Its lost refunds may then add a chargeback balance.
+                let failed = if intent == Intent::Recovers { failed_gateway_refunds(old, new) } else { 0 };
+                let settled = (failed - old.balances.receivable - old.balances.charged_back).max(0);
+                (bad_debt == (old.balances.bad_debt - settled).max(0) || receivable + charged_back == 0)
                     && (!is_refunded || receivable + charged_back + bad_debt == 0)
             })
         };
@@ -658,4 +661,14 @@ fn undoes_chargeback(before: &[&OrderBooks], after: &[OrderBooks], step: &Step) 
         && step.balances.charged_back == -unpaid.min(step.money - step.on_reversed)
         && [step.on_sold, step.discount] == [0; 2]
         && if has_other { step.on_reversed == 0 } else { before.iter().zip(after).all(is_settled) }
+}
+
+/// Returns the money that came back because refunds which the gateway had reported as paid have failed.
+fn failed_gateway_refunds(old: &OrderBooks, new: &OrderBooks) -> i64 {
+    let entries = old.order.refunds.iter().zip(&new.order.refunds);
+    let failed = entries.filter(|(before, after)| {
+        matches!(before.status, RefundStatus::AtGateway { act: GatewayRefundState::Refunded, .. })
+            && matches!(after.status, RefundStatus::AtGateway { act: GatewayRefundState::RefundFailed, .. })
+    });
+    failed.map(|(before, _after)| before.amount).sum()
 }
