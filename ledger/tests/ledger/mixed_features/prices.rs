@@ -161,6 +161,10 @@ impl World {
             if line.name == "Group" || offer.group_discount > 0 {
                 offer.group_discount = (line.discount - offer.inherited).max(0);
             }
+            if has_code_name(&line.name) {
+                let earlier = old.tickets[offer.origin].code_discount;
+                offer.code_discount = earlier.max(Some((line.discount - offer.inherited).max(0)));
+            }
         }
     }
 
@@ -184,6 +188,10 @@ pub(super) fn ticket_lines(order: &Order) -> Vec<&OrderLine> {
     order.lines().iter().filter(|line| matches!(line.kind, LineKind::Ticket(_))).collect()
 }
 
+fn has_code_name(name: &str) -> bool {
+    !["", "Tier", "Group"].contains(&name)
+}
+
 /// Returns the prices that a buyer agreed to under the frozen rules, which paired tickets by their discount's name.
 fn older_offers(order: &Order, old: Option<&OrderBooks>) -> Vec<TicketOffer> {
     let name = |order: &Order, index: usize| {
@@ -201,7 +209,7 @@ fn older_offers(order: &Order, old: Option<&OrderBooks>) -> Vec<TicketOffer> {
         let [list, price] = ticket_lines(order)
             .get(index)
             .map_or([order.tickets[index].place.price; 2], |line| [line.list_price, line.amount()]);
-        let has_code = !["", "Tier", "Group"].contains(&name.as_str());
+        let has_code = has_code_name(&name);
         let earlier =
             old.map_or_else(|| code_use(order).map(|_taken| 0), |old| old.tickets[origin].code_discount);
         TicketOffer {
