@@ -19,7 +19,6 @@ use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacem
 use crate::history::Actor;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{PerformanceId, TicketId};
-use crate::money::PostingAccount;
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Till};
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
@@ -302,7 +301,7 @@ impl LedgerEntry<'_> {
         if self.steps.has_unpaid_invoice(order) {
             return Err(Prohibition::InvoiceUnpaid.into());
         }
-        if self.steps.has_unpaid_chargeback(self, order)? {
+        if self.steps.has_unpaid_chargeback(order, &self.other_orders(order)?) {
             return Err(Prohibition::Disputed.into());
         }
         if order.is_paid_at_counter() {
@@ -314,12 +313,6 @@ impl LedgerEntry<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Returns whether another order of the purchase has the unpaid part of a chargeback, which stays with its payment.
-    pub(super) fn has_unpaid_chargeback(&self, order: &Order) -> Result<bool, FatalError> {
-        Ok(order.is_charged_back()
-            && self.other_orders(order)?.iter().any(|other| other.balance(PostingAccount::Chargebacks) > 0))
     }
 
     /// Selects one seat for each replaced ticket. The seller is not bound by the online sales window or the waitlist.

@@ -24,6 +24,7 @@ use crate::command::HoldRequest;
 use crate::history::Actor;
 use crate::hold::Hold;
 use crate::ids::{AccountId, OrderId, TicketId};
+use crate::money::PostingAccount;
 use crate::order::{Order, OrderStatus};
 use crate::pricing::SalesRules;
 use crate::rules::{Action, Party, PaymentState};
@@ -196,5 +197,11 @@ impl Order {
     /// deducted from any later refund of the purchase.
     pub(crate) fn has_unpaid_invoice(&self) -> bool {
         self.payment_state() == PaymentState::Invoiced
+    }
+
+    /// Returns whether the buyer owes money that a chargeback or a recovered refund took from this order's payment, or
+    /// from that of the purchase's `others`.
+    pub(crate) fn has_unpaid_chargeback(&self, others: &[Self]) -> bool {
+        std::iter::once(self).chain(others).any(|order| order.balance(PostingAccount::Chargebacks) > 0)
     }
 }

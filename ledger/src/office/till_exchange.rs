@@ -280,6 +280,9 @@ impl Reader<'_> {
             if Steps::at(level).has_unpaid_invoice(order) {
                 return Err(Prohibition::InvoiceUnpaid.into());
             }
+            if Steps::at(level).has_unpaid_chargeback(order, &others) {
+                return Err(Prohibition::Disputed.into());
+            }
             if others.len() + 1 >= MAX_ORDERS {
                 return Err(ExchangeRefusal::TooManyExchanges.into());
             }

@@ -86,6 +86,9 @@ steps! {
     below TRANSACTIONS {
         has_unpaid_invoice(order: &Order) -> bool = order.has_unpaid_invoice() || order.written_off_invoice() > 0;
     }
+    below UNPAID_CHARGEBACKS {
+        has_unpaid_chargeback(order: &Order, others: &[Order]) -> bool = false;
+    }
     below REFUND_RECOVERY {
         extras_of_lost_exchange(draft: &Draft<'_>, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> = Vec::new();
         add_marked_extras(draft: &Draft<'_>, lines: &mut Vec<LineId>, paid: &[&GatewayRefund], history: Option<&PurchaseHistory>) = ();
@@ -184,9 +187,6 @@ steps! {
     }
     below FREE_EXTRAS {
         moves_same_extras(source: &ExchangeSource, quoted: Option<&Pricing>) -> bool = true;
-    }
-    below UNPAID_CHARGEBACKS {
-        has_unpaid_chargeback(entry: &LedgerEntry<'_>, order: &Order) -> Result<bool, FatalError> = Ok(false);
     }
     below ADOPTED_CASH {
         journal_adopted_cash(entry: &mut LedgerEntry<'_>, transactions: &[Transaction], orders: &[Order])
