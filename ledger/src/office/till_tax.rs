@@ -46,12 +46,16 @@ impl TaxShares {
             .collect()
     }
 
+    pub(crate) fn gross(&self) -> i64 {
+        self.0.iter().map(|(_rate, amount)| amount.gross()).sum()
+    }
+
     /// Removes and returns up to `gross`, in proportion to the amounts.
     pub(crate) fn take(&mut self, gross: i64) -> Self {
-        let limits: Vec<i64> = self.0.iter().map(|(_rate, amount)| amount.gross()).collect();
-        if limits.iter().sum::<i64>() == gross {
+        if self.gross() == gross {
             return std::mem::take(self);
         }
+        let limits: Vec<i64> = self.0.iter().map(|(_rate, amount)| amount.gross()).collect();
         let shares = self.0.iter().zip(spread(gross, &limits));
         let taken: Self = shares.map(|((rate, amount), share)| (*rate, amount.part(share))).collect();
         self.subtract(&taken);

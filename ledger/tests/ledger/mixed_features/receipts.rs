@@ -20,7 +20,7 @@ pub(super) type TaxShares = BTreeMap<TaxClass, Amount>;
 
 impl World {
     /// Gives each new refund of a chain the tax of the charges that caused it, and lists those that the command paid. A refund
-    /// without such charges has the average tax of everything that the chain has given back.
+    /// that such charges do not cover has the average tax of everything that the chain has given back.
     pub(super) fn track_refund_tax(
         &mut self,
         first: OrderId,
@@ -42,7 +42,9 @@ impl World {
             for (index, (before, refund)) in old.order.refunds.iter().zip(&new.order.refunds).enumerate() {
                 if (&before.status, &refund.status) == (&RefundStatus::Requested, &RefundStatus::Settled) {
                     let average = take_share(&mut given_back, refund.amount);
-                    let own = self.books.refund_tax.get(&(new.order.id, index)).filter(|tax| !tax.is_empty());
+                    let own = self.books.refund_tax.get(&(new.order.id, index)).filter(|tax| {
+                        tax.values().map(|amount| amount.gross()).sum::<i64>() == refund.amount
+                    });
                     paid.push((refund.amount, own.cloned().unwrap_or(average)));
                 }
             }
