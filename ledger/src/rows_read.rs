@@ -12,6 +12,8 @@ use std::sync::{Mutex, PoisonError};
 
 /// The scope of the counters of background workers.
 pub const WORKER_SCOPE: &str = "worker";
+/// The scope of the counters of changes to the in-memory catalog, which any request or worker may apply.
+pub const CATALOG_CACHE_SCOPE: &str = "catalog-cache";
 const STRIPE_COUNT: usize = 64;
 
 /// A counter on its own cache line, so that threads do not contend.
@@ -28,12 +30,12 @@ thread_local! {
         Cell::new(&STRIPES[NEXT_STRIPE.fetch_add(1, Ordering::Relaxed) % STRIPE_COUNT].0);
 }
 
-/// The rows that one worker or one kind of command has read. It lasts as long as the process.
+/// The rows that one worker, or one kind of command or catalog change, has read. It lasts as long as the process.
 #[derive(Debug)]
 pub struct RowCounter {
-    /// [`WORKER_SCOPE`], or the part of the state that applies the command.
+    /// [`WORKER_SCOPE`], [`CATALOG_CACHE_SCOPE`], or the part of the state that applies the command.
     pub scope: &'static str,
-    /// The name of the worker or command.
+    /// The name of the worker or command, or the kind of catalog change.
     pub name: &'static str,
     rows: AtomicU64,
     runs: AtomicU64,

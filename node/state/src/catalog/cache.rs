@@ -32,6 +32,7 @@ use std::sync::{Arc, OnceLock};
 
 use fastbloom::AtomicBloomFilter;
 use jiff::tz::TimeZone;
+use marquee_ledger::rows_read::{CATALOG_CACHE_SCOPE, RowCounter};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
@@ -152,6 +153,8 @@ impl CatalogCache {
             std::mem::take(&mut *door)
         };
         for (change, extension, record_extension) in changes {
+            // Timing decides which reader applies a change, so its rows must not count for that reader.
+            let _attribution = row_counter(&change).enter();
             if let Change::Organization(record) = &change {
                 index.mark_listings_dirty(record, extension.as_deref());
                 index.organizations.set_extension(record.id, extension);
@@ -176,6 +179,20 @@ impl CatalogCache {
         drop(index);
         dirty
     }
+}
+
+/// Each kind of change has its own counter, so that frequent cheap changes do not hide a rare expensive one.
+fn row_counter(change: &Change) -> &'static RowCounter {
+    let name = match change {
+        Change::Venue(_) | Change::VenueGone(_) => "venue",
+        Change::Hall(_) | Change::HallGone(_) => "hall",
+        Change::SeatMap(..) | Change::SeatMapGone(..) => "seat-map",
+        Change::Event(_) | Change::EventGone(_) => "event",
+        Change::Performance(_) | Change::PerformanceGone(_) => "performance",
+        Change::Rating(..) => "rating",
+        Change::Organization(_) | Change::OrganizationGone(_) => "organization",
+    };
+    RowCounter::named(CATALOG_CACHE_SCOPE, name)
 }
 
 /// All entities except seat maps, indexed by id and by each listing order.

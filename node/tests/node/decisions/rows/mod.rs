@@ -13,8 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use marquee_cluster::replica::Replica;
 use marquee_ledger::OrganizationId;
-use marquee_ledger::rows_read::{RowCounter, WORKER_SCOPE};
+use marquee_ledger::rows_read::{CATALOG_CACHE_SCOPE, RowCounter, WORKER_SCOPE};
 use marquee_state::directory;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -42,7 +43,7 @@ const TOLERANCE_ROWS: u64 = 40;
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 struct Cost {
     rows: u64,
-    /// A response's bytes, the number of times that a command was applied, or the seconds for which a worker ran.
+    /// A response's bytes, the number of commands or catalog changes applied, or the seconds for which a worker ran.
     size: u64,
 }
 
@@ -96,7 +97,13 @@ async fn rows_read_grow_only_with_the_result() {
     if !without_growth.outgrows(base) {
         failures.push(format!("the export's growth was not detected: {base:?} -> {export:?}"));
     }
-    for name in ["worker consistency-check", "worker health-monitor", "command Ledger SettlePayment"] {
+    for name in [
+        "worker consistency-check",
+        "worker health-monitor",
+        "command Ledger SettlePayment",
+        "catalog-cache venue",
+        "catalog-cache hall",
+    ] {
         if large.cost(name).rows == 0 {
             failures.push(format!("no rows were attributed to {name}"));
         }
@@ -152,11 +159,11 @@ async fn measure_chain(weeks: &str) -> Report {
             scenario.define("Sample", sample.clone());
             Box::pin(scenario.run_once("daily-history")).await;
         }
-        let before = command_costs();
+        let before = command_and_catalog_costs(&app.replica);
         report.costs = Box::pin(workers::measure(&mut scenario)).await;
         Box::pin(define_pass_and_host(&mut scenario, &wallets)).await;
         Box::pin(requests::measure(&mut scenario, &mut report)).await;
-        for (name, after) in command_costs() {
+        for (name, after) in command_and_catalog_costs(&app.replica) {
             let before = before.get(&name).copied().unwrap_or_default();
             report
                 .costs
@@ -210,11 +217,14 @@ fn days_ago(days: i64) -> String {
     text
 }
 
-fn command_costs() -> BTreeMap<String, Cost> {
+fn command_and_catalog_costs(replica: &Replica) -> BTreeMap<String, Cost> {
+    // Reading the catalog applies the changes that are still queued.
+    drop(replica.catalog_cache().read());
     let mut costs = BTreeMap::new();
     for counter in RowCounter::all().into_iter().filter(|counter| counter.scope != WORKER_SCOPE) {
         let cost = Cost { rows: counter.rows(), size: counter.runs() };
-        costs.insert(format!("command {} {}", counter.scope, counter.name), cost);
+        let prefix = if counter.scope == CATALOG_CACHE_SCOPE { "" } else { "command " };
+        costs.insert(format!("{prefix}{} {}", counter.scope, counter.name), cost);
     }
     costs
 }
