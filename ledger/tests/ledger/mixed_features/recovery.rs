@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::Account;
 use marquee_ledger::change::SeatStatus;
+use marquee_ledger::commerce::Amount;
 use marquee_ledger::discarded::{DiscardedCommand, DiscardedRefusal};
 use marquee_ledger::lost_payments::{GatewayRefund, PaymentRecovery};
 use marquee_ledger::order::{OrderStatus, RefundStatus};
@@ -60,6 +61,28 @@ struct Backup {
     admissions: Vec<Admission>,
     in_transit: Vec<Message>,
     is_restored: bool,
+}
+
+/// The parts of an order that an adoption must restore.
+#[derive(Debug, PartialEq)]
+struct OrderSummary {
+    open: Vec<Amount>,
+    balances: OpenBalances,
+    kept: i64,
+    valid_tickets: Vec<usize>,
+}
+
+impl OrderSummary {
+    fn of(books: &OrderBooks) -> Self {
+        // The gateway pays a requested refund in either history.
+        let owed = books.order.debts().iter().map(|debt| debt.amount).sum();
+        Self {
+            open: books.lines.iter().map(|line| line.open).collect(),
+            balances: OpenBalances { owed, ..books.balances },
+            kept: books.money.values().sum::<i64>() - books.balances.owed,
+            valid_tickets: books.order.valid_ticket_indices(),
+        }
+    }
 }
 
 impl World {
@@ -184,34 +207,53 @@ impl World {
             }
         }
         self.check_adopted_cash(last_row);
-        let summary = |books: &OrderBooks| {
-            let open: Vec<_> = books.lines.iter().map(|line| line.open).collect();
-            // The gateway pays a requested refund in either history.
-            let owed = books.order.debts().iter().map(|debt| debt.amount).sum();
-            let kept = books.money.values().sum::<i64>() - books.balances.owed;
-            (open, OpenBalances { owed, ..books.balances }, kept, books.order.valid_ticket_indices())
-        };
-        for (id, lost) in discarded.orders.iter().filter(|(id, _books)| !refused.contains(id)) {
-            // A chargeback that only takes the place of a pending refund changes nothing for the buyer. The archive does not
-            // list it, and the reconciliation books it.
-            let is_listed = changes.iter().any(|change| change.orders.contains(id));
-            let lacks_only_chargeback = self.books.orders.get(id).is_some_and(|restored| {
-                let mut expected = summary(restored);
-                let missing = lost.balances.charged_back - restored.balances.charged_back;
-                expected.1.charged_back += missing;
-                expected.1.bad_debt -= missing;
-                missing > 0 && expected == summary(lost)
-            });
-            if !is_listed && lacks_only_chargeback {
-                self.replay_events(self.index_of(*id));
+        for (id, lost) in &discarded.orders {
+            if lost.order.purchase_id() == *id && changes.iter().all(|change| !change.orders.contains(id)) {
+                self.replay_unlisted_chargeback(&discarded, *id);
             }
+        }
+        for (id, lost) in discarded.orders.iter().filter(|(id, _books)| !refused.contains(id)) {
             let unsold = OrderBooks::new(lost.order.clone());
-            let versions = (summary(lost), summary(self.books.orders.get(id).unwrap_or(&unsold)));
+            let versions =
+                (OrderSummary::of(lost), OrderSummary::of(self.books.orders.get(id).unwrap_or(&unsold)));
             self.require(versions.0 == versions.1, Invariant::AdoptionRestoresPurchase, &(id, &versions));
         }
         self.check_reports();
         self.check_audit();
         Some(())
+    }
+
+    /// A chargeback that only takes the place of a refund changes nothing for the buyer, although it may leave the seller's
+    /// money with another payment of the chain. The archive does not list it, and the reconciliation books it.
+    fn replay_unlisted_chargeback(&mut self, discarded: &Books, first: OrderId) {
+        let (mut lost, mut restored, mut purchases) = (Vec::new(), Vec::new(), Vec::new());
+        for books in discarded.chain(first) {
+            let (known, unsold) =
+                (self.books.orders.get(&books.order.id), OrderBooks::new(books.order.clone()));
+            lost.push(OrderSummary::of(books));
+            restored.push(OrderSummary::of(known.unwrap_or(&unsold)));
+            purchases.extend(known.map(|known| self.index_of(known.order.id)));
+        }
+        let difference = |amount: fn(&OrderSummary) -> i64| -> i64 {
+            lost.iter().map(amount).sum::<i64>() - restored.iter().map(amount).sum::<i64>()
+        };
+        let has_same_tickets = lost.iter().zip(&restored).all(|(lost, restored)| {
+            lost.open == restored.open && lost.valid_tickets == restored.valid_tickets
+        });
+        let has_same_totals = difference(|order| order.kept) == 0
+            && difference(|order| order.balances.receivable) == 0
+            && difference(|order| order.balances.owed) == 0
+            && difference(|order| order.balances.forfeited) == 0
+            && difference(|order| order.balances.charged_back + order.balances.bad_debt) == 0;
+        let lacks_chargeback = difference(|order| order.balances.charged_back) > 0
+            || self.gateway.iter().any(|item| {
+                purchases.contains(&item.purchase)
+                    && (item.kind, item.stage) == (ItemKind::Dispute, Stage::Paid)
+                    && item.delivered != Some(Stage::Paid)
+            });
+        if lost != restored && lacks_chargeback && has_same_tickets && has_same_totals {
+            purchases.into_iter().for_each(|index| self.replay_events(index));
+        }
     }
 
     /// Checks the rows after `last_row`. The restored sessions are open and do not expect the adopted cash, so their
