@@ -123,3 +123,6 @@ pub const BOUNDED_CLEANUP: Level = Level(19);
 
 /// From this feature level on, the cash of an adopted purchase is not counted again when a till closes.
 pub const ADOPTED_CASH: Level = Level(19);
+
+/// From this feature level on, the waived difference of an exchange does not count as a discount of its promo code.
+pub const WAIVED_BUDGETS: Level = Level(19);

@@ -25,7 +25,11 @@ impl LedgerEntry<'_> {
     pub(super) fn budget_shares(&self, order: &Order) -> Result<Vec<i64>, FatalError> {
         let has_shares = order.replacement().is_some()
             && code_use(order.pricing.as_deref()).is_some_and(|taken| taken.discount > 0);
-        Ok(if has_shares { self.load_purchase(order)?.code_discount_growth(order) } else { Vec::new() })
+        Ok(if has_shares {
+            self.load_purchase(order)?.code_discount_growth(order, self.steps)
+        } else {
+            Vec::new()
+        })
     }
 
     /// Returns the uses that another history has returned, for the tickets that are canceled here too. Idempotent.

@@ -2,6 +2,7 @@
 
 use super::ReplacedTicket;
 use super::source::ExchangeSource;
+use crate::apply::legacy::Steps;
 use crate::commerce::{Item, Line, OrderAccount, PurchaseState};
 use crate::error::FatalError;
 use crate::ids::EventId;
@@ -70,7 +71,7 @@ impl Entitlements {
             let own = reversed.iter().filter(|index| account.lines[**index].ticket == ticket);
             own.map(|index| open_line(order.lines().get(*index), &account.lines[*index])).collect()
         };
-        let discounts = code_discounts(state, order);
+        let discounts = code_discounts(state, order, source.steps);
         let describe = |ticket: &ReplacedTicket| OldTicket {
             state: *ticket,
             lines: open_lines(Some(ticket.index)),
@@ -110,13 +111,40 @@ impl PurchaseCode {
 
 impl PurchaseState {
     /// Returns how far the exchange `order` raised the code's discount on each of its tickets.
-    pub(crate) fn code_discount_growth(&self, order: &Order) -> Vec<i64> {
+    pub(crate) fn code_discount_growth(&self, order: &Order, steps: Steps) -> Vec<i64> {
         let Some(old) = self.predecessor(order) else { return Vec::new() };
-        let earlier = code_discounts(self, old);
+        let earlier = code_discounts(self, old, steps);
         let growth = |(discount, origin): (Option<i64>, u8)| {
             discount.unwrap_or(0) - earlier.get(usize::from(origin)).copied().flatten().unwrap_or(0)
         };
-        code_discounts(self, order).into_iter().zip(order.ticket_origins(old)).map(growth).collect()
+        code_discounts(self, order, steps).into_iter().zip(order.ticket_origins(old)).map(growth).collect()
+    }
+
+    /// Lowers the `growth` of each ticket's discount to its part of the budget that the exchange `order` took. A line does
+    /// not record how much of its discount was waived, so the parts are proportional.
+    pub(crate) fn exclude_waivers(&self, order: &Order, growth: &mut [i64]) {
+        let taken = order.pricing.as_ref().and_then(|pricing| pricing.code.as_deref());
+        let (Some(taken), Some(old)) = (taken, self.predecessor(order)) else { return };
+        let list_price = |order: &Order, ticket: u8| order.ticket_line(ticket).map(|line| line.list_price);
+        for ((ticket, origin), amount) in (0..=u8::MAX).zip(order.ticket_origins(old)).zip(growth.iter_mut())
+        {
+            // A ticket that keeps its price carries an earlier waiver along, and takes no budget.
+            if list_price(order, ticket) == list_price(old, origin)
+                && named_discount(self, order, ticket) <= named_discount(self, old, origin)
+            {
+                *amount = 0;
+            }
+        }
+        let (step, mut budget) = (order.currency.price_step(), taken.discount.max(0));
+        let mut total: i64 = growth.iter().sum();
+        for amount in growth {
+            if total > budget {
+                // The cast is safe: the quotient is at most `amount`.
+                let part = (i128::from(*amount) * i128::from(budget) / i128::from(total)) as i64;
+                total -= std::mem::replace(amount, part / step * step);
+                budget -= *amount;
+            }
+        }
     }
 }
 
@@ -175,22 +203,31 @@ fn open_line(ordered: Option<&OrderLine>, line: &Line) -> OrderLine {
 
 /// Returns, for each ticket of `order`, the highest discount that the code gave it or its predecessors. It is `None` if
 /// the first of them had no use.
-fn code_discounts(state: &PurchaseState, order: &Order) -> Vec<Option<i64>> {
+fn code_discounts(state: &PurchaseState, order: &Order, steps: Steps) -> Vec<Option<i64>> {
     let Some(taken) = state.code() else { return Vec::new() };
-    let own = (0..=u8::MAX).take(order.tickets.len()).map(|ticket| {
-        let named = order.ticket_line(ticket).filter(|line| line.name == taken.code)?;
-        Some(named.discount - state.purchase.account(order.id)?.sum_for_ticket(ticket, |line| line.inherited))
-    });
+    let own = (0..=u8::MAX).take(order.tickets.len()).map(|ticket| named_discount(state, order, ticket));
     let Some(old) = state.predecessor(order) else {
         // A use for access or fees may have the name of a tier instead.
         let unnamed = (taken.tickets as usize == order.tickets.len()).then_some(0);
         return own.map(|discount| discount.or(unnamed)).collect();
     };
-    let earlier = code_discounts(state, old);
-    let highest = |(discount, origin): (Option<i64>, u8)| {
-        Some(earlier.get(usize::from(origin)).copied()??.max(discount.unwrap_or(0)))
-    };
-    own.zip(order.ticket_origins(old)).map(highest).collect()
+    let earlier = code_discounts(state, old, steps);
+    let (mut inherited, mut growth) = (Vec::new(), Vec::new());
+    for (discount, origin) in own.zip(order.ticket_origins(old)) {
+        let counted = earlier.get(usize::from(origin)).copied().flatten();
+        growth.push(counted.map_or(0, |counted| counted.max(discount.unwrap_or(0)) - counted));
+        inherited.push(counted);
+    }
+    steps.exclude_waivers(state, order, &mut growth);
+    inherited.into_iter().zip(growth).map(|(counted, growth)| Some(counted? + growth)).collect()
+}
+
+/// Returns the discount of a ticket whose line names the purchase's code. It includes waived differences, but no
+/// inherited reductions.
+fn named_discount(state: &PurchaseState, order: &Order, ticket: u8) -> Option<i64> {
+    let taken = state.code()?;
+    let named = order.ticket_line(ticket).filter(|line| line.name == taken.code)?;
+    Some(named.discount - state.purchase.account(order.id)?.sum_for_ticket(ticket, |line| line.inherited))
 }
 
 fn group_part(state: &PurchaseState, order: &Order, exchanged: usize) -> GroupPart {

@@ -11,7 +11,7 @@ use crate::apply::office::CheckedReturn;
 use crate::apply::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::PricedSeat;
-use crate::commerce::{Draft, LineId, Purchase, StatementCommand, TicketIndex, Transaction};
+use crate::commerce::{Draft, LineId, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction};
 use crate::discarded::DiscardedOrder;
 use crate::documents::{Document, DocumentRequest, OrderDocuments};
 use crate::error::FatalError;
@@ -119,6 +119,9 @@ steps! {
     }
     below FEE_SCOPES {
         is_rule_of(fee: &Fee, line: &OrderLine) -> bool = fee.name == line.name;
+    }
+    below WAIVED_BUDGETS {
+        exclude_waivers(state: &PurchaseState, order: &Order, growth: &mut [i64]) = ();
     }
 }
 

@@ -195,3 +195,34 @@ fn canceling_one_upgraded_ticket_returns_its_whole_discount() {
         assert_eq!(usage(&theater), (0, 0));
     }
 }
+
+#[test]
+fn a_waived_difference_does_not_stay_spent_when_another_ticket_is_canceled() {
+    for (level, spent) in [(levels::EXCHANGE_BUDGETS, 1_500), (levels::WAIVED_BUDGETS, 1_000)] {
+        let mut theater = Theater::new();
+        theater.0.level = level;
+        let old = buy_with_limits(&mut theater, &[0, 1], 2, 5_000);
+        let upgrade = request(old, PERFORMANCE, &[10, 11]);
+        let new = theater.exchange(ExchangeRequest { by: SUPPORT, waives_difference: true, ..upgrade });
+        assert_eq!((theater.cost(new), usage(&theater)), (1_000, (2, 2_000)));
+        theater.cancel(new, &[0], Seller);
+        assert_eq!(usage(&theater), (1, spent));
+        theater.cancel(new, &[1], Seller);
+        assert_eq!(usage(&theater), (0, 0));
+    }
+}
+
+#[test]
+fn a_waived_difference_does_not_extend_the_budget_in_a_later_exchange() {
+    for (level, discount) in [(levels::EXCHANGE_BUDGETS, 1_700), (levels::WAIVED_BUDGETS, 1_200)] {
+        let mut theater = Theater::new();
+        theater.0.level = level;
+        let old = buy_with_code(&mut theater, &[0]);
+        let upgrade = request(old, PERFORMANCE, &[10]);
+        let waived = theater.exchange(ExchangeRequest { by: SUPPORT, waives_difference: true, ..upgrade });
+        let reseated = theater.exchange(request(waived, PERFORMANCE, &[11]));
+        assert_eq!((theater.cost(reseated), usage(&theater)), (500, (1, 1_000)));
+        let later = theater.exchange(request(reseated, LATER, &[10]));
+        assert_eq!((theater.cost(later), usage(&theater)), (6_000 - discount, (1, 1_200)));
+    }
+}

@@ -9,7 +9,7 @@ use marquee_ledger::pricing::{CodeUse, LineKind, LineRefund, OrderLine, Pricing}
 use super::books::OrderBooks;
 use super::codes::code_use;
 use super::policy::{group_of, policy_refund};
-use super::prices::{Quote, TicketOffer};
+use super::prices::{Quote, TicketOffer, ticket_lines};
 use super::sale_prices::{Fare, Tariff, TicketType, set_amount};
 
 pub(super) struct Exchange<'e> {
@@ -47,6 +47,7 @@ impl Exchange<'_> {
         lines.extend(self.carried_lines(None));
         let tickets = self.tickets.iter().copied().map(Some);
         let old = Vec::from_iter(tickets.chain([None]).flat_map(|ticket| self.carried_lines(ticket)));
+        let mut growth = vec![0_i64; quote.offers.len()];
         for (index, offer) in quote.offers.iter_mut().enumerate() {
             let excess = if self.waives_difference { total(&*lines) - total(&old) } else { 0 };
             let mut own = Vec::from_iter(lines.iter_mut().filter(|line| line.ticket() == Some(index)));
@@ -58,11 +59,22 @@ impl Exchange<'_> {
             let discount = (own[0].discount - offer.inherited).max(0);
             offer.group_discount = if own[0].name == "Group" { discount } else { 0 };
             if own[0].name == self.code() {
-                offer.code_discount = offer.code_discount.map(|earlier| earlier.max(discount));
+                // A ticket that keeps its price has only the waivers of earlier exchanges.
+                let inherited = self.old.tickets[offer.origin].inherited;
+                let is_unchanged = ticket_lines(&self.old.order).get(offer.origin).is_some_and(|before| {
+                    before.name == own[0].name
+                        && before.list_price == own[0].list_price
+                        && discount <= before.discount - inherited
+                });
+                if let Some(earlier) = offer.code_discount.filter(|_earlier| !is_unchanged) {
+                    growth[index] = (discount - earlier).max(0);
+                }
             } else if own[0].name == "Tier" && discount > 0 && quote.pricing.forbids_partial_returns {
                 own[0].name.clear();
             }
         }
+        let taken = quote.pricing.code.as_ref().map_or(0, |taken| taken.discount);
+        self.share_budget(&mut quote.offers, &growth, taken);
         self.tariff.split_tax(lines);
         // Money that was not refundable must not pay for a fee that is.
         let kept = |lines: &[OrderLine]| -> i64 {
@@ -83,6 +95,19 @@ impl Exchange<'_> {
             }
         }
         quote
+    }
+
+    /// Raises the tickets' code discounts by the `budget` that the exchange takes, in proportion to the `growth` of their
+    /// lines' discounts. The rest of that growth was waived.
+    fn share_budget(&self, offers: &mut [TicketOffer], growth: &[i64], mut budget: i64) {
+        let step = self.old.order.currency.price_step();
+        for (index, offer) in offers.iter_mut().enumerate() {
+            let rest: i64 = growth[index..].iter().sum();
+            let share =
+                if rest > budget { growth[index] * budget / rest / step * step } else { growth[index] };
+            offer.code_discount = offer.code_discount.map(|earlier| earlier + share);
+            budget -= share;
+        }
     }
 
     /// Below feature level 15, the replaced tickets count for their price, as far as the old order's `funds` reach. A buyer
