@@ -126,3 +126,13 @@ pub const ADOPTED_CASH: Level = Level(19);
 
 /// From this feature level on, the waived difference of an exchange does not count as a discount of its promo code.
 pub const WAIVED_BUDGETS: Level = Level(19);
+
+/// From this feature level on, a lost cancellation also ends the tickets of an exchange that was priced before the
+/// rollback and completed after it.
+pub const LATE_EXCHANGES: Level = Level(19);
+
+/// From this feature level on, a balance that a recovered refund left prevents an exchange.
+pub const RECOVERED_BALANCES: Level = Level(19);
+
+/// From this feature level on, the tax of a till's refund is stored only if it covers the whole refund.
+pub const WHOLE_REFUND_TAX: Level = Level(19);

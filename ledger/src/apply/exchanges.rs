@@ -298,12 +298,7 @@ impl LedgerEntry<'_> {
 
     /// Rejects an order whose money may never arrive, because the new order would keep it as credit.
     fn check_payment_arrived(&self, order: &Order) -> Result<(), ApplyError> {
-        if self.steps.has_unpaid_invoice(order) {
-            return Err(Prohibition::InvoiceUnpaid.into());
-        }
-        if self.steps.has_unpaid_chargeback(order, &self.other_orders(order)?) {
-            return Err(Prohibition::Disputed.into());
-        }
+        order.check_paid_for_exchange(&self.other_orders(order)?, self.steps)?;
         if order.is_paid_at_counter() {
             let tills = self.tables.offices.all::<Till>(order.performance.office().0)?;
             if tills.iter().flat_map(|(_number, till)| &till.unpaid).any(|unpaid| unpaid.order == order.id)

@@ -20,14 +20,16 @@ use marquee_schema::Stored;
 pub use refusal::ExchangeRefusal;
 use serde::Deserialize;
 
+use crate::apply::legacy::Steps;
 use crate::command::HoldRequest;
 use crate::history::Actor;
 use crate::hold::Hold;
 use crate::ids::{AccountId, OrderId, TicketId};
 use crate::money::PostingAccount;
-use crate::order::{Order, OrderStatus};
+use crate::order::{Order, OrderStatus, PaymentStatus};
 use crate::pricing::SalesRules;
-use crate::rules::{Action, Party, PaymentState};
+use crate::refusal::Refusal;
+use crate::rules::{Action, Party, PaymentState, Prohibition};
 use crate::waiting_room::RoomPass;
 
 /// Arguments of [`Command::Exchange`](crate::Command::Exchange).
@@ -184,6 +186,7 @@ impl Order {
         if !rules.allows_exchange
             || self.check_cancellation_deadline(now_ms).is_err()
             || self.has_unpaid_invoice()
+            || self.owes_returned_money()
         {
             return Vec::new();
         }
@@ -199,9 +202,36 @@ impl Order {
         self.payment_state() == PaymentState::Invoiced
     }
 
-    /// Returns whether the buyer owes money that a chargeback or a recovered refund took from this order's payment, or
-    /// from that of the purchase's `others`.
+    /// Rejects an exchange of tickets whose money has not arrived or was taken back, because the new order would keep it
+    /// as credit. `others` are the other orders of the purchase.
+    pub(crate) fn check_paid_for_exchange(&self, others: &[Self], steps: Steps) -> Result<(), Refusal> {
+        if steps.has_unpaid_invoice(self) {
+            Err(Prohibition::InvoiceUnpaid.into())
+        } else if steps.has_unpaid_chargeback(self, others) {
+            Err(Prohibition::Disputed.into())
+        } else if steps.has_recovered_balance(self, others) {
+            Err(Refusal::Invalid("the purchase has an unpaid balance".to_owned()))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Returns whether another order of the purchase has the unpaid part of a chargeback, which stays with its payment.
     pub(crate) fn has_unpaid_chargeback(&self, others: &[Self]) -> bool {
-        std::iter::once(self).chain(others).any(|order| order.balance(PostingAccount::Chargebacks) > 0)
+        self.is_charged_back() && others.iter().any(Self::owes_returned_money)
+    }
+
+    /// Returns whether the buyer owes returned money for any order. After a rollback, that needs no dispute.
+    pub(crate) fn has_recovered_balance(&self, others: &[Self]) -> bool {
+        std::iter::once(self).chain(others).any(Self::owes_returned_money)
+    }
+
+    fn owes_returned_money(&self) -> bool {
+        self.balance(PostingAccount::Chargebacks) > 0
+    }
+
+    /// Returns when the order's exchange was completed. A rebooked exchange keeps the time of the lost history.
+    pub(crate) const fn exchanged_at_ms(&self) -> u64 {
+        if let PaymentStatus::Captured { at_ms } = self.payment { at_ms } else { self.placed_at_ms }
     }
 }

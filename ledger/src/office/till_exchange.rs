@@ -24,7 +24,7 @@ use crate::purchase::{MAX_ORDERS, TillMethod, TillPayment};
 use crate::quote::{Payout, RefundQuote};
 use crate::read::Reader;
 use crate::refusal::Refusal;
-use crate::rules::{Action, Party, Prohibition};
+use crate::rules::{Action, Party};
 use crate::terms::{PerformanceStatus, Terms};
 
 /// The money side of tickets that a till takes back.
@@ -277,12 +277,7 @@ impl Reader<'_> {
             {
                 return Err(ExchangeRefusal::OtherPerformance.into());
             }
-            if Steps::at(level).has_unpaid_invoice(order) {
-                return Err(Prohibition::InvoiceUnpaid.into());
-            }
-            if Steps::at(level).has_unpaid_chargeback(order, &others) {
-                return Err(Prohibition::Disputed.into());
-            }
+            order.check_paid_for_exchange(&others, Steps::at(level))?;
             if others.len() + 1 >= MAX_ORDERS {
                 return Err(ExchangeRefusal::TooManyExchanges.into());
             }

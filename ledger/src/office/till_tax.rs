@@ -46,13 +46,14 @@ impl TaxShares {
             .collect()
     }
 
-    pub(crate) fn gross(&self) -> i64 {
-        self.0.iter().map(|(_rate, amount)| amount.gross()).sum()
+    /// Returns whether the shares add up to `gross`.
+    pub(crate) fn covers(&self, gross: i64) -> bool {
+        self.0.iter().map(|(_rate, amount)| amount.gross()).sum::<i64>() == gross
     }
 
     /// Removes and returns up to `gross`, in proportion to the amounts.
     pub(crate) fn take(&mut self, gross: i64) -> Self {
-        if self.gross() == gross {
+        if self.covers(gross) {
             return std::mem::take(self);
         }
         let limits: Vec<i64> = self.0.iter().map(|(_rate, amount)| amount.gross()).collect();

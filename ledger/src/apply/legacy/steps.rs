@@ -24,6 +24,7 @@ use crate::lost_payments::{GatewayRefund, PaymentRecovery, PurchaseHistory};
 use crate::office::allotment::{Allotment, CounterSale, SalesLogEntry};
 use crate::office::pending_exchange::PendingExchange;
 use crate::office::till::{Receipt, Till};
+use crate::office::till_tax::TaxShares;
 use crate::order::{Order, Refund, RefundId};
 use crate::pricing::{CodeUse, Fee, OrderLine, Pricing, PricingRefusal};
 use crate::promo_codes::PromoRefusal;
@@ -88,6 +89,15 @@ steps! {
     }
     below UNPAID_CHARGEBACKS {
         has_unpaid_chargeback(order: &Order, others: &[Order]) -> bool = false;
+    }
+    below RECOVERED_BALANCES {
+        has_recovered_balance(order: &Order, others: &[Order]) -> bool = false;
+    }
+    below LATE_EXCHANGES {
+        exchanged_at_ms(order: &Order) -> u64 = order.pricing.as_ref().map_or(0, |pricing| pricing.priced_at_ms);
+    }
+    below WHOLE_REFUND_TAX {
+        covers(tax: &TaxShares, gross: i64) -> bool = *tax != TaxShares::default();
     }
     below REFUND_RECOVERY {
         extras_of_lost_exchange(draft: &Draft<'_>, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> = Vec::new();

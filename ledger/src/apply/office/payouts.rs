@@ -86,7 +86,7 @@ impl LedgerEntry<'_> {
         for refund in refunds.iter().filter(|refund| refund.payout == Payout::BoxOffice) {
             let (office, tax) = (OfficeId::for_venue(refund.order.partition()), released.take(refund.amount));
             // A refund that also returns earlier amounts gets the purchase's average tax when it is paid out.
-            if tax.gross() == refund.amount {
+            if self.steps.covers(&tax, refund.amount) {
                 let mut stored: RefundTax =
                     self.tables.offices.one(office.0, refund.order.0)?.unwrap_or_default();
                 stored.0.push((refund.id, tax));

@@ -10,7 +10,7 @@ use crate::commerce::{Item, Movement, Tender, TransactionCause};
 use crate::history::OrderAction;
 use crate::lost_payments::{GatewayRefund, PurchaseHistory, UNSENT_REFUND_MESSAGE, extra_marker};
 use crate::money::PostingAccount;
-use crate::order::{GatewayRefundState, Order, PaymentStatus, REFUNDS_MAX, Refund, RefundId, RefundStatus};
+use crate::order::{GatewayRefundState, Order, REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::quote::Payout;
 use crate::refusal::Refusal;
 
@@ -330,10 +330,8 @@ impl Draft<'_> {
     fn lineage(&self, ticket: TicketIndex) -> impl Iterator<Item = TicketIndex> {
         std::iter::successors(Some(ticket), |&(order, ticket)| {
             let new = self.order(order);
-            // A rebooked exchange keeps the times of the lost history.
-            let completed_at_ms =
-                if let PaymentStatus::Captured { at_ms } = new.payment { at_ms } else { new.placed_at_ms };
-            let follows_rollback = (1..=completed_at_ms).contains(&self.context.epoch);
+            let follows_rollback =
+                (1..=self.context.steps.exchanged_at_ms(new)).contains(&self.context.epoch);
             let replacement = new.completed_replacement().filter(|_replacement| follows_rollback)?;
             let old = self.state.orders.iter().position(|old| old.id == replacement.order)?;
             Some((old, replacement.tickets.get(ticket)?.index.into()))
