@@ -74,7 +74,7 @@ impl PlanStep {
                 name(right)
             ),
             Self::Transfers { venue, from, to } => {
-                format!("Venue {venue} moves from {from} to {to}; sales pause for less than a second.")
+                format!("Venue {venue} moves from {from} to {to}; sales pause for the handover.")
             }
             Self::Seizes { venue, from, to, by } => format!(
                 "Venue {venue} is taken over from {from} by {to}, using the replica on {}. {from} stops \

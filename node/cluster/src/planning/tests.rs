@@ -232,9 +232,8 @@ fn venue_move_checks_venue_and_groups() {
     let taken = Placement { epoch: 1, seizure: Some(seizure), ..Placement::initial(10, GroupId(1)) };
     view = view.with_change(&Change::Placement(taken));
     let told = |venue, to| render_plan(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
-    let moves = |venue: u32, to: u64| {
-        format!("Venue {venue} moves from g1 to g{to}; sales pause for less than a second.")
-    };
+    let moves =
+        |venue: u32, to: u64| format!("Venue {venue} moves from g1 to g{to}; sales pause for the handover.");
     assert_eq!(told(7, 2), [moves(7, 2)]);
     assert_eq!(told(8, 2), [moves(8, 2)], "the move in progress continues");
     assert_eq!(told(7, 1), ["! Already in the requested state; nothing changes."]);

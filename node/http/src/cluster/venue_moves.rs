@@ -41,7 +41,7 @@ pub(super) struct VenueMoveQuery {
 
 /// Move a venue to another group
 ///
-/// Sales continue during the move, apart from a pause of less than a second for the final handover. The move
+/// Sales continue during the move, apart from the final handover, which takes longer with more orders. The move
 /// resumes automatically after a failure.
 #[utoipa::path(
     post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = VenueMoveForm,

@@ -288,7 +288,7 @@ pub(super) enum ClusterCommand {
     },
     /// Move a venue to another node's group while it keeps selling.
     ///
-    /// Sales pause for less than a second during the final handover. The cluster resumes the move
+    /// Sales pause during the final handover, for longer with more orders. The cluster resumes the move
     /// automatically after any failure; this command only starts it and shows its progress.
     #[command(
         after_help = "Examples:\n  marquee cluster move \"Globe Theatre\" --to london-1 --plan\n  marquee cluster move 7 --to n2"
