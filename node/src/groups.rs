@@ -16,6 +16,7 @@ use std::sync::Arc;
 #[doc(hidden)]
 pub use crate::compat::groups::*;
 use futures_util::future::BoxFuture;
+use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
@@ -54,7 +55,7 @@ use tokio_util::task::TaskTracker;
 pub use self::assignments::{ReplicaAssignments, ReplicaHost};
 pub use self::feeds::{AvailabilityChanges, run_availability_feed, run_state_feed};
 pub use self::leadership::run_leadership_worker;
-use self::router::{pending_router, run_blocking};
+use self::router::pending_router;
 pub use self::workers::GroupWorkers;
 
 /// The number of synced log entries that a replica keeps if there is no archive.
@@ -286,7 +287,8 @@ impl GroupManager {
             self.servers.add(GroupServer { router, app: app.clone() });
         }
         self.start_workers(&app, outbox, &bells, net);
-        let router = run_blocking(|| marquee_pages::router(app.clone()))?;
+        // An await here could be canceled, and leave the group half open.
+        let router = run_in_place(|| marquee_pages::router(app.clone()))?;
         let server = GroupServer { router, app };
         self.servers.add(server.clone());
         _ = finished.send(server.router.clone());

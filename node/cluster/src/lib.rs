@@ -44,6 +44,7 @@
 //! | [`local_records`] | durable records that belong to one node |
 //! | [`load`] | deciding which work an overloaded node sheds |
 //! | [`pacing`] | limiting the rate of bulk work, so that it does not delay sales |
+//! | [`blocking`] | running slow work without stalling other tasks |
 //! | [`queue`], [`waiting_room`] | the waiting room's protocol; running it on a node |
 //! | [`wan`] | simulating wide-area network latency |
 //!
@@ -53,6 +54,7 @@
 pub mod adaptive_timeouts;
 pub mod admission;
 pub mod audit_notes;
+pub mod blocking;
 pub mod clock_peers;
 mod compat;
 pub mod confinement;

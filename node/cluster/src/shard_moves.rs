@@ -17,7 +17,7 @@ use marquee_state::shards::{self, RowReader, ShardBatch, ShardPhase, ShardState,
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::migration::batch::is_single_threaded;
+use crate::blocking::is_single_threaded;
 use crate::placement_check::{GroupHoldings, can_serve_shard, directory_of};
 use crate::replica::{Failure, Replica, Snapshot};
 

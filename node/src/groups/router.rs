@@ -5,7 +5,6 @@ use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use futures_util::FutureExt;
-use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::oneshot;
 use tower::ServiceExt;
 
@@ -22,20 +21,8 @@ pub(super) fn pending_router() -> (oneshot::Sender<Router>, Router) {
     (finished, Router::new().fallback(forward))
 }
 
-/// Runs slow work without stalling this thread's other tasks, such as the heartbeats of other groups. Unlike
-/// `spawn_blocking`, it adds no point at which the caller can be canceled with a half-opened group.
-pub(super) fn run_blocking<T>(work: impl FnOnce() -> T) -> T {
-    if Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
-        tokio::task::block_in_place(work)
-    } else {
-        work()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use axum::body::Body;
     use axum::extract::Path;
     use axum::routing::get;
@@ -49,15 +36,5 @@ mod tests {
         assert!((&mut response).now_or_never().is_none());
         finished.send(Router::new().route("/holds/{id}", get(async |Path(id): Path<String>| id))).unwrap();
         assert_eq!(axum::body::to_bytes(response.await.unwrap().into_body(), 100).await.unwrap(), "7");
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn other_tasks_run_during_blocking_work() {
-        let opening = tokio::spawn(async {
-            let (heartbeat, received) = std::sync::mpsc::channel();
-            tokio::spawn(async move { heartbeat.send(()) });
-            run_blocking(|| received.recv_timeout(Duration::from_secs(60)))
-        });
-        assert_eq!(opening.await.unwrap(), Ok(()));
     }
 }

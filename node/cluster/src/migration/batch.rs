@@ -10,10 +10,10 @@ use std::sync::Arc;
 use marquee_ledger::journal;
 use marquee_ledger::migration::{Blob, Digest, HandoverPoint, RowUpdate, StoredAnswer};
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordId};
-use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, mpsc};
 
 use super::MoveError;
+use crate::blocking::is_single_threaded;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Approximate size of a batch. A larger row gets its own batch.
@@ -111,11 +111,6 @@ pub(super) fn stream_batches(
         tokio::task::spawn_blocking(reading);
     }
     crates
-}
-
-/// Returns whether reads must stay on this thread, which keeps a simulation deterministic.
-pub(crate) fn is_single_threaded() -> bool {
-    matches!(Handle::current().runtime_flavor(), RuntimeFlavor::CurrentThread)
 }
 
 /// Reads the checksums and counters that the destination must match. Sales of the venue must be frozen.

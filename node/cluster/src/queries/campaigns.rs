@@ -97,6 +97,8 @@ impl IndexQuery for CampaignReportQuery {
 impl ReadQuery for OrderCampaignsQuery {
     type Answer = Vec<(OrderId, Campaign)>;
 
+    const READS_MANY: bool = true;
+
     fn sold(&self) -> Vec<u32> {
         distinct_venues(self.0.iter().map(|order| order.partition()))
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use axum::extract::State;
+use marquee_cluster::blocking::run_in_place;
 use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
@@ -189,13 +190,14 @@ async fn import_file(
         .await?
     };
     let settings = app.settings();
-    let (plan, outcome) =
-        importer(&app, &writer, &settings).plan(&checked, &options).map_err(|failure| match failure {
-            ImportFailure::Published(detail) => invalid_parameter("draft", &detail),
-            ImportFailure::Read(failure) => Problem::from(failure),
-            ImportFailure::Write(failure) => Problem::from(*failure.error),
-        })?;
-    let preview = hasher.update(plan.fingerprint().as_bytes()).finalize().to_hex().to_string();
+    let planned = run_in_place(|| importer(&app, &writer, &settings).plan(&checked, &options));
+    let (plan, outcome) = planned.map_err(|failure| match failure {
+        ImportFailure::Published(detail) => invalid_parameter("draft", &detail),
+        ImportFailure::Read(failure) => Problem::from(failure),
+        ImportFailure::Write(failure) => Problem::from(*failure.error),
+    })?;
+    let fingerprint = run_in_place(|| plan.fingerprint());
+    let preview = hasher.update(fingerprint.as_bytes()).finalize().to_hex().to_string();
     if query.preview.as_ref().is_some_and(|expected| *expected != preview) {
         return Err(Problem::new(kinds::PRECONDITION_FAILED)
             .detail("the changes differ from the preview, so nothing was imported: repeat the dry run"));
