@@ -120,6 +120,8 @@ const MAX_CONCURRENT_TASKS: usize = 100_000;
 const TASK_BATCH_SIZE: usize = 1_000;
 /// The number of orders of a canceled performance that one command cancels.
 const CANCEL_BATCH_SIZE: u32 = 20;
+/// The pacing cost of a refund: reading its purchase, the gateway call, the webhook and the command with the result.
+const REFUND_COST: usize = 4 * COMMAND_COST;
 const TASKS_WORKER_NAME: &str = "outbox-tasks";
 
 /// The configured payment gateways, by name.
@@ -455,10 +457,9 @@ impl Outbox {
 
     /// Charges are by far the most frequent tasks. The others are boxed, so that they do not enlarge a charge's future.
     async fn execute_task(&self, number: u64, task: &OutboxTask, asked: PriorAttempt) {
-        if matches!(
-            task,
-            OutboxTask::Refund { .. } | OutboxTask::Announce { .. } | OutboxTask::AnnounceVenueChange { .. }
-        ) {
+        if matches!(task, OutboxTask::Refund { .. }) {
+            self.0.replica.context().pacer.admit(Lane::Outbox, REFUND_COST).await;
+        } else if matches!(task, OutboxTask::Announce { .. } | OutboxTask::AnnounceVenueChange { .. }) {
             self.0.replica.context().pacer.admit(Lane::Outbox, COMMAND_COST).await;
         }
         match *task {
