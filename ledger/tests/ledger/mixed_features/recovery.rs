@@ -209,7 +209,7 @@ impl World {
         self.check_adopted_cash(last_row);
         for (id, lost) in &discarded.orders {
             if lost.order.purchase_id() == *id && changes.iter().all(|change| !change.orders.contains(id)) {
-                self.replay_unlisted_chargeback(&discarded, *id);
+                self.replay_unlisted_events(&discarded, *id);
             }
         }
         for (id, lost) in discarded.orders.iter().filter(|(id, _books)| !refused.contains(id)) {
@@ -223,9 +223,10 @@ impl World {
         Some(())
     }
 
-    /// A chargeback that only takes the place of a refund changes nothing for the buyer, although it may leave the seller's
-    /// money with another payment of the chain. The archive does not list it, and the reconciliation books it.
-    fn replay_unlisted_chargeback(&mut self, discarded: &Books, first: OrderId) {
+    /// The archive does not list gateway events that change nothing for the buyer: a chargeback that only takes the place
+    /// of a refund, or a dashboard refund that replaces a failed one. They can still change the seller's accounts, and the
+    /// reconciliation books them.
+    fn replay_unlisted_events(&mut self, discarded: &Books, first: OrderId) {
         let (mut lost, mut restored, mut purchases) = (Vec::new(), Vec::new(), Vec::new());
         for books in discarded.chain(first) {
             let (known, unsold) =
@@ -237,21 +238,20 @@ impl World {
         let difference = |amount: fn(&OrderSummary) -> i64| -> i64 {
             lost.iter().map(amount).sum::<i64>() - restored.iter().map(amount).sum::<i64>()
         };
-        let has_same_tickets = lost.iter().zip(&restored).all(|(lost, restored)| {
-            lost.open == restored.open && lost.valid_tickets == restored.valid_tickets
-        });
+        let has_same_tickets =
+            lost.iter().zip(&restored).all(|(lost, restored)| lost.valid_tickets == restored.valid_tickets);
         let has_same_totals = difference(|order| order.kept) == 0
             && difference(|order| order.balances.receivable) == 0
             && difference(|order| order.balances.owed) == 0
-            && difference(|order| order.balances.forfeited) == 0
-            && difference(|order| order.balances.charged_back + order.balances.bad_debt) == 0;
-        let lacks_chargeback = difference(|order| order.balances.charged_back) > 0
+            && difference(|order| order.balances.forfeited) == 0;
+        let lacks_event = difference(|order| order.balances.charged_back) > 0
             || self.gateway.iter().any(|item| {
                 purchases.contains(&item.purchase)
-                    && (item.kind, item.stage) == (ItemKind::Dispute, Stage::Paid)
+                    && matches!(item.kind, ItemKind::Dispute | ItemKind::DashboardRefund)
+                    && item.stage == Stage::Paid
                     && item.delivered != Some(Stage::Paid)
             });
-        if lost != restored && lacks_chargeback && has_same_tickets && has_same_totals {
+        if lost != restored && lacks_event && has_same_tickets && has_same_totals {
             purchases.into_iter().for_each(|index| self.replay_events(index));
         }
     }
