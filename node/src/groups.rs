@@ -287,7 +287,7 @@ impl GroupManager {
             self.servers.add(GroupServer { router, app: app.clone() });
         }
         self.start_workers(&app, outbox, &bells, net);
-        // An await here could be canceled, and leave the group half open.
+        // Unlike `spawn_blocking`, this cannot be canceled while the group is half open.
         let router = run_in_place(|| marquee_pages::router(app.clone()))?;
         let server = GroupServer { router, app };
         self.servers.add(server.clone());

@@ -83,7 +83,7 @@ use tower::ServiceExt;
 /// Builds the node's complete router: the API, the pages and the fallback handlers.
 ///
 /// # Errors
-/// Fails if the OpenAPI document cannot be serialized, which the tests would catch.
+/// Never fails. The result type is part of the released interface.
 pub fn router(app: App) -> Result<Router, serde_json::Error> {
     let everything = marquee_http::api::router::router(&app)?.merge(page_router(&app));
     Ok(everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app))

@@ -1,59 +1,79 @@
 //! The API router: the routers of all resources, plus the documentation routes.
 
 use std::future::ready;
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::Arc;
 
-use axum::Router;
-use bytes::Bytes;
-use utoipa::openapi::OpenApi;
+use axum::response::Response;
+use axum::{Extension, Router};
+use marquee_cluster::blocking::run_in_place;
+use tokio::sync::OnceCell;
 
 use crate::api::openapi::StaticDocument;
 use crate::extract::IfNoneMatch;
 use crate::routing::Routes;
+use crate::routing::documentation::Documentation;
 use crate::routing::erased_handler::routes;
 use crate::{
-    App, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions, api::docs,
-    api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances, catalog::reviews,
-    catalog::seating_plans, catalog::venues, cluster, cluster::nearest, messaging::announcements,
-    messaging::notifications, messaging::preferences, messaging::scheduled, office, routes, search,
-    selling::analytics, selling::bookings, selling::holds, selling::kills, selling::payments, selling::seats,
-    selling::tickets, selling::waitlist, selling::wallets, support, webhooks::endpoints, webhooks::incoming,
+    App, Problem, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions,
+    api::docs, api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances,
+    catalog::reviews, catalog::seating_plans, catalog::venues, cluster, cluster::nearest,
+    messaging::announcements, messaging::notifications, messaging::preferences, messaging::scheduled, office,
+    routes, search, selling::analytics, selling::bookings, selling::holds, selling::kills, selling::payments,
+    selling::seats, selling::tickets, selling::waitlist, selling::wallets, support, webhooks::endpoints,
+    webhooks::incoming,
 };
 
 /// Builds the router for the API and its documentation.
 ///
 /// # Errors
-/// If the OpenAPI document cannot be generated, which is a bug that tests would catch.
+/// Never fails. The result type is part of the released interface.
 pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
-    let (api, documented) = api_routes(app).into_parts();
-    let encoded = encoded_document(documented)?;
-    let json = StaticDocument::new(encoded.clone(), "application/json");
-    // Rendering takes a tenth of a node's startup time, and most nodes never serve this page.
-    let page = Arc::new(LazyLock::new(move || {
-        // Parsing cannot fail, because the bytes were encoded from a JSON value.
-        let document: serde_json::Value = serde_json::from_slice(&encoded).unwrap_or_default();
-        StaticDocument::new(docs::render_page(&document), "text/html; charset=utf-8")
-    }));
+    let mut api = api_routes(app);
+    let documentation = Arc::new(api.take_documentation());
     let style = StaticDocument::new(docs::STYLESHEET, "text/css; charset=utf-8");
-    let serve = |encoded: StaticDocument| move |has: IfNoneMatch| ready(encoded.respond(&has));
-    let documentation = Routes::new(app)
-        .route(&routes::OPENAPI, serve(json))
-        .route(&routes::DOCS, move |has: IfNoneMatch| ready(page.respond(&has)))
-        .route(&routes::DOCS_STYLE, serve(style));
-    let files = Routes::new(app).route(&routes::PICTURE, images::serve_image);
-    Ok(api.merge(documentation.merge(files).into_parts().0))
+    let others = Routes::new(app)
+        .route(&routes::OPENAPI, serve_json)
+        .route(&routes::DOCS, serve_page)
+        .with_extension(documentation)
+        .route(&routes::DOCS_STYLE, move |has: IfNoneMatch| ready(style.respond(&has)))
+        .route(&routes::PICTURE, images::serve_image);
+    Ok(api.merge(others).into_parts().0)
 }
 
-/// Returns the complete OpenAPI document. It is encoded once, because every group has a router with the same routes.
-fn encoded_document(routes: OpenApi) -> Result<Bytes, serde_json::Error> {
-    static ENCODED: OnceLock<Bytes> = OnceLock::new();
-    if let Some(encoded) = ENCODED.get() {
-        return Ok(encoded.clone());
-    }
-    let mut document = openapi::base_document();
-    document.merge(routes);
-    let encoded = serde_json::to_vec(&openapi::complete_document(&document)?)?;
-    Ok(ENCODED.get_or_init(|| encoded.into()).clone())
+/// The OpenAPI document, and the page that shows it.
+struct Reference {
+    json: StaticDocument,
+    page: StaticDocument,
+}
+
+async fn serve_json(
+    Extension(documentation): Extension<Arc<Documentation>>,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    Ok(reference(&documentation).await?.json.respond(&has))
+}
+
+async fn serve_page(
+    Extension(documentation): Extension<Arc<Documentation>>,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    Ok(reference(&documentation).await?.page.respond(&has))
+}
+
+/// Generates the reference on first use. All groups share it, because their routers have the same routes.
+async fn reference(documentation: &Documentation) -> Result<&'static Reference, Problem> {
+    static REFERENCE: OnceCell<Reference> = OnceCell::const_new();
+    let generate = || {
+        let mut document = openapi::base_document();
+        document.merge(documentation.generate());
+        let document = openapi::complete_document(&document).map_err(|error| Problem::internal(&error))?;
+        Ok(Reference {
+            json: StaticDocument::new(document.to_string(), "application/json"),
+            page: StaticDocument::new(docs::render_page(&document), "text/html; charset=utf-8"),
+        })
+    };
+    // With `spawn_blocking`, each client that disconnects would make the next one repeat the work.
+    REFERENCE.get_or_try_init(|| ready(run_in_place(generate))).await
 }
 
 /// Merges the `router()` of every resource.

@@ -30,18 +30,18 @@ impl<P: Deref<Target = HandlerFn> + Clone + Send + Sync + 'static> Handler<(), A
     }
 }
 
-/// Pairs an API handler with its OpenAPI documentation, like [`utoipa_axum::routes!`], and erases its type.
+/// Pairs an API handler with its OpenAPI documentation in an [`ApiHandler`](super::documentation::ApiHandler).
 macro_rules! routes {
     ($module:ident::$($path:ident)::+) => {{
         // Also imports the type that `utoipa::path` generated for the handler.
         use $module::*;
         routes!($($path)::+)
     }};
-    ($handler:ident) => {{
-        use $crate::routing::erased_handler::{ErasedHandler, HandlerFn};
-        let $handler: ErasedHandler<&'static HandlerFn> =
-            ErasedHandler(&|request, app| axum::handler::Handler::call($handler, request, app));
-        utoipa_axum::routes!($handler)
-    }};
+    ($handler:ident) => {
+        $crate::routing::documentation::ApiHandler::new(
+            &|request, app| axum::handler::Handler::call($handler, request, app),
+            |$handler| utoipa_axum::routes!($handler),
+        )
+    };
 }
 pub(crate) use routes;

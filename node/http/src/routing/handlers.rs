@@ -1,7 +1,5 @@
 //! Registers handlers, wrapped in their route's role check and body size limit.
 
-use std::collections::BTreeMap;
-
 use axum::extract::{Request, State};
 use axum::handler::Handler;
 use axum::http::request::Parts;
@@ -11,9 +9,9 @@ use axum::routing::{MethodRouter, on};
 use axum::{Extension, Router};
 use marquee_services::access::require_capability;
 use marquee_state::organizations::Capability;
-use utoipa::openapi::{OpenApi, RefOr, Schema};
-use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+use utoipa::openapi::OpenApi;
 
+use super::documentation::{ApiHandler, Documentation};
 use super::erased_handler::ErasedHandler;
 use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, seller_scope, visibility};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
@@ -23,15 +21,16 @@ use crate::{App, Problem};
 /// A set of routes with their handlers.
 pub struct Routes {
     app: App,
-    router: OpenApiRouter<App>,
-    schemas: BTreeMap<String, RefOr<Schema>>,
+    /// Becomes a router only at the end, because merging routers inserts every path again.
+    handlers: Vec<(&'static Route, MethodRouter<App>)>,
+    documentation: Documentation,
 }
 
 impl Routes {
     /// Creates an empty set.
     #[must_use]
     pub fn new(app: &App) -> Self {
-        Self { app: app.clone(), router: OpenApiRouter::new(), schemas: BTreeMap::new() }
+        Self { app: app.clone(), handlers: Vec::new(), documentation: Documentation::default() }
     }
 
     /// Registers a handler for a route.
@@ -41,17 +40,15 @@ impl Routes {
     }
 
     fn erased_route(mut self, route: &'static Route, handler: ErasedHandler) -> Self {
-        self.router =
-            self.router.route(route.path, add_route_guards(&self.app, route, on(route.filter, handler)));
+        self.handlers.push((route, add_route_guards(&self.app, route, on(route.filter, handler))));
         self
     }
 
     /// Registers an API handler for a route, together with its OpenAPI documentation.
     #[must_use]
-    pub(crate) fn api_route(mut self, route: &'static Route, handler: UtoipaMethodRouter<App>) -> Self {
-        let (schemas, documentation, handler) = handler;
-        self.register_schema_names(schemas.clone());
-        self.router = self.router.routes((schemas, documentation, add_api_layers(&self.app, route, handler)));
+    pub(crate) fn api_route(mut self, route: &'static Route, handler: ApiHandler) -> Self {
+        self.handlers.push((route, add_api_layers(&self.app, route, on(route.filter, handler.call))));
+        self.documentation.0.push((route, handler));
         self
     }
 
@@ -62,41 +59,37 @@ impl Routes {
         route: &'static Route,
         handler: impl Handler<T, App>,
     ) -> Self {
-        self.router = self.router.route(
-            route.path,
-            add_api_layers(&self.app, route, on(route.filter, ErasedHandler::new(handler))),
-        );
+        let handler = on(route.filter, ErasedHandler::new(handler));
+        self.handlers.push((route, add_api_layers(&self.app, route, handler)));
         self
     }
 
     /// Adds an extension to all handlers registered so far.
     #[must_use]
     pub(crate) fn with_extension<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
-        self.router = self.router.layer(Extension(shared));
+        for (_route, handler) in &mut self.handlers {
+            *handler = std::mem::take(handler).route_layer(Extension(shared.clone()));
+        }
         self
     }
 
     /// Adds another set of routes.
     #[must_use]
     pub fn merge(mut self, others: Self) -> Self {
-        self.register_schema_names(others.schemas);
-        self.router = self.router.merge(others.router);
+        self.handlers.extend(others.handlers);
+        self.documentation.0.extend(others.documentation.0);
         self
     }
 
     /// Returns the router and the OpenAPI documentation of its handlers.
     pub fn into_parts(self) -> (Router<App>, OpenApi) {
-        self.router.split_for_parts()
+        let add = |router: Router<App>, (route, handler): (&Route, _)| router.route(route.path, handler);
+        (self.handlers.into_iter().fold(Router::new(), add), self.documentation.generate())
     }
 
-    /// Records the names of OpenAPI schemas. Panics if two different schemas share a name, because `utoipa`
-    /// would silently document both types with one of them.
-    fn register_schema_names(&mut self, schemas: impl IntoIterator<Item = (String, RefOr<Schema>)>) {
-        for (name, schema) in schemas {
-            let is_unique = self.schemas.get(&name).is_none_or(|known| *known == schema);
-            assert!(is_unique, "two types have the schema name {name}; rename one with #[schema(as = ...)]");
-            self.schemas.insert(name, schema);
-        }
+    /// Removes the documentation, so that the caller can generate it later.
+    pub(crate) fn take_documentation(&mut self) -> Documentation {
+        std::mem::take(&mut self.documentation)
     }
 }
 

@@ -14,15 +14,14 @@ use marquee_services::catalog::images::Album;
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 pub(crate) use serving::serve_image;
-use utoipa_axum::router::UtoipaMethodRouter;
 
 use crate::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
 use crate::routing::erased_handler::routes;
-use crate::routing::{self, Route, RouteFlag, Routes};
+use crate::routing::{self, RouteFlag, Routes};
 use crate::{App, Problem, kinds, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
-    let all: [(&'static Route, &'static Route, UtoipaMethodRouter<App>); 6] = [
+    let all = [
         (&routes::EVENT_PICTURES, &routes::VENUE_PICTURES, routes!(list_images)),
         (&routes::EVENT_PICTURES_POST, &routes::VENUE_PICTURES_POST, routes!(upload_image)),
         (&routes::EVENT_PICTURES_IMPORT, &routes::VENUE_PICTURES_IMPORT, routes!(import_image)),
@@ -31,25 +30,8 @@ pub(crate) fn router(app: &App) -> Routes {
         (&routes::EVENT_PICTURE_DELETE, &routes::VENUE_PICTURE_DELETE, routes!(delete_image)),
     ];
     all.into_iter().fold(Routes::new(app), |routes, (of_event, of_venue, handler)| {
-        routes
-            .api_route(of_event, handler.clone())
-            .api_route(of_venue, adapt_to_venue_route(of_venue, handler))
+        routes.api_route(of_event, handler).api_route(of_venue, handler.with_id_suffix("_of_venue"))
     })
-}
-
-/// Reuses an event image handler for a venue route, adjusting its OpenAPI path and operation id.
-fn adapt_to_venue_route(
-    route: &Route,
-    (schemas, mut documented, handler): UtoipaMethodRouter<App>,
-) -> UtoipaMethodRouter<App> {
-    for mut item in std::mem::take(&mut documented.paths).into_values() {
-        let operations = [&mut item.get, &mut item.post, &mut item.put, &mut item.patch, &mut item.delete];
-        for operation in operations.into_iter().flatten() {
-            operation.operation_id = operation.operation_id.take().map(|id| format!("{id}_of_venue"));
-        }
-        documented.paths.insert(route.path.to_owned(), item);
-    }
-    (schemas, documented, handler)
 }
 
 /// The images of the event or venue in the path. Extraction fails unless the caller may edit them.
