@@ -7,7 +7,8 @@ use marquee_ledger::OrderId;
 use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_payments::{
-    DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, RefundId, RefundStatus,
+    DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, Refund, RefundId,
+    RefundStatus,
 };
 
 use super::call_log::format_refund_status;
@@ -30,6 +31,42 @@ impl Outbox {
             Ok(refund) => refund,
             Err(error) => return is_permanent_error(&error, "a refund"),
         };
+        let is_from_dashboard = refund.key.as_deref().and_then(refunds::parse_idempotency_key).is_none();
+        if is_from_dashboard
+            && refund.status == RefundStatus::Succeeded
+            && !Box::pin(self.record_earlier_failures(merchant, &refund)).await
+        {
+            return false;
+        }
+        self.record_fetched_refund(merchant, refund, event).await
+    }
+
+    /// Records the failures of the payment's refunds before `later`, which may replace one of them. Events arrive in any
+    /// order, and a replacement that is booked first would leave the failed refund as a debt to be paid again.
+    async fn record_earlier_failures(&self, merchant: Merchant<'_>, later: &Refund) -> bool {
+        let Some(known) = self.client(merchant) else { return true };
+        let record = match known.payment_record(later.intent.clone()).await {
+            Ok(record) => record,
+            Err(error) => return is_permanent_error(&error, "a payment's refunds"),
+        };
+        for (refund, _metadata) in record.refunds {
+            if refund.id == later.id {
+                break;
+            }
+            let has_failed = matches!(refund.status, RefundStatus::Failed { .. });
+            if has_failed && !self.record_fetched_refund(merchant, refund, None).await {
+                return false;
+            }
+        }
+        true
+    }
+
+    async fn record_fetched_refund(
+        &self,
+        merchant: Merchant<'_>,
+        refund: Refund,
+        event: Option<&EventId>,
+    ) -> bool {
         let key = refund.key.as_deref().unwrap_or_default();
         let mut own = refunds::parse_idempotency_key(key);
         if let Some((id, _number)) = own {

@@ -165,7 +165,7 @@ impl PaymentGateway for NonIdempotentGateway {
             let metadata = |key: &str| book.metadata.get(key).cloned().unwrap_or_default();
             let refunds = book.refunds.iter().filter(|refund| refund.intent == intent).map(|refund| {
                 let text = metadata(refund.key.as_deref().unwrap_or_default());
-                (Refund { status: mock_refund_status(book), ..refund.clone() }, text)
+                (current_refund(book, refund), text)
             });
             Ok(PaymentRecord {
                 intent: known.clone(),
@@ -194,7 +194,7 @@ impl PaymentGateway for NonIdempotentGateway {
                 .iter()
                 .map(|known| event(&known.id, marquee_payments::EventKind::Intent(known.status.clone())));
             let refunds = book.refunds.iter().map(|known| {
-                let refund = Refund { status: mock_refund_status(book), ..known.clone() };
+                let refund = current_refund(book, known);
                 event(&known.intent, marquee_payments::EventKind::Refund(refund))
             });
             let events = book.events.clone().unwrap_or_else(|| charges.chain(refunds).collect());
@@ -281,7 +281,7 @@ impl PaymentGateway for NonIdempotentGateway {
                 return Err(GatewayError::Refused { code: code.to_owned(), message: String::new() });
             }
             let known = book.refunds.iter().find(|known| known.key.as_ref() == Some(&key)).cloned();
-            Ok(known.map(|refund| Refund { status: mock_refund_status(book), ..refund }))
+            Ok(known.map(|refund| current_refund(book, &refund)))
         })
     }
 
@@ -289,7 +289,7 @@ impl PaymentGateway for NonIdempotentGateway {
         self.respond(|book| {
             let known = book.refunds.iter().find(|known| known.id == refund).cloned();
             let known = known.ok_or_else(|| refusal_error("no such refund"))?;
-            Ok(Refund { status: mock_refund_status(book), ..known })
+            Ok(current_refund(book, &known))
         })
     }
 
@@ -320,12 +320,15 @@ fn refusal_error(what: &str) -> GatewayError {
     GatewayError::Refused { code: "none".to_owned(), message: what.to_owned() }
 }
 
-fn mock_refund_status(book: &MockGatewayState) -> RefundStatus {
-    match (book.has_failed_refunds, book.is_solvent) {
+/// A refund that is stored as failed stays so. The others follow the gateway's switches.
+fn current_refund(book: &MockGatewayState, stored: &Refund) -> Refund {
+    let has_failed = book.has_failed_refunds || matches!(stored.status, RefundStatus::Failed { .. });
+    let status = match (has_failed, book.is_solvent) {
         (true, _) => RefundStatus::Failed { code: "expired_card".to_owned() },
         (false, true) => RefundStatus::Succeeded,
         (false, false) => RefundStatus::Pending,
-    }
+    };
+    Refund { status, ..stored.clone() }
 }
 
 /// A leader with two seats on sale, its outbox and a mock gateway.

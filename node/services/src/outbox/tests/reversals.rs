@@ -150,6 +150,45 @@ async fn stale_refund_event_is_not_trusted() {
     stage.close().await;
 }
 
+async fn deliver_refund_event(stage: &Stage, index: usize) {
+    let refund = stage.gateway.0.lock().refunds[index].clone();
+    let (id, intent) = (marquee_payments::EventId::new(format!("evt_{index}")), refund.intent.clone());
+    let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(refund) };
+    assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
+    for is_newest_first in [false, true] {
+        let stage = Stage::new().await;
+        let order = queue_refund(&stage).await;
+        stage.outbox.launch();
+        let currency = stage.await_order(order, has_no_refund_task).await.currency;
+        stage.gateway.0.lock().charges.push(Intent {
+            id: IntentId::new("pi_0"),
+            order: order.to_string(),
+            amount: charges::to_gateway_money(Money { amount: 2 * PRICE, currency }),
+            status: IntentStatus::Succeeded,
+        });
+        // Marquee's own refund fails, and then its replacement from the dashboard.
+        for (failed, replacement) in [(0, 1), (1, 2)] {
+            {
+                let refunds = &mut stage.gateway.0.lock().refunds;
+                let id = RefundId::new(format!("re_{replacement}"));
+                refunds.push(Refund { id, key: None, ..refunds[failed].clone() });
+                refunds[failed].status = RefundStatus::Failed { code: "expired_card".to_owned() };
+            }
+            for index in if is_newest_first { [replacement, failed] } else { [failed, replacement] } {
+                deliver_refund_event(&stage, index).await;
+            }
+            let stored = stage.order(order);
+            assert!(stored.has_gateway_entry(&format!("re_{replacement}")));
+            assert_eq!((stored.debts().len(), stored.refundable()), (0, PRICE), "{stored:?}");
+        }
+        stage.close().await;
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn refund_that_failed_before_the_upgrade_is_found() {
     let stage = Stage::at_first_level().await;
