@@ -244,14 +244,21 @@ impl World {
             && difference(|order| order.balances.receivable) == 0
             && difference(|order| order.balances.owed) == 0
             && difference(|order| order.balances.forfeited) == 0;
-        let lacks_event = difference(|order| order.balances.charged_back) > 0
-            || self.gateway.iter().any(|item| {
+        let lacks = |kind, stage| {
+            self.gateway.iter().any(|item| {
                 purchases.contains(&item.purchase)
-                    && matches!(item.kind, ItemKind::Dispute | ItemKind::DashboardRefund)
-                    && item.stage == Stage::Paid
-                    && item.delivered != Some(Stage::Paid)
-            });
-        if lost != restored && lacks_event && has_same_tickets && has_same_totals {
+                    && (item.kind, item.stage) == (kind, stage)
+                    && item.delivered != Some(stage)
+            })
+        };
+        let lacks_chargeback = (difference(|order| order.balances.charged_back) > 0
+            || lacks(ItemKind::Dispute, Stage::Paid))
+            && lost.iter().zip(&restored).all(|(lost, restored)| lost.open == restored.open)
+            && difference(|order| order.balances.charged_back + order.balances.bad_debt) == 0;
+        let lacks_replacement = lacks(ItemKind::DashboardRefund, Stage::Reversed)
+            && lacks(ItemKind::DashboardRefund, Stage::Paid);
+        if lost != restored && (lacks_chargeback || lacks_replacement) && has_same_tickets && has_same_totals
+        {
             purchases.into_iter().for_each(|index| self.replay_events(index));
         }
     }
