@@ -128,3 +128,6 @@ mod watchlists;
 mod webhooks;
 mod without_replicas;
 mod workers;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
