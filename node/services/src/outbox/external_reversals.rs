@@ -41,8 +41,10 @@ impl Outbox {
         self.record_fetched_refund(merchant, refund, event).await
     }
 
-    /// Records the failures of the payment's refunds before `later`, which may replace one of them. Events arrive in any
-    /// order, and a replacement that is booked first would leave the failed refund as a debt to be paid again.
+    /// Records the payment's failed refunds that are older than `later`. Returns `false` if this must be retried.
+    ///
+    /// `later` may replace one of them, and events arrive in any order. A replacement that is booked first would leave the
+    /// failed refund as a debt to be paid again. A refund has no failure time, so one that failed after `later` counts too.
     async fn record_earlier_failures(&self, merchant: Merchant<'_>, later: &Refund) -> bool {
         let Some(known) = self.client(merchant) else { return true };
         let record = match known.payment_record(later.intent.clone()).await {
