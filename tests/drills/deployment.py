@@ -33,12 +33,15 @@ def voters(group: Any) -> set[str]:
 
 
 class Deployment:
-    def __init__(self, marquee: Path, directory: Path, cleanup: contextlib.ExitStack, node_count: int) -> None:
+    def __init__(
+        self, marquee: Path, gateway: Path, directory: Path, cleanup: contextlib.ExitStack, node_count: int
+    ) -> None:
+        """`gateway` is the binary that stands in for the payment provider, which is no part of an upgrade."""
         self.directory, self._marquee, self._cleanup = directory, marquee, cleanup
         self.machines: list[Machine] = []
         self.edge, self.box_office = self._add_machine("edge"), self._add_machine("box-office")
         self._public_url = f"http://{self.edge.socket_address}"
-        self.gateway, self.inbox = Gateway(Workspace(directory, cleanup), marquee, self._public_url), Inbox()
+        self.gateway, self.inbox = Gateway(Workspace(directory, cleanup), gateway, self._public_url), Inbox()
         providers = f"""
 [cluster.payments]
 gateway = "sandbox"

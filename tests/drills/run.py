@@ -26,12 +26,13 @@ FAILED_LOGS = Path(__file__).resolve().parents[1] / "output" / "failed"
 
 
 @contextlib.contextmanager
-def open_shop(name: str, marquee: Path) -> Iterator[Shop]:
+def open_shop(name: str, marquee: Path, gateway: Path) -> Iterator[Shop]:
     """Sets up the cluster of a drill, and keeps its logs if the drill fails."""
     with contextlib.ExitStack() as cleanup:
         directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix=f"drill-{name}-", dir="/var/tmp")))
         try:
-            deployment = Deployment(marquee, directory, cleanup, 5 if name in ("unattended", "recover-lost") else 3)
+            node_count = 5 if name in ("unattended", "recover-lost") else 3
+            deployment = Deployment(marquee, gateway, directory, cleanup, node_count)
             if name != "unattended" and deployment.has_replicated_settings:
                 deployment.run("cluster settings set --unset cluster.repair.dead_after")
             yield Shop(deployment)
@@ -83,7 +84,8 @@ def main() -> int:
     failed = []
     for name in names * options.runs:
         try:
-            with open_shop(name, (options.released if name == "upgrade" else options.marquee).resolve()) as shop:
+            initial = options.released if name == "upgrade" else options.marquee
+            with open_shop(name, initial.resolve(), options.marquee.resolve()) as shop:
                 report(f"{name}: the cluster is set up")
                 drills[name](shop)
                 shop.check()
