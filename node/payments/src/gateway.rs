@@ -88,6 +88,15 @@ pub trait PaymentGateway: Send + Sync + 'static {
         Box::pin(async { Err(GatewayError::refused("not_offered", "this gateway stores no metadata")) })
     }
 
+    /// Returns a payment's refunds, oldest first. A failed refund is dated at its failure, and any other at its
+    /// creation. The default suits a gateway whose refunds fail at once.
+    fn refund_history(&self, intent: IntentId) -> GatewayFuture<'_, Vec<Refund>> {
+        Box::pin(async move {
+            let record = self.payment_record(intent).await?;
+            Ok(record.refunds.into_iter().map(|(refund, _metadata)| refund).collect())
+        })
+    }
+
     /// Returns the intent's refund with the given idempotency key. Unlike [`find`](Self::find), this does not
     /// lag: once a refund call has returned or timed out, `None` means that it created no refund.
     fn find_refund(&self, intent: IntentId, key: String) -> GatewayFuture<'_, Option<Refund>>;

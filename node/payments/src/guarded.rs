@@ -311,6 +311,10 @@ impl PaymentGateway for GuardedGateway {
         Box::pin(self.call(Endpoint::ListRefunds, self.inner.payment_record(intent)))
     }
 
+    fn refund_history(&self, intent: IntentId) -> GatewayFuture<'_, Vec<Refund>> {
+        Box::pin(self.call(Endpoint::ListRefunds, self.inner.refund_history(intent)))
+    }
+
     fn search_lag(&self) -> Duration {
         self.inner.search_lag()
     }

@@ -222,6 +222,15 @@ impl PaymentGateway for Client {
         })
     }
 
+    fn refund_history(&self, intent: IntentId) -> GatewayFuture<'_, Vec<Refund>> {
+        Box::pin(async move {
+            let path = format!("/v1/intents/{}/record", validate_path_segment(intent.as_str())?);
+            let PaymentRecordView { mut refunds, history, .. } = self.get(&path).await?;
+            refunds.sort_by_cached_key(|(refund, _metadata)| history.iter().position(|id| *id == refund.id));
+            Ok(refunds.into_iter().map(|(refund, _metadata)| refund.into()).collect())
+        })
+    }
+
     fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {
         Box::pin(async move {
             let path = format!("/v1/refunds/{}", validate_path_segment(refund.as_str())?);

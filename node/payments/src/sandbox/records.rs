@@ -141,6 +141,8 @@ pub(super) struct IntentRecord {
     pub(super) metadata: Box<str>,
     /// The numbers of its refunds, oldest first.
     pub(super) refunds: Vec<u64>,
+    /// The same numbers, ordered by failure or else by creation.
+    pub(super) refund_history: Vec<u64>,
     /// The connected account and the operator's fee.
     pub(super) scope: Option<Box<AccountScope>>,
     /// The part of `refunded_minor` for which the fee is returned.

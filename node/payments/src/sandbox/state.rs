@@ -116,6 +116,7 @@ impl SandboxState {
             return_url: (new.card == TestCardKind::TwoStep).then(|| new.return_url.into()),
             metadata: new.metadata,
             refunds: Vec::new(),
+            refund_history: Vec::new(),
             scope: new.scope.map(Box::new),
             refunded_with_fee_minor: 0,
         };
@@ -166,6 +167,7 @@ impl SandboxState {
             intent: self.intent_view(number, record),
             metadata: record.metadata.to_string(),
             refunds: refunds.collect(),
+            history: record.refund_history.iter().map(|number| self.refund_id(*number)).collect(),
         })
     }
 
@@ -279,7 +281,10 @@ impl SandboxState {
                 metadata: new.metadata,
             },
         );
-        self.update_intent(intent, |record| record.refunds.push(number));
+        self.update_intent(intent, |record| {
+            record.refunds.push(number);
+            record.refund_history.push(number);
+        });
         self.stats.refunds += 1;
         self.stats.refunded_minor += new.amount_minor;
         let (delay, end) = match fails {
@@ -494,6 +499,8 @@ impl SandboxState {
         let (intent, amount_minor, returns_fee) = (record.intent, record.amount_minor, record.returns_fee);
         if end == RefundState::Failed {
             self.update_intent(intent, |record| {
+                record.refund_history.retain(|other| *other != number);
+                record.refund_history.push(number);
                 record.refunded_minor -= amount_minor;
                 record.refunded_with_fee_minor -= if returns_fee { amount_minor } else { 0 };
             });
@@ -613,9 +620,13 @@ impl SandboxState {
         }
     }
 
+    fn refund_id(&self, number: u64) -> String {
+        format!("re_{}_{number}", self.setup.run)
+    }
+
     fn refund_view(&self, number: u64, record: &RefundRecord) -> RefundView {
         RefundView {
-            id: format!("re_{}_{number}", self.setup.run),
+            id: self.refund_id(number),
             intent: record.intent_id.clone(),
             order: record.order.clone(),
             key: record.key.to_string(),

@@ -212,6 +212,18 @@ async fn refund_failure_arrives_by_webhook_with_its_key() {
 }
 
 #[tokio::test]
+async fn refund_history_dates_a_failed_refund_at_its_failure() {
+    let rig = SandboxFixture::start(|_| {}).await;
+    let intent = rig.client.charge(charge_request("ord_paid", "card_ok")).await.unwrap();
+    let refund = async |key| rig.client.refund(refund_request(key, &intent.id, 100)).await.unwrap().id;
+    let (failed, before) = (refund("r1").await, refund("r2").await);
+    assert!(rig.post(&format!("/control/refunds/{failed}/fail"), json!({})).await.status.is_success());
+    let after = refund("r3").await;
+    let history = rig.client.refund_history(intent.id.clone()).await.unwrap();
+    assert_eq!(history.into_iter().map(|refund| refund.id).collect::<Vec<_>>(), [before, failed, after]);
+}
+
+#[tokio::test]
 async fn delivery_is_retried_until_accepted_then_queue_drains() {
     let rig = SandboxFixture::start(|options| options.limits.deliveries_in_flight = 1).await;
     for _ in 0..3 {

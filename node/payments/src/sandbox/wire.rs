@@ -53,6 +53,9 @@ pub(super) struct PaymentRecordView {
     pub(super) intent: IntentView,
     pub(super) metadata: String,
     pub(super) refunds: Vec<(RefundView, String)>,
+    /// The refunds' ids, ordered by failure or else by creation. An older sandbox omits them.
+    #[serde(default)]
+    pub(super) history: Vec<String>,
 }
 
 /// The body of `POST /v1/intents`.

@@ -19,6 +19,7 @@
 //! | refund | `POST /v1/refunds` with `metadata[order]`, `[key]` and `[reason]`; `requires_action` is `Pending`, `canceled` is `Failed` |
 //! | metadata | `metadata[recovery_0]` and following: see `metadata` |
 //! | find a refund | `GET /v1/refunds` of the intent, by `metadata[key]` |
+//! | refund history | `GET /v1/refunds` of the intent, and `/v1/balance_transactions` for the time of a failure |
 //! | settlement | `GET /v1/payment_intents`, `/v1/refunds` and `/v1/disputes` by creation time: see `history` |
 //! | connected accounts | the same calls with `Stripe-Account`: see `connect` and `onboarding` |
 //!
@@ -52,6 +53,7 @@ mod metadata;
 mod methods;
 mod onboarding;
 mod probe;
+mod refunds;
 mod rehearsal;
 mod webhook;
 mod wire;
@@ -239,17 +241,6 @@ impl Stripe {
             ));
         }
         Ok(answer)
-    }
-
-    /// Returns a page of a payment's refunds, newest first.
-    async fn list_refunds(&self, intent: &IntentId, after: Option<&str>) -> Result<RefundList, GatewayError> {
-        let query = Serializer::new(String::new())
-            .append_pair("payment_intent", intent.as_str())
-            .append_pair("limit", PAGE_SIZE_MAX)
-            .extend_pairs(after.map(|last| ("starting_after", last)))
-            .finish();
-        let answer = self.get(&format!("/v1/refunds?{query}")).await?;
-        error_for_status(&answer)?.json()
     }
 
     /// Converts Stripe's payment intent to an [`Intent`]. If it requires a customer action that Marquee
@@ -450,20 +441,16 @@ impl PaymentGateway for Stripe {
             let text = metadata::join(&object.metadata);
             let mut record =
                 PaymentRecord { intent: object.try_into()?, metadata: text, refunds: Vec::new() };
-            let mut after: Option<String> = None;
-            loop {
-                let RefundList { data, has_more } = self.list_refunds(&intent, after.as_deref()).await?;
-                after = data.last().map(|last| last.id.clone());
-                for refund in data {
-                    let text = metadata::join(&refund.metadata);
-                    record.refunds.push((refund.try_into()?, text));
-                }
-                if !has_more || after.is_none() {
-                    record.refunds.reverse();
-                    return Ok(record);
-                }
+            for refund in self.all_refunds(&intent).await? {
+                let text = metadata::join(&refund.metadata);
+                record.refunds.push((refund.try_into()?, text));
             }
+            Ok(record)
         })
+    }
+
+    fn refund_history(&self, intent: IntentId) -> GatewayFuture<'_, Vec<Refund>> {
+        Box::pin(self.list_refund_history(intent))
     }
 
     fn refund_status(&self, refund: RefundId) -> GatewayFuture<'_, Refund> {

@@ -23,6 +23,7 @@ use crate::{
 mod account_variants;
 mod balance;
 mod connected_accounts;
+mod refund_history;
 
 macro_rules! shape {
     ($name:literal) => {

@@ -33,6 +33,11 @@ pub(super) struct RefundObject {
     payment_intent: Option<String>,
     status: Option<String>,
     failure_reason: Option<String>,
+    /// In Unix seconds.
+    #[serde(default)]
+    pub(super) created: i64,
+    /// The balance transaction that returned a failed refund's money. Absent if none had been withdrawn.
+    pub(super) failure_balance_transaction: Option<String>,
     #[serde(default, deserialize_with = "null_as_default")]
     pub(super) metadata: Metadata,
 }

@@ -31,32 +31,26 @@ impl Outbox {
             Ok(refund) => refund,
             Err(error) => return is_permanent_error(&error, "a refund"),
         };
-        let is_from_dashboard = refund.key.as_deref().and_then(refunds::parse_idempotency_key).is_none();
-        if is_from_dashboard
-            && refund.status == RefundStatus::Succeeded
-            && !Box::pin(self.record_earlier_failures(merchant, &refund)).await
-        {
-            return false;
-        }
-        self.record_fetched_refund(merchant, refund, event).await
+        Box::pin(self.record_earlier_refunds(merchant, &refund)).await
+            && self.record_fetched_refund(merchant, refund, event).await
     }
 
-    /// Records the payment's failed refunds that are older than `later`. Returns `false` if this must be retried.
+    /// Records the payment's failed refunds and dashboard refunds that precede `later` at the gateway. Returns `false`
+    /// if this must be retried.
     ///
-    /// `later` may replace one of them, and events arrive in any order. A replacement that is booked first would leave the
-    /// failed refund as a debt to be paid again. A refund has no failure time, so one that failed after `later` counts too.
-    async fn record_earlier_failures(&self, merchant: Merchant<'_>, later: &Refund) -> bool {
-        let Some(known) = self.client(merchant) else { return true };
-        let record = match known.payment_record(later.intent.clone()).await {
-            Ok(record) => record,
+    /// A failure creates a debt and a dashboard refund pays debts, so their order decides what the buyer is owed.
+    /// Events arrive in any order, or not at all.
+    pub(super) async fn record_earlier_refunds(&self, merchant: Merchant<'_>, later: &Refund) -> bool {
+        let Some(known) = self.client(merchant).filter(|_client| changes_debts(later)) else { return true };
+        let history = match known.refund_history(later.intent.clone()).await {
+            Ok(history) => history,
             Err(error) => return is_permanent_error(&error, "a payment's refunds"),
         };
-        for (refund, _metadata) in record.refunds {
+        for refund in history {
             if refund.id == later.id {
                 break;
             }
-            let has_failed = matches!(refund.status, RefundStatus::Failed { .. });
-            if has_failed && !self.record_fetched_refund(merchant, refund, None).await {
+            if changes_debts(&refund) && !self.record_fetched_refund(merchant, refund, None).await {
                 return false;
             }
         }
@@ -179,6 +173,15 @@ pub(super) const fn to_dispute_state(status: DisputeStatus) -> Option<GatewayRef
         DisputeStatus::Open => Some(GatewayRefundState::Disputed),
         DisputeStatus::Won => Some(GatewayRefundState::DisputeWon),
         DisputeStatus::Lost => Some(GatewayRefundState::DisputeLost),
+    }
+}
+
+/// Returns whether a refund has failed, or has succeeded without Marquee having requested it.
+fn changes_debts(refund: &Refund) -> bool {
+    match refund.status {
+        RefundStatus::Pending => false,
+        RefundStatus::Succeeded => refund.key.as_deref().and_then(refunds::parse_idempotency_key).is_none(),
+        RefundStatus::Failed { .. } => true,
     }
 }
 

@@ -31,7 +31,7 @@ use tokio::time::Instant;
 
 use super::call_log::{CallAttempts, format_refund_status};
 use super::charges::{is_key_reused, to_gateway_money};
-use super::merchants::unknown_gateway;
+use super::merchants::{Merchant, unknown_gateway};
 use super::refund_rejections::Rejections;
 use super::{Outbox, PriorAttempt, RetryBackoff};
 
@@ -111,6 +111,8 @@ impl Outbox {
         busy: &mut Option<BusyGuard<'o>>,
     ) -> Option<Result<(), String>> {
         let client = || self.task_client(task.order, &task.gateway, task.connected.as_deref());
+        let account = task.connected.as_deref().map(|charge| charge.account.as_str());
+        let merchant = Merchant { gateway: &task.gateway, account };
         let may_exist =
             asked == PriorAttempt::Perhaps || self.predates_rollback(&task) || self.is_resumed(&task);
         let mut rejections = Rejections::new(task.order, task.refund);
@@ -167,7 +169,9 @@ impl Outbox {
             let mut is_rejected = false;
             match answer {
                 Ok(Some(refund)) => {
-                    if let Some(result) = to_refund_result(&refund.status) {
+                    if let Some(result) = to_refund_result(&refund.status)
+                        && Box::pin(self.record_earlier_refunds(merchant, &refund)).await
+                    {
                         return Some(result);
                     }
                     known = Some(refund);

@@ -75,6 +75,8 @@ struct MockGatewayState {
     is_disputed: bool,
     /// Rejects the search for a refund with this code.
     refund_search_error: Option<&'static str>,
+    /// Fails the request for a payment's refund history.
+    is_history_unavailable: bool,
     /// The only dispute that the gateway knows.
     dispute: Option<marquee_payments::Dispute>,
     /// Replaces the default list of events.
@@ -172,6 +174,17 @@ impl PaymentGateway for NonIdempotentGateway {
                 metadata: metadata(&known.order),
                 refunds: refunds.collect(),
             })
+        })
+    }
+
+    /// The order of [`MockGatewayState::refunds`] is the history.
+    fn refund_history(&self, intent: IntentId) -> GatewayFuture<'_, Vec<Refund>> {
+        self.respond(|book| {
+            if book.is_history_unavailable {
+                return Err(GatewayError::Unknown { reason: "timeout".to_owned() });
+            }
+            let refunds = book.refunds.iter().filter(|refund| refund.intent == intent);
+            Ok(refunds.map(|refund| current_refund(book, refund)).collect())
         })
     }
 

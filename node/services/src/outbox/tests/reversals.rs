@@ -150,11 +150,75 @@ async fn stale_refund_event_is_not_trusted() {
     stage.close().await;
 }
 
-async fn deliver_refund_event(stage: &Stage, index: usize) {
+/// Returns whether the event was acknowledged.
+async fn deliver_refund_event(stage: &Stage, index: usize) -> bool {
     let refund = stage.gateway.0.lock().refunds[index].clone();
     let (id, intent) = (marquee_payments::EventId::new(format!("evt_{index}")), refund.intent.clone());
     let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(refund) };
-    assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
+    stage.outbox.handle_gateway_event(OPERATOR, event).await
+}
+
+/// Makes the payment of [`queue_refund`] known to the gateway.
+fn add_charge(stage: &Stage, order: OrderId) {
+    let currency = stage.order(order).currency;
+    stage.gateway.0.lock().charges.push(Intent {
+        id: IntentId::new("pi_0"),
+        order: order.to_string(),
+        amount: charges::to_gateway_money(Money { amount: 2 * PRICE, currency }),
+        status: IntentStatus::Succeeded,
+    });
+}
+
+/// Refunds 100 minor units in the dashboard, and then fails Marquee's own refund.
+fn refund_goodwill_then_fail(stage: &Stage) {
+    let book = &mut *stage.gateway.0.lock();
+    let mut goodwill = Refund { id: RefundId::new("re_goodwill"), key: None, ..book.refunds[0].clone() };
+    goodwill.amount.minor = 100;
+    book.refunds[0].status = RefundStatus::Failed { code: "expired_card".to_owned() };
+    book.refunds.insert(0, goodwill);
+    book.is_solvent = true;
+}
+
+fn assert_failed_refund_is_owed_in_full(order: &Order) {
+    assert!(order.has_gateway_entry("re_goodwill"), "{order:?}");
+    let debts: Vec<i64> = order.debts().iter().map(|debt| debt.amount).collect();
+    assert_eq!((debts, order.refundable()), (vec![PRICE], PRICE - 100), "{order:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dashboard_refund_does_not_pay_a_later_failure_in_any_order_of_events() {
+    for events in [&[0, 1][..], &[1, 0], &[1]] {
+        let stage = Stage::new().await;
+        let order = queue_refund(&stage).await;
+        add_charge(&stage, order);
+        stage.outbox.launch();
+        let settled = stage.await_order(order, has_no_refund_task).await;
+        refund_goodwill_then_fail(&stage);
+
+        stage.gateway.0.lock().is_history_unavailable = true;
+        assert!(!deliver_refund_event(&stage, events[0]).await);
+        assert_eq!(stage.order(order).refunds, settled.refunds);
+        stage.gateway.0.lock().is_history_unavailable = false;
+
+        for index in events {
+            assert!(deliver_refund_event(&stage, *index).await);
+        }
+        assert_failed_refund_is_owed_in_full(&stage.order(order));
+        stage.close().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn polled_failure_is_recorded_after_an_earlier_dashboard_refund() {
+    let stage = Stage::new().await;
+    let order = queue_refund(&stage).await;
+    add_charge(&stage, order);
+    stage.gateway.0.lock().is_solvent = false;
+    stage.outbox.launch();
+    stage.await_order(order, |_order| !stage.gateway.0.lock().refunds.is_empty()).await;
+    refund_goodwill_then_fail(&stage);
+    assert_failed_refund_is_owed_in_full(&stage.await_order(order, has_no_refund_task).await);
+    stage.close().await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -163,13 +227,8 @@ async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
         let stage = Stage::new().await;
         let order = queue_refund(&stage).await;
         stage.outbox.launch();
-        let currency = stage.await_order(order, has_no_refund_task).await.currency;
-        stage.gateway.0.lock().charges.push(Intent {
-            id: IntentId::new("pi_0"),
-            order: order.to_string(),
-            amount: charges::to_gateway_money(Money { amount: 2 * PRICE, currency }),
-            status: IntentStatus::Succeeded,
-        });
+        stage.await_order(order, has_no_refund_task).await;
+        add_charge(&stage, order);
         // Marquee's own refund fails, and then its replacement from the dashboard.
         for (failed, replacement) in [(0, 1), (1, 2)] {
             {
@@ -179,7 +238,7 @@ async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
                 refunds[failed].status = RefundStatus::Failed { code: "expired_card".to_owned() };
             }
             for index in if is_newest_first { [replacement, failed] } else { [failed, replacement] } {
-                deliver_refund_event(&stage, index).await;
+                assert!(deliver_refund_event(&stage, index).await);
             }
             let stored = stage.order(order);
             assert!(stored.has_gateway_entry(&format!("re_{replacement}")));
