@@ -52,8 +52,9 @@ impl Highlighter {
         if self.stems.is_empty() && self.phrases.is_empty() {
             return Vec::new();
         }
+        let candidate_stem = |word: &str| if self.may_match(word) { stem_of(word) } else { String::new() };
         let words: Vec<(Range<usize>, String)> =
-            word_ranges(text).map(|range| (range.clone(), stem_of(&text[range]))).collect();
+            word_ranges(text).map(|range| (range.clone(), candidate_stem(&text[range]))).collect();
         let mut marks = Vec::new();
         let mut nth = 0;
         while let Some((range, stem)) = words.get(nth) {
@@ -69,6 +70,14 @@ impl Highlighter {
             nth += length.max(1);
         }
         marks
+    }
+
+    /// Rules out most words without stemming them, which is slow. A stem keeps its word's ASCII initial.
+    fn may_match(&self, word: &str) -> bool {
+        word.chars().next().filter(char::is_ascii).is_none_or(|initial| {
+            let mut stems = self.stems.iter().chain(self.phrases.iter().flatten());
+            stems.any(|stem| stem.starts_with(initial.to_ascii_lowercase()))
+        })
     }
 }
 
@@ -152,6 +161,8 @@ mod tests {
             ("beyonce", "BEYONCÉ & friends", "[BEYONCÉ] & friends"),
             ("montreal", "Montre\u{301}al!", "[Montre\u{301}al]!"),
             ("oneill", "O'Neill plays", "[O'Neill] plays"),
+            ("eclair", "Éclairs and E\u{301}clairs", "[Éclairs] and [E\u{301}clairs]"),
+            ("die young", "Dying Young in 1991", "[Dying] [Young] in 1991"),
             ("x", "", ""),
             ("", "as it is", "as it is"),
         ];
