@@ -533,6 +533,10 @@ fn open_path(path: &Path) -> io::Result<File> {
     let file =
         OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
     restrict_permissions(&file)?;
+    // Otherwise the scrub's reads update the access time, which is a disk write. Only the file's owner may set the
+    // flag, so a failure is ignored.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::fs::fcntl_setfl(&file, rustix::fs::OFlags::NOATIME);
     Ok(file)
 }
 
@@ -655,5 +659,20 @@ mod tests {
             let mib = [DatabaseFile::Log, DatabaseFile::State].map(|file| options.cache_bytes(file) >> 20);
             assert_eq!(mib, expected_mib);
         }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn reading_a_store_file_keeps_its_access_time() {
+        use std::fs::FileTimes;
+        use std::os::unix::fs::FileExt;
+        use std::time::UNIX_EPOCH;
+
+        let folder = tempfile::tempdir().unwrap();
+        let file = super::open_path(&folder.path().join("state.redb")).unwrap();
+        file.write_all_at(&[1], 0).unwrap();
+        file.set_times(FileTimes::new().set_accessed(UNIX_EPOCH)).unwrap();
+        file.read_exact_at(&mut [0], 0).unwrap();
+        assert_eq!(file.metadata().unwrap().accessed().unwrap(), UNIX_EPOCH);
     }
 }
