@@ -34,7 +34,8 @@ pub struct GroupOptions {
     /// The maximum total size of the commands in one entry, in bytes. A larger command gets an entry of its
     /// own.
     pub entry_bytes_max: usize,
-    /// The maximum number of entries that are proposed but not yet completed.
+    /// The maximum number of entries that are proposed but not yet completed. A sole voter lets a large entry
+    /// complete before it starts the next batch.
     pub entries_in_flight_max: usize,
     /// The number of entries that stay in the log after they have been applied and synced, so that a lagging
     /// replica can catch up without a snapshot.

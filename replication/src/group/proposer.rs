@@ -31,6 +31,8 @@ use crate::identity::{Level, NodeId};
 
 /// The delay before resubmitting a batch while there is no leader.
 const NO_LEADER_RETRY_DELAY: Duration = Duration::from_millis(2);
+/// An entry with this many commands indicates a rush, in which larger batches save more than pipelining does.
+const LARGE_ENTRY_COMMANDS: usize = 32;
 
 /// A queued command with its response channel.
 pub(super) struct QueuedCommand {
@@ -99,8 +101,19 @@ impl Proposer {
             }
             let waiting = self.take_batch(&mut taken);
             stamped_ms = self.next_timestamp(stamped_ms);
+            let is_large = waiting.len() >= LARGE_ENTRY_COMMANDS;
             self.propose(waiting, stamped_ms, permit).await;
+            // An entry that followed at once would pay for an fsync and two transactions with only a few commands.
+            // With other voters it is worth that, because it overlaps the round trip to the quorum.
+            if is_large && taken.is_empty() && self.commits_alone() {
+                let all = u32::try_from(self.options.entries_in_flight_max).unwrap_or(u32::MAX);
+                drop(permits.acquire_many(all).await);
+            }
         }
+    }
+
+    fn commits_alone(&self) -> bool {
+        !self.marks.has_replicas() || self.marks.is_sole_voter(self.options.node)
     }
 
     /// Waits for commands and takes all that are queued. Returns `false` when the queue is closed and empty.

@@ -134,6 +134,46 @@ async fn full_queue_rejects_commands_without_loss_or_duplication() {
 }
 
 #[tokio::test]
+async fn sole_voter_completes_a_large_entry_before_it_starts_the_next_batch() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::open(store_options(folder.path())).unwrap();
+    let (began, has_begun) = mpsc::channel();
+    let (go, goes) = mpsc::channel();
+    let machine = JournalMachine::with_gate(GroupId(1), ApplyGate { began, go: goes });
+    let options = group_options(&ManualClock::default());
+    let group = Group::open_or_create(&store, &GroupNetwork::standalone(), options, machine).await.unwrap();
+
+    let enqueue = |number: u64| {
+        let mut command = Box::pin(group.propose(Bytes::from(number.to_string())));
+        assert!((&mut command).now_or_never().is_none());
+        command
+    };
+    let mut commands: Vec<_> = (0..32).map(enqueue).collect();
+    let has_begun = tokio::task::spawn_blocking(move || {
+        has_begun.recv().unwrap();
+        has_begun
+    })
+    .await
+    .unwrap();
+    for number in 32..35 {
+        commands.push(enqueue(number));
+        tokio::task::yield_now().await;
+    }
+    let waiting = group.metrics().commands_waiting;
+
+    for _ in 0..commands.len() {
+        go.send(()).unwrap();
+    }
+    for (command, line) in join_all(commands).await.into_iter().zip(0..) {
+        assert_eq!(command.unwrap().line, line);
+    }
+    assert_eq!(waiting, 3);
+    drop(has_begun);
+    group.close().await;
+    store.close().await.unwrap();
+}
+
+#[tokio::test]
 async fn closing_completes_queued_commands_and_rejects_later_ones() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
