@@ -33,6 +33,9 @@ const SEATS_PER_UNIT: usize = 200;
 const IMPORTED_ORDER_COST: usize = 3;
 /// How long a node counts as selling after the pacer has noticed a sale.
 const SELLING_PERIOD: Duration = Duration::from_secs(5);
+/// During sales, the state is synced after bulk work of this cost. A sync blocks sales while it writes all pages that
+/// changed since the previous one, and bulk work changes many.
+const UNSYNCED_COST_MAX: usize = 25 * SLICE_COST;
 
 /// A queue of bulk work. The lanes take turns, so a backlog in one does not block the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,8 +54,10 @@ pub enum Lane {
 /// Admits a node's bulk work at a limited rate.
 #[derive(Debug, Default)]
 pub struct Pacer {
-    /// Whether a sale was proposed since work was last admitted. A flag spares sales a lock and a clock read.
+    /// Whether a sale was proposed since the last check. A flag spares sales a lock and a clock read.
     has_sold: AtomicBool,
+    selling_until: parking_lot::Mutex<Option<Instant>>,
+    is_sync_requested: AtomicBool,
     lanes: [Mutex<()>; Lane::Email as usize + 1],
     slice: Mutex<Slice>,
 }
@@ -61,7 +66,8 @@ pub struct Pacer {
 struct Slice {
     started_at: Option<Instant>,
     spent: usize,
-    selling_until: Option<Instant>,
+    /// The cost admitted during sales since the last request for a sync.
+    unsynced_cost: usize,
 }
 
 impl Pacer {
@@ -72,10 +78,7 @@ impl Pacer {
         let _turn = self.lanes[lane as usize].lock().await;
         let mut slice = self.slice.lock().await;
         let now = Instant::now();
-        if self.has_sold.swap(false, Ordering::Relaxed) {
-            slice.selling_until = Some(now + SELLING_PERIOD);
-        }
-        let is_selling = slice.selling_until.is_some_and(|until| now < until);
+        let is_selling = self.is_selling();
         let budget = if is_selling { SLICE_COST } else { IDLE_SLICE_COST };
         // The cast is safe: `spent` stays below twice `IDLE_SLICE_COST`.
         let full_slices = (slice.spent / budget) as u32;
@@ -88,6 +91,30 @@ impl Pacer {
             slice.spent = 0;
         }
         slice.spent += cost.min(IDLE_SLICE_COST);
+        if is_selling {
+            slice.unsynced_cost += cost.min(IDLE_SLICE_COST);
+        }
+        if slice.unsynced_cost >= UNSYNCED_COST_MAX {
+            slice.unsynced_cost = 0;
+            self.is_sync_requested.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns whether bulk work must yield to sales: for a few seconds after a check has noticed a new sale.
+    #[must_use]
+    pub fn is_selling(&self) -> bool {
+        let (now, mut selling_until) = (Instant::now(), self.selling_until.lock());
+        if self.has_sold.swap(false, Ordering::Relaxed) {
+            *selling_until = Some(now + SELLING_PERIOD);
+        }
+        selling_until.is_some_and(|until| now < until)
+    }
+
+    /// Returns `true` once for each [`UNSYNCED_COST_MAX`] of work. The caller must then request an early sync.
+    pub(crate) fn take_sync_request(&self) -> bool {
+        // Every command calls this, so the usual case does not write.
+        self.is_sync_requested.load(Ordering::Relaxed)
+            && self.is_sync_requested.swap(false, Ordering::Relaxed)
     }
 
     /// Notes a command that this node is about to propose, and returns its cost if it must be [admitted](Self::admit).
@@ -185,6 +212,18 @@ mod tests {
         tokio::time::sleep(SELLING_PERIOD).await;
         assert_eq!(slices_for(&pacer, Lane::Commands, 64, COMMAND_COST).await, 0);
         assert_eq!(slices_for(&pacer, Lane::Commands, 1, COMMAND_COST).await, 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn bulk_work_requests_syncs_only_during_sales() {
+        for (pacer, expected) in [(selling_pacer(), 2), (Pacer::default(), 0)] {
+            let mut requests = 0;
+            for _slice in 0..2 * UNSYNCED_COST_MAX / SLICE_COST {
+                pacer.admit(Lane::Commands, SLICE_COST).await;
+                requests += usize::from(pacer.take_sync_request());
+            }
+            assert_eq!(requests, expected);
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -412,6 +412,12 @@ impl Store {
         synced.await.map_err(|_dropped| self.stopped_error())
     }
 
+    /// Brings the next periodic sync of the state forward.
+    pub(crate) fn request_early_sync(&self) {
+        // A stopped store reports its error to the next write.
+        let _ = self.submit_job(|open| open.state_messages.send(StateMessage::SyncEarly));
+    }
+
     /// Returns a watch on the group's durable progress, starting at `from`.
     pub(crate) fn watch_durable_progress(
         &self,

@@ -26,6 +26,8 @@ use crate::machine::MachineError;
 
 /// The maximum number of jobs per transaction, which bounds latency.
 const BATCH_JOBS_MAX: usize = 1024;
+/// An early sync waits this many times as long as the previous sync took, so that a slow disk leaves time for jobs.
+const SYNC_PAUSE_FACTOR: u32 = 3;
 
 /// A write to a group's state. A job that is dropped without a call to [`committed`](Self::committed) has
 /// failed: its waiter sees the channel close, and [`Store::stopped_error`](super::Store::stopped_error) returns the
@@ -64,6 +66,8 @@ pub(crate) enum StateMessage {
     Job(Box<dyn StateJob>),
     /// Syncs to disk immediately, then notifies the sender.
     Sync(oneshot::Sender<()>),
+    /// Brings the next periodic sync forward, as far as [`SYNC_PAUSE_FACTOR`] allows.
+    SyncEarly,
 }
 
 /// The worker that writes `state.redb`.
@@ -94,6 +98,8 @@ struct UnsyncedProgress {
     progress: BTreeMap<u64, ApplyProgress>,
     /// The deadline for the next sync.
     due: Option<Instant>,
+    /// The earliest time for an early sync. `None` before the first sync.
+    early_sync_from: Option<Instant>,
 }
 
 impl StateWriter {
@@ -144,6 +150,10 @@ impl StateWriter {
             match message {
                 StateMessage::Job(job) => jobs.push(job),
                 StateMessage::Sync(done) => syncs.push(done),
+                StateMessage::SyncEarly => {
+                    let earliest = unsynced.early_sync_from.unwrap_or_else(Instant::now);
+                    unsynced.due = unsynced.due.map(|due| due.min(earliest));
+                }
             }
             next = if jobs.len() < BATCH_JOBS_MAX { messages.try_recv() } else { None };
         }
@@ -196,12 +206,14 @@ impl StateWriter {
         if unsynced.due.take().is_none() {
             return Ok(());
         }
+        let started = Instant::now();
         self.drive.pause_at(PipelineStep::StateSyncing).await;
         let mut state = self.database.begin_write().map_err(storage_failure)?;
         state.set_durability(Durability::Immediate).map_err(storage_failure)?;
         state.set_quick_repair(true);
         self.snapshots.suspend_during(|| state.commit().map_err(storage_failure))?;
         self.counts.syncs.fetch_add(1, Ordering::Relaxed);
+        unsynced.early_sync_from = Some(Instant::now() + started.elapsed() * SYNC_PAUSE_FACTOR);
         self.drive.pause_at(PipelineStep::StateSynced).await;
         let watches = self.durable.lock();
         for (group, progress) in std::mem::take(&mut unsynced.progress) {
@@ -243,6 +255,37 @@ mod tests {
             let told = self.told.take().map(|told| told.send(self.store.stopped_error()));
             assert!(told.is_some_and(|told| told.is_ok()), "the test should still be waiting");
         }
+    }
+
+    /// A job of group 1 that writes nothing, and reports its commit.
+    struct EmptyJob(oneshot::Sender<()>);
+
+    impl StateJob for EmptyJob {
+        fn apply(&mut self, _state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
+            Ok(GroupProgress { group: 1, progress: ApplyProgress::default() })
+        }
+
+        fn committed(self: Box<Self>) {
+            self.0.send(()).unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn early_sync_does_not_wait_for_the_interval() {
+        let folder = tempfile::tempdir().unwrap();
+        let options =
+            StoreOptions { sync_interval: Duration::from_hours(24), ..StoreOptions::new(folder.path()) };
+        let store = Store::open(options).unwrap();
+        let mut durable = store.watch_durable_progress(1, ApplyProgress::default());
+        for earlier_syncs in 0..2 {
+            let (sender, committed) = oneshot::channel();
+            store.submit_state_job(Box::new(EmptyJob(sender))).unwrap();
+            committed.await.unwrap();
+            assert_eq!(store.metrics().state_syncs, earlier_syncs);
+            store.request_early_sync();
+            tokio::time::timeout(Duration::from_secs(600), durable.changed()).await.unwrap().unwrap();
+        }
+        store.close().await.unwrap();
     }
 
     #[tokio::test]

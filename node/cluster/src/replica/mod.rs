@@ -549,6 +549,9 @@ impl Replica {
 
     #[compile_once]
     async fn propose_encoded(&self, command: Bytes) -> Result<LogAnswer, Failure> {
+        if self.0.context.pacer.take_sync_request() {
+            self.0.group.request_early_sync();
+        }
         let proposed = self.0.group.propose_extended(command).await;
         let (base, extended) = proposed.map_err(|error| from_propose_error(self.0.id, error))?;
         Ok(extended.map_or_else(|| base.into(), LogAnswer::extended))
