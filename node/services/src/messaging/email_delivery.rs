@@ -52,6 +52,9 @@ const TRICKLE_BATCH_SIZE: usize = 4;
 const TRICKLE_PAUSE: Duration = Duration::from_millis(500);
 /// How long one round keeps starting bulk e-mails. The next round lets more urgent ones overtake the rest.
 const BULK_ROUND_MAX: Duration = Duration::from_millis(500);
+/// Replaces [`BULK_ROUND_MAX`] during sales. The tickets that are sold during a round are rendered together after it,
+/// which occupies every core.
+const SELLING_BULK_ROUND_MAX: Duration = Duration::from_millis(50);
 /// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const MAX_IDLE_SLEEP: Duration = Duration::from_secs(30);
 /// The delay before retrying when the group does not respond.
@@ -272,10 +275,12 @@ async fn send_due(
             return;
         }
         if let Some(cost) = bulk_cost(&message.draft) {
-            if nth >= MAX_CONCURRENT_SENDS && begun.elapsed() > BULK_ROUND_MAX {
+            let pacer = &replica.context().pacer;
+            let round_max = if pacer.is_selling() { SELLING_BULK_ROUND_MAX } else { BULK_ROUND_MAX };
+            if nth >= MAX_CONCURRENT_SENDS && begun.elapsed() > round_max {
                 return;
             }
-            replica.context().pacer.admit(Lane::Email, cost).await;
+            pacer.admit(Lane::Email, cost).await;
         }
         let attempt = async {
             match withhold(replica, &message, now_ms).await {
