@@ -268,6 +268,7 @@ async fn send_due(
     *scanned_ms = reached_ms;
     let (permits, begun) = (&Semaphore::new(MAX_CONCURRENT_SENDS), Instant::now());
     let is_large = due.len() > MAX_CONCURRENT_SENDS;
+    let urgent_count = due.iter().take_while(|message| bulk_cost(&message.draft).is_none()).count();
     let sent = stream::iter(due).enumerate().map(|(nth, message)| async move {
         // The semaphore is never closed.
         let permit = permits.acquire().await;
@@ -276,7 +277,9 @@ async fn send_due(
         }
         if let Some(cost) = bulk_cost(&message.draft) {
             let pacer = &replica.context().pacer;
-            let round_max = if pacer.is_selling() { SELLING_BULK_ROUND_MAX } else { BULK_ROUND_MAX };
+            // Each short round still sends some bulk e-mails, so that steady sales cannot starve them.
+            let is_short = nth >= urgent_count + MAX_CONCURRENT_SENDS && pacer.is_selling();
+            let round_max = if is_short { SELLING_BULK_ROUND_MAX } else { BULK_ROUND_MAX };
             if nth >= MAX_CONCURRENT_SENDS && begun.elapsed() > round_max {
                 return;
             }
