@@ -14,6 +14,7 @@ use marquee_search::fold::fold;
 use marquee_search::index::IndexError;
 use marquee_search::writer::{IndexRebuild, Writer};
 use marquee_state::catalog::cache::{CatalogIndex, DirtyEntities};
+use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -22,8 +23,11 @@ use super::documents::{event_documents, performer_document, performer_key, venue
 use super::nearby::{GridSquare, grid_square_of};
 use super::{IndexingProgress, SearchService, help};
 
-/// How long changes are batched before indexing. A change is searchable within a second.
+/// How long changes are batched before indexing.
 const DEBOUNCE_DELAY: Duration = Duration::from_millis(150);
+/// While changes keep arriving, the delay is repeated up to this many times in all, because each commit syncs several
+/// files on the disk that sales use. A change is still searchable within a second.
+const DEBOUNCE_ROUNDS_MAX: u32 = 4;
 /// Replaces [`DEBOUNCE_DELAY`] while the node sheds background work.
 const SHEDDING_DELAY: Duration = Duration::from_secs(5);
 /// The interval between refreshes, which update popularity and remove past performances.
@@ -32,6 +36,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(600);
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The number of events read at a time, so that the catalog lock is held briefly.
 const READ_BATCH_SIZE: usize = 256;
+/// The same for changed venues, each of which counts up to 1,000 performances.
+const VENUE_BATCH_SIZE: usize = 4;
 
 /// A source of the current time, in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
@@ -111,13 +117,27 @@ async fn keep_indexed(
                     return;
                 }
                 wanted = IndexJob::Changes;
-                let delay = if load.is_shedding(WorkClass::Background) { SHEDDING_DELAY } else { DEBOUNCE_DELAY };
-                _ = tokio::time::timeout(delay, stopping.cancelled()).await;
+                if load.is_shedding(WorkClass::Background) {
+                    _ = tokio::time::timeout(SHEDDING_DELAY, stopping.cancelled()).await;
+                } else {
+                    stopping.run_until_cancelled(debounce(&mut changes)).await;
+                }
                 changes.mark_unchanged();
             }
             () = finder.rebuild.notified() => wanted = IndexJob::Whole,
             () = tokio::time::sleep(idle) => wanted = IndexJob::Changes,
             () = stopping.cancelled() => return,
+        }
+    }
+}
+
+/// Waits for a pause in the changes, or for [`DEBOUNCE_ROUNDS_MAX`] delays.
+async fn debounce(changes: &mut watch::Receiver<u64>) {
+    for _round in 0..DEBOUNCE_ROUNDS_MAX {
+        changes.mark_unchanged();
+        tokio::time::sleep(DEBOUNCE_DELAY).await;
+        if !changes.has_changed().unwrap_or(false) {
+            return;
         }
     }
 }
@@ -255,7 +275,7 @@ impl Indexer {
             }
         }
         let venues: Vec<VenueId> = venues.into_iter().collect();
-        for chunk in venues.chunks(READ_BATCH_SIZE) {
+        for chunk in venues.chunks(VENUE_BATCH_SIZE) {
             for (venue, document) in self.build_documents(&[], chunk).venues {
                 match document {
                     Some(document) => self.writer()?.put(&document)?,
@@ -472,5 +492,25 @@ impl PerformerIndex {
     fn documents(&self) -> impl Iterator<Item = Document> {
         let people = self.known.values().filter(|person| !person.events.is_empty());
         people.map(|person| performer_document(&person.name, person.events.values().sum()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn continuous_changes_extend_the_delay_up_to_a_limit() {
+        let ((sender, mut changes), started) = (watch::channel(0), Instant::now());
+        let delays = || started.elapsed().as_millis() / DEBOUNCE_DELAY.as_millis();
+        debounce(&mut changes).await;
+        assert_eq!(delays(), 1);
+        tokio::spawn(async move {
+            while sender.send(1).is_ok() {
+                tokio::time::sleep(DEBOUNCE_DELAY / 3).await;
+            }
+        });
+        debounce(&mut changes).await;
+        assert_eq!(delays(), u128::from(1 + DEBOUNCE_ROUNDS_MAX));
     }
 }
