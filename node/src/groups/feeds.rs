@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
 use marquee_ledger::migration::MigrationState;
@@ -17,6 +18,8 @@ use parking_lot::Mutex;
 const AVAILABILITY_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of performances that a new leader checks per interval.
 const BACKFILL_BATCH_SIZE: usize = 500;
+/// An import changes hundreds of performances a second. Reading more than this many would stall the thread's other tasks.
+const INLINE_READS_MAX: usize = 64;
 
 /// Performances whose availability has changed since it was last published.
 #[derive(Default)]
@@ -54,14 +57,21 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Availa
         }
         let Ok(snapshot) = replica.snapshot() else { return };
         let Ok(ledger) = snapshot.ledger() else { continue };
-        for performance in changed {
-            if let Ok(Some(sold)) = ledger.performance(performance) {
-                let free = availability_of(&sold);
-                let standing = ledger.migration_state(performance.partition()).ok();
-                let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
-                let term = marquee_cluster::public_cache::ephemeral_term(epoch, view.term);
-                spread.publish_availability(replica.id(), performance, term, sold.seq, free);
+        let publish = || {
+            for &performance in &changed {
+                if let Ok(Some(sold)) = ledger.performance(performance) {
+                    let free = availability_of(&sold);
+                    let standing = ledger.migration_state(performance.partition()).ok();
+                    let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
+                    let term = marquee_cluster::public_cache::ephemeral_term(epoch, view.term);
+                    spread.publish_availability(replica.id(), performance, term, sold.seq, free);
+                }
             }
+        };
+        if changed.len() > INLINE_READS_MAX {
+            run_in_place(publish);
+        } else {
+            publish();
         }
         worker.record_success();
     }
