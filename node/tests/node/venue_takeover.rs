@@ -54,7 +54,7 @@ impl BoxOfficeCluster {
         Self { trio, on_sale }
     }
 
-    async fn post(&self, node: u64, path: &str, body: &Value) -> TestResponse {
+    pub(crate) async fn post(&self, node: u64, path: &str, body: &Value) -> TestResponse {
         let key = format!("guest-{}", NEXT_IDEMPOTENCY_KEY.fetch_add(1, Ordering::Relaxed));
         let request = build_request("POST", path)
             .header("content-type", "application/json")

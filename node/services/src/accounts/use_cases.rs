@@ -63,7 +63,7 @@ pub async fn delete(
     context.confirm(key).await?;
     let may_read = context.accounts().read(context.account()?, id).is_ok();
     if may_read {
-        context.selling().link_before_deletion(id).await;
+        context.selling().link_before_deletion(id).await?;
     }
     let is_own = context.account_id() == Some(id);
     let retained = if is_own { preview_account_erasure(context.replica(), id).await } else { None };

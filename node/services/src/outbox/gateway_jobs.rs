@@ -252,7 +252,7 @@ async fn update_queue(replica: &Replica, change: impl Fn(&mut Queue) -> bool) ->
     Err(Failure::Overloaded)
 }
 
-fn decode<T: Default + DeserializeOwned>(name: &str, record: &NamedRecord) -> Result<T, Failure> {
+pub(super) fn decode<T: Default + DeserializeOwned>(name: &str, record: &NamedRecord) -> Result<T, Failure> {
     if record.version == 0 {
         return Ok(T::default());
     }

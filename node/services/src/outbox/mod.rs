@@ -28,6 +28,7 @@
 //! | `reconciliation`, `paid_order_check` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
 //! | `settlement`, `comparison_tally` | compare the accounting journal with the gateway's totals |
 //! | `gateway_jobs`, `comparison_job`, `payout_import` | run large comparisons, and import fees and payouts |
+//! | `pending_erasures` | erases deleted accounts' guest orders at venues that were offline |
 //! | `lost_payments`, `gateway_metadata` | recover the payments and refunds that a rollback lost |
 //! | `legacy_faults` | lists and corrects the orders that earlier releases left wrong |
 //! | `expiry` | expires holds |
@@ -59,6 +60,7 @@ mod notifications;
 mod organizer_webhooks;
 mod paid_order_check;
 mod payout_import;
+mod pending_erasures;
 mod polling;
 mod reconciliation;
 mod refund_alerts;
@@ -102,6 +104,7 @@ use marquee_retry::{Backoff, Delays, jitter};
 pub use merchants::Onboarding;
 use notifications::NotificationTask;
 pub use payout_import::PayoutImportStatus;
+pub(crate) use pending_erasures::store_pending_erasure;
 pub use reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, ReconciliationPage};
 pub use settlement::{ComparisonError, GatewayComparison, GatewayDifference};
 pub use task_channel::TaskChannel;
@@ -278,10 +281,10 @@ impl Outbox {
             let expiries = expiries.clone();
             async move { outbox.run_hold_expiry(&worker, expiries).await }
         });
-        self.supervise(
-            "anonymization",
-            |outbox, worker| async move { outbox.run_anonymization(&worker).await },
-        );
+        self.supervise("anonymization", |outbox, worker| async move {
+            futures_util::future::join(outbox.run_anonymization(&worker), outbox.run_pending_erasures())
+                .await;
+        });
         self.supervise("order-notices", |outbox, worker| async move {
             outbox.run_notification_loop(&worker).await
         });

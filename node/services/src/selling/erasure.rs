@@ -54,7 +54,7 @@ pub struct GuestErasureReport {
 #[derive(Default)]
 pub(super) struct Candidates {
     pub(super) orders: Vec<OrderId>,
-    unavailable: BTreeSet<u32>,
+    pub(super) unavailable: BTreeSet<u32>,
 }
 
 impl SalesService {

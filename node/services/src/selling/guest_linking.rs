@@ -20,6 +20,7 @@ use moka::sync::Cache;
 use super::SalesService;
 use super::imported_buyers::find_imported_orders;
 use super::order_lists::GROUP_TIMEOUT;
+use crate::outbox::store_pending_erasure;
 
 /// The number of bookings that are read and linked at a time, newest first.
 const ORDER_BATCH_SIZE: usize = 200;
@@ -58,11 +59,17 @@ impl SalesService {
         }
     }
 
-    /// Links an account's guest bookings, so that its deletion erases them. Bookings at offline venues are skipped.
+    /// Links an account's guest bookings, so that its deletion erases them. Stores a pending erasure for the venues
+    /// that do not respond. After an error, the account must not be deleted, because bookings could be missed.
     #[compile_once]
-    pub(crate) async fn link_before_deletion(&self, account: AccountId) {
-        if let Err(failure) = self.try_link_before_deletion(account).await {
-            tracing::warn!(%account, %failure, "failed to link guest bookings before deleting an account; they keep their personal data");
+    pub(crate) async fn link_before_deletion(&self, account: AccountId) -> Result<(), Failure> {
+        match self.try_link_before_deletion(account).await {
+            // A group at an older feature level cannot link bookings, or cannot store the pending erasure.
+            Err(failure @ Failure::TooNew { .. }) => {
+                tracing::warn!(%account, %failure, "failed to link guest bookings before deleting an account; they keep their personal data");
+                Ok(())
+            }
+            result => result,
         }
     }
 
@@ -72,14 +79,20 @@ impl SalesService {
         }
         let Some(email) = self.verified_email(id).await? else { return Ok(()) };
         let (mut orders, gaps) = find_imported_orders(&self.0.replica, &email, true).await;
-        // No later search can link an order that this one misses.
+        let mut missed_venues = gaps.unreachable.clone();
         if gaps.is_indexing {
-            orders.extend(self.scan_gaps(&email, &gaps).await.orders);
+            let scanned = self.scan_gaps(&email, &gaps).await;
+            orders.extend(scanned.orders);
+            missed_venues.extend(scanned.unavailable);
         }
         orders.extend(self.emailed_guest_orders(&email).await?);
         orders.sort_unstable();
         orders.dedup();
-        self.link_new_orders(id, &email, orders, GROUP_TIMEOUT).await
+        missed_venues.extend(self.link_new_orders(id, &email, orders, GROUP_TIMEOUT).await?);
+        if missed_venues.is_empty() {
+            return Ok(());
+        }
+        store_pending_erasure(&self.0.replica, id, &email, missed_venues).await
     }
 
     async fn try_link_guest_orders(&self, id: AccountId) -> Result<(), Failure> {
@@ -112,7 +125,8 @@ impl SalesService {
         context.query(group, GuestOrdersQuery { of: email.clone(), limit: usize::MAX }).await
     }
 
-    /// Links those of `orders` that the account lacks, and whose groups respond within `wait`.
+    /// Links those of `orders` that the account lacks, and whose groups respond within `wait`. Returns the numbers of
+    /// the venues whose orders it had to skip.
     #[compile_once]
     async fn link_new_orders(
         &self,
@@ -120,9 +134,10 @@ impl SalesService {
         email: &EmailAddress,
         mut orders: Vec<OrderId>,
         wait: Duration,
-    ) -> Result<(), Failure> {
+    ) -> Result<BTreeSet<u32>, Failure> {
+        let mut skipped: BTreeSet<u32> = BTreeSet::new();
         if orders.is_empty() {
-            return Ok(());
+            return Ok(skipped);
         }
         let context = self.0.replica.context();
         let group = context.owning_group(Partition::Shard(id.partition()), self.0.replica.id());
@@ -130,9 +145,9 @@ impl SalesService {
         let known: BTreeSet<OrderId> = context.query(group, asked).await?.into_iter().collect();
         orders.retain(|order| !known.contains(order));
         for batch in orders.chunks(ORDER_BATCH_SIZE) {
-            self.link_order_batch(id, email, batch, wait).await?;
+            skipped.extend(self.link_order_batch(id, email, batch, wait).await?);
         }
-        Ok(())
+        Ok(skipped)
     }
 
     async fn link_order_batch(
@@ -141,20 +156,23 @@ impl SalesService {
         email: &EmailAddress,
         orders: &[OrderId],
         wait: Duration,
-    ) -> Result<(), Failure> {
+    ) -> Result<BTreeSet<u32>, Failure> {
         let (context, own) = (self.0.replica.context(), self.0.replica.id());
         let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
-        for (order, _receipt) in context.reachable_orders(own, orders, wait).await.orders {
+        let read = context.reachable_orders(own, orders, wait).await;
+        let mut skipped: BTreeSet<u32> = read.unavailable.iter().map(|order| order.partition()).collect();
+        for (order, _receipt) in read.orders {
             // Recipients of a transferred ticket also have messages about the order, so check the buyer.
             if order.buyer.account.is_none() && has_email(&order.buyer, email) {
                 by_venue.entry(order.id.partition()).or_default().push(order.id);
             }
         }
-        for orders in by_venue.into_values() {
+        for (venue, orders) in by_venue {
             let email = email.as_str().to_owned();
             let command = Command::JoinAccount { orders: orders.clone(), email, account: id };
             if let Err(refusal) = self.0.replica.submit_ledger(Request { key: None, command }).await?.result {
                 tracing::warn!(account = %id, %refusal, "the ledger rejected linking guest bookings to an account");
+                skipped.insert(venue);
                 continue;
             }
             // The venue's outbox also indexes these orders, but the caller needs them in the list now.
@@ -165,6 +183,6 @@ impl SalesService {
                 }
             }
         }
-        Ok(())
+        Ok(skipped)
     }
 }

@@ -49,3 +49,6 @@ pub const DIRECTORY_GROUP: GroupId = GroupId(1);
 
 /// The name of the record with the cluster settings. It is the only named record that contains secrets.
 pub const SETTINGS_RECORD: &str = "settings";
+
+/// The name of the record with the erasures that wait for offline venues. It contains e-mail addresses.
+pub const PENDING_ERASURES_RECORD: &str = "pending-erasures";

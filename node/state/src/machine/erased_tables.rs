@@ -87,7 +87,8 @@ fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
         ExtendedCommand::Sandbox(_) => SANDBOX_TABLES,
         ExtendedCommand::Webhooks(_) => &["webhooks_endpoints"],
         ExtendedCommand::Directory(PutRecord { name, expected_version, .. })
-            if name == directory::SETTINGS_RECORD && *expected_version > 0 =>
+            if (name == directory::SETTINGS_RECORD || name == directory::PENDING_ERASURES_RECORD)
+                && *expected_version > 0 =>
         {
             &["directory_"]
         }

@@ -21,7 +21,7 @@ use crate::transactional_email::wait_for_email;
 use crate::venue_takeover::BoxOfficeCluster;
 
 /// Restarts the full nodes with an SMTP server, and the box office with neither that nor a gateway.
-async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {
+pub(super) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {
     let (catcher, nodes) = (MailCatcher::start().await.unwrap(), &mut cluster.trio.town);
     for node in [3, 2, 1] {
         nodes.stop(node).await;

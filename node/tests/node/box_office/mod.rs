@@ -1,5 +1,6 @@
 //! The box office API.
 
+mod account_deletion;
 mod branches;
 pub(crate) mod credentials;
 mod devices;

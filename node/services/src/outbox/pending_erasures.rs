@@ -1,0 +1,191 @@
+//! Erases a deleted account's guest orders at the venues that were offline during its deletion.
+//!
+//! These orders are not linked to the account, so only its e-mail address finds them. A named record of the directory
+//! stores the e-mail address until every venue has responded, and the directory's leader retries.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::queries::order_list::OrderFilter;
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
+use marquee_ledger::order::OrderAction;
+use marquee_ledger::{AccountId, Order};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::directory::{DIRECTORY_GROUP, PENDING_ERASURES_RECORD};
+use marquee_state::messages::has_email;
+use serde::{Deserialize, Serialize};
+
+use super::Outbox;
+use super::gateway_jobs::{Checkpoint, decode};
+use crate::selling::SalesService;
+
+const ROUND_INTERVAL: Duration = Duration::from_secs(5);
+/// Every change rewrites the record, so its size is limited. Further deletions fail until a venue returns.
+const PENDING_MAX: usize = 10_000;
+/// If the account still exists this long after the request, its deletion was rejected or has failed.
+const DELETION_TIMEOUT_MS: u64 = 3_600_000;
+/// The number of orders per query.
+const PAGE_SIZE: usize = 200;
+/// The number of attempts to change the record while other nodes change it too.
+const ATTEMPTS_MAX: u32 = 10;
+
+/// An entry of the record. Its fields are encoded by position, so a new one goes last and needs a default.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct PendingErasure {
+    account: AccountId,
+    email: String,
+    /// The time of the deletion request, in Unix milliseconds.
+    requested_ms: u64,
+    /// The numbers of the venues that have not been searched yet.
+    venues: BTreeSet<u32>,
+}
+
+/// Stores that the guest orders of `email` at `venues` must be erased once `account` is deleted. Call it before the
+/// deletion, so that a crash between the two loses nothing.
+#[compile_once]
+pub(crate) async fn store_pending_erasure(
+    replica: &Replica,
+    account: AccountId,
+    email: &EmailAddress,
+    venues: BTreeSet<u32>,
+) -> Result<(), Failure> {
+    let erasure =
+        PendingErasure { account, email: email.as_str().to_owned(), requested_ms: replica.now_ms(), venues };
+    let add = |pending: &mut Vec<PendingErasure>| {
+        pending.retain(|other| other.account != account);
+        if pending.len() >= PENDING_MAX {
+            tracing::error!(%account, "failed to delete an account, because too many erasures wait for offline venues; reconnect, promote or write off their groups");
+            return Err(Failure::Overloaded);
+        }
+        pending.push(erasure.clone());
+        Ok(())
+    };
+    update_record(replica, add).await?;
+    tracing::warn!(%account, venues = ?erasure.venues, "failed to search some venues for an account's guest orders; will erase them when the venues respond");
+    Ok(())
+}
+
+impl Outbox {
+    /// Retries the pending erasures. Returns at once unless this is the outbox of the directory's group.
+    pub(super) async fn run_pending_erasures(&self) {
+        let replica = &self.0.replica;
+        let Some(sales) = self.0.sales.get().filter(|_sales| replica.id() == DIRECTORY_GROUP) else { return };
+        loop {
+            tokio::time::sleep(ROUND_INTERVAL).await;
+            if let Err(failure) = run_round(replica, sales).await {
+                tracing::warn!(%failure, "failed to update the pending erasures of deleted accounts; will retry");
+            }
+        }
+    }
+}
+
+impl PendingErasure {
+    /// Erases the orders at the venues that respond, and returns the venues that remain. `offline` collects the venues
+    /// that did not respond, so that a round waits for each only once.
+    async fn attempt(
+        &self,
+        replica: &Replica,
+        sales: &SalesService,
+        offline: &mut BTreeSet<u32>,
+    ) -> Result<BTreeSet<u32>, Failure> {
+        let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(BTreeSet::new()) };
+        let (view, mut venues) = (replica.context().views.current(), self.venues.clone());
+        venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
+        if venues.is_subset(offline) {
+            return Ok(venues);
+        }
+        if replica.context().account(replica.id(), self.account).await?.is_some() {
+            let is_abandoned = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
+            return Ok(if is_abandoned { BTreeSet::new() } else { venues });
+        }
+        let (filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
+        let mut unfinished: BTreeSet<u32> = BTreeSet::new();
+        loop {
+            let selection = Selection::new(None, venues.difference(offline).copied());
+            let page = sales.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
+            offline.extend(page.gaps.unreachable);
+            if page.gaps.is_indexing {
+                unfinished.extend(selection.venues);
+            }
+            for order in page.orders {
+                // Unlike linking the order to the account, this erasure is repeated after a restore.
+                if self.covers(&order, &email)
+                    && let Err(error) = sales.erase(&order, order.buyer_erasure_scope()).await
+                {
+                    tracing::warn!(order = %order.id, %error, "failed to erase a deleted account's guest order; will retry");
+                    unfinished.insert(order.id.partition());
+                }
+            }
+            cursor = page.next;
+            if cursor.is_none() {
+                venues.retain(|venue| offline.contains(venue) || unfinished.contains(venue));
+                return Ok(venues);
+            }
+        }
+    }
+
+    /// Returns whether the order's buyer is a guest who already had this e-mail address at the time of the request.
+    fn covers(&self, order: &Order, email: &EmailAddress) -> bool {
+        // An imported order has its original time of sale, and the id of a branch's order has the allotment's time.
+        let created_ms = order.id.millis().max(order.placed_at_ms);
+        let has_later_buyer = order.remarks().any(|(at_ms, remark)| {
+            at_ms > self.requested_ms && matches!(remark.deed, OrderAction::BuyerChanged { .. })
+        });
+        created_ms <= self.requested_ms
+            && !has_later_buyer
+            && order.buyer.account.is_none()
+            && has_email(&order.buyer, email)
+    }
+}
+
+#[compile_once]
+async fn run_round(replica: &Replica, sales: &SalesService) -> Result<(), Failure> {
+    let record = replica.snapshot()?.directory().named_record(PENDING_ERASURES_RECORD)?;
+    let erasures: Vec<PendingErasure> = decode(PENDING_ERASURES_RECORD, &record)?;
+    let mut offline: BTreeSet<u32> = BTreeSet::new();
+    let mut progress: BTreeMap<AccountId, (PendingErasure, BTreeSet<u32>)> = BTreeMap::new();
+    for erasure in erasures {
+        match erasure.attempt(replica, sales, &mut offline).await {
+            Ok(venues) if venues == erasure.venues => {}
+            Ok(venues) => {
+                progress.insert(erasure.account, (erasure, venues));
+            }
+            Err(failure) => {
+                tracing::debug!(account = %erasure.account, %failure, "failed to check whether an account was deleted; will retry");
+            }
+        }
+    }
+    if progress.is_empty() {
+        return Ok(());
+    }
+    let advance = |pending: &mut Vec<PendingErasure>| {
+        for erasure in pending.iter_mut() {
+            // An entry that a later request has replaced stays.
+            if let Some((attempted, venues)) = progress.get(&erasure.account)
+                && *attempted == *erasure
+            {
+                erasure.venues.clone_from(venues);
+            }
+        }
+        pending.retain(|erasure| !erasure.venues.is_empty());
+        Ok(())
+    };
+    update_record(replica, advance).await
+}
+
+async fn update_record(
+    replica: &Replica,
+    change: impl Fn(&mut Vec<PendingErasure>) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    for _attempt in 0..ATTEMPTS_MAX {
+        let mut record =
+            Checkpoint::<Vec<PendingErasure>>::load(replica, PENDING_ERASURES_RECORD.to_owned()).await?;
+        change(&mut record.value)?;
+        if record.save(replica).await? {
+            return Ok(());
+        }
+    }
+    Err(Failure::Overloaded)
+}
