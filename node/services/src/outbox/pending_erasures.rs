@@ -72,9 +72,10 @@ impl Outbox {
     pub(super) async fn run_pending_erasures(&self) {
         let replica = &self.0.replica;
         let Some(sales) = self.0.sales.get().filter(|_sales| replica.id() == DIRECTORY_GROUP) else { return };
+        let mut deleted: BTreeSet<AccountId> = BTreeSet::new();
         loop {
             tokio::time::sleep(ROUND_INTERVAL).await;
-            if let Err(failure) = run_round(replica, sales).await {
+            if let Err(failure) = run_round(replica, sales, &mut deleted).await {
                 tracing::warn!(%failure, "failed to update the pending erasures of deleted accounts; will retry");
             }
         }
@@ -83,23 +84,28 @@ impl Outbox {
 
 impl PendingErasure {
     /// Erases the orders at the venues that respond, and returns the venues that remain. `offline` collects the venues
-    /// that did not respond, so that a round waits for each only once.
+    /// that did not respond, so that a round waits for each only once. `deleted` collects the accounts that are
+    /// gone, so that they are not looked up in every round while their venues are offline.
     async fn attempt(
         &self,
         replica: &Replica,
         sales: &SalesService,
         offline: &mut BTreeSet<u32>,
+        deleted: &mut BTreeSet<AccountId>,
     ) -> Result<BTreeSet<u32>, Failure> {
         let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(BTreeSet::new()) };
         let (view, mut venues) = (replica.context().views.current(), self.venues.clone());
         venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
-        if venues.is_subset(offline) {
+        let is_overdue = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
+        // A rejected deletion must expire even while its venues are offline, or such entries would fill the record.
+        let may_be_abandoned = is_overdue && !deleted.contains(&self.account);
+        if venues.is_subset(offline) && !may_be_abandoned {
             return Ok(venues);
         }
         if replica.context().account(replica.id(), self.account).await?.is_some() {
-            let is_abandoned = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
-            return Ok(if is_abandoned { BTreeSet::new() } else { venues });
+            return Ok(if is_overdue { BTreeSet::new() } else { venues });
         }
+        deleted.insert(self.account);
         let (filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
         let mut unfinished: BTreeSet<u32> = BTreeSet::new();
         loop {
@@ -141,13 +147,20 @@ impl PendingErasure {
 }
 
 #[compile_once]
-async fn run_round(replica: &Replica, sales: &SalesService) -> Result<(), Failure> {
+async fn run_round(
+    replica: &Replica,
+    sales: &SalesService,
+    deleted: &mut BTreeSet<AccountId>,
+) -> Result<(), Failure> {
     let record = replica.snapshot()?.directory().named_record(PENDING_ERASURES_RECORD)?;
     let erasures: Vec<PendingErasure> = decode(PENDING_ERASURES_RECORD, &record)?;
+    if erasures.is_empty() {
+        deleted.clear();
+    }
     let mut offline: BTreeSet<u32> = BTreeSet::new();
     let mut progress: BTreeMap<AccountId, (PendingErasure, BTreeSet<u32>)> = BTreeMap::new();
     for erasure in erasures {
-        match erasure.attempt(replica, sales, &mut offline).await {
+        match erasure.attempt(replica, sales, &mut offline, deleted).await {
             Ok(venues) if venues == erasure.venues => {}
             Ok(venues) => {
                 progress.insert(erasure.account, (erasure, venues));
