@@ -202,3 +202,24 @@ async fn update_record(
     }
     Err(Failure::Overloaded)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_encoding_is_stable() {
+        const STORED: &[u8] =
+            b"\x91\x94\xc4\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x07\xada@example.com\xcd\x03\xe8\x92\x02\x03";
+        let pending = vec![PendingErasure {
+            account: AccountId(7),
+            email: "a@example.com".to_owned(),
+            requested_ms: 1_000,
+            venues: BTreeSet::from([2, 3]),
+        }];
+        assert_eq!(rmp_serde::to_vec(&pending).unwrap(), STORED);
+        let decoded: Vec<PendingErasure> = rmp_serde::from_slice(STORED).unwrap();
+        // The type has no `Debug`, so that its e-mail address cannot be logged.
+        assert!(decoded == pending);
+    }
+}
