@@ -66,8 +66,8 @@ impl Stripe {
         match answer.and_then(|answer| error_for_status(&answer)?.json::<BalanceObject>()) {
             Ok(transaction) => Ok(Some(transaction.created)),
             Err(error @ (GatewayError::Unauthorized { .. } | GatewayError::Refused { .. })) => {
-                tracing::warn!(refund = refund.id, %error, "failed to read when a refund failed, so any later dashboard \
-                 refund counts as its replacement; give the API key read access to the balance");
+                tracing::warn!(refund = refund.id, %error, "failed to read when a refund failed, so an unrelated \
+                 dashboard refund may count as its replacement; give the API key read access to the balance");
                 Ok(None)
             }
             Err(error) => Err(error),

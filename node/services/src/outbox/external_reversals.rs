@@ -3,12 +3,13 @@
 //!
 //! An event may be out of date, so the current state is fetched from the gateway and reported to the ledger.
 
+use futures_util::future::BoxFuture;
 use marquee_ledger::OrderId;
 use marquee_ledger::migration::GatewayResult;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_payments::{
-    DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, Refund, RefundId,
-    RefundStatus,
+    DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, PaymentGateway,
+    PaymentRecord, Refund, RefundId, RefundStatus,
 };
 
 use super::call_log::format_refund_status;
@@ -31,26 +32,56 @@ impl Outbox {
             Ok(refund) => refund,
             Err(error) => return is_permanent_error(&error, "a refund"),
         };
-        Box::pin(self.record_earlier_refunds(merchant, &refund)).await
-            && self.record_fetched_refund(merchant, refund, event).await
+        if changes_debts(&refund)
+            && !self.record_earlier_refunds(merchant, &*known, &refund.intent, Some(&refund.id)).await
+        {
+            return false;
+        }
+        self.record_fetched_refund(merchant, refund, event).await
     }
 
-    /// Records the payment's failed refunds and dashboard refunds that precede `later` at the gateway. Returns `false`
-    /// if this must be retried.
+    /// Records a payment's failed refunds and dashboard refunds that precede `later` at the gateway, or else all of
+    /// them. Returns `false` if this must be retried.
     ///
     /// A failure creates a debt and a dashboard refund pays debts, so their order decides what the buyer is owed.
     /// Events arrive in any order, or not at all.
-    pub(super) async fn record_earlier_refunds(&self, merchant: Merchant<'_>, later: &Refund) -> bool {
-        let Some(known) = self.client(merchant).filter(|_client| changes_debts(later)) else { return true };
-        let history = match known.refund_history(later.intent.clone()).await {
-            Ok(history) => history,
-            Err(error) => return is_permanent_error(&error, "a payment's refunds"),
-        };
-        for refund in history {
-            if refund.id == later.id {
-                break;
+    pub(super) fn record_earlier_refunds<'a>(
+        &'a self,
+        merchant: Merchant<'a>,
+        gateway: &'a dyn PaymentGateway,
+        intent: &'a IntentId,
+        later: Option<&'a RefundId>,
+    ) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let history = match gateway.refund_history(intent.clone()).await {
+                Ok(history) => history,
+                Err(error) => return is_permanent_error(&error, "a payment's refunds"),
+            };
+            for refund in history {
+                if Some(&refund.id) == later {
+                    break;
+                }
+                if changes_debts(&refund) && !self.record_fetched_refund(merchant, refund, None).await {
+                    return false;
+                }
             }
-            if changes_debts(&refund) && !self.record_fetched_refund(merchant, refund, None).await {
+            true
+        })
+    }
+
+    /// Records the dashboard refunds that precede one of a payment's failed refunds, because recovery books failures
+    /// first. Returns `false` if this must be retried.
+    pub(super) async fn record_refunds_before_failures(
+        &self,
+        merchant: Merchant<'_>,
+        record: &PaymentRecord,
+    ) -> bool {
+        let is_relevant = record.refunds.iter().any(|(refund, _metadata)| is_paid_from_dashboard(refund));
+        let Some(known) = self.client(merchant).filter(|_client| is_relevant) else { return true };
+        for (refund, _metadata) in &record.refunds {
+            if has_failed(refund)
+                && !self.record_earlier_refunds(merchant, &*known, &refund.intent, Some(&refund.id)).await
+            {
                 return false;
             }
         }
@@ -176,13 +207,17 @@ pub(super) const fn to_dispute_state(status: DisputeStatus) -> Option<GatewayRef
     }
 }
 
-/// Returns whether a refund has failed, or has succeeded without Marquee having requested it.
 fn changes_debts(refund: &Refund) -> bool {
-    match refund.status {
-        RefundStatus::Pending => false,
-        RefundStatus::Succeeded => refund.key.as_deref().and_then(refunds::parse_idempotency_key).is_none(),
-        RefundStatus::Failed { .. } => true,
-    }
+    has_failed(refund) || is_paid_from_dashboard(refund)
+}
+
+const fn has_failed(refund: &Refund) -> bool {
+    matches!(refund.status, RefundStatus::Failed { .. })
+}
+
+fn is_paid_from_dashboard(refund: &Refund) -> bool {
+    refund.status == RefundStatus::Succeeded
+        && refund.key.as_deref().and_then(refunds::parse_idempotency_key).is_none()
 }
 
 /// Returns whether a retry is pointless. If an accessible account lacks a payment, refund or dispute, it

@@ -313,7 +313,11 @@ impl Outbox {
     ) -> Result<RefundRecovery, RecoveryError> {
         let Some(client) = self.client(merchant) else { return Ok(RefundRecovery::Failed) };
         // A refund is committed before it is sent. Reading the order second ensures that it has every refund in flight.
-        let mut lost = self.decode_refunds(&client.payment_record(intent.clone()).await?);
+        let record = client.payment_record(intent.clone()).await?;
+        if !self.record_refunds_before_failures(merchant, &record).await {
+            return Ok(RefundRecovery::Failed);
+        }
+        let mut lost = self.decode_refunds(&record);
         let Some(order) = self.fetch_order(id).await? else { return Ok(RefundRecovery::Failed) };
         // A refund from the dashboard has its own event. A known refund that failed explains its lost retry, and the
         // ledger must not drop a pending one.

@@ -170,7 +170,15 @@ impl Outbox {
             match answer {
                 Ok(Some(refund)) => {
                     if let Some(result) = to_refund_result(&refund.status)
-                        && Box::pin(self.record_earlier_refunds(merchant, &refund)).await
+                        && (result.is_ok()
+                            || self
+                                .record_earlier_refunds(
+                                    merchant,
+                                    &*gateway,
+                                    &request.intent,
+                                    Some(&refund.id),
+                                )
+                                .await)
                     {
                         return Some(result);
                     }
@@ -181,6 +189,7 @@ impl Outbox {
                 Ok(None) => return Some(Err(DISPUTED_MESSAGE.to_owned())),
                 // The rejection is the gateway's response for this idempotency key, so no refund has the key.
                 Err(error) if is_disputed && effect != DisputeEffect::Unaffected => {
+                    self.record_earlier_refunds(merchant, &*gateway, &request.intent, None).await;
                     return Some(Err(error.to_string()));
                 }
                 // An earlier request had this key and other metadata. Look it up.
@@ -195,6 +204,8 @@ impl Outbox {
                         rejections.record(&error, doubt_since.is_some(), self.0.replica.now_ms())
                         && self.may_report(task.order, task.refund, &failure)
                     {
+                        // One attempt only: the cause of the rejection may also prevent listing the refunds.
+                        self.record_earlier_refunds(merchant, &*gateway, &request.intent, None).await;
                         return Some(Err(failure));
                     }
                     if error.outcome() == FailureOutcome::Unknown {

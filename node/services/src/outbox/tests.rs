@@ -73,6 +73,8 @@ struct MockGatewayState {
     unfinished: Option<IntentStatus>,
     /// Rejects refunds because the payment is disputed.
     is_disputed: bool,
+    /// Rejects refunds with this code.
+    refund_error: Option<&'static str>,
     /// Rejects the search for a refund with this code.
     refund_search_error: Option<&'static str>,
     /// Fails the request for a payment's refund history.
@@ -268,12 +270,9 @@ impl PaymentGateway for NonIdempotentGateway {
 
     fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
         self.respond(|book| {
-            if book.is_disputed {
+            if let Some(code) = book.is_disputed.then_some("charge_disputed").or(book.refund_error) {
                 book.rejected_refunds += 1;
-                return Err(GatewayError::Refused {
-                    code: "charge_disputed".to_owned(),
-                    message: String::new(),
-                });
+                return Err(GatewayError::Refused { code: code.to_owned(), message: String::new() });
             }
             let refund = Refund {
                 id: RefundId::new(format!("re_{}", book.refunds.len())),

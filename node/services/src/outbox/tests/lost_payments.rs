@@ -143,6 +143,35 @@ async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_onc
 }
 
 #[tokio::test]
+async fn lost_dashboard_refund_does_not_pay_a_later_failure() {
+    let (lost, restored) = (new_stage().await, new_stage().await);
+    let mut order = OrderId(0);
+    for stage in [&lost, &restored] {
+        order = stage.buy_both_seats().await;
+        settle(stage, order).await;
+        cancel(stage, order, 0).await;
+        settle(stage, order).await;
+    }
+    let (amount, reason) = (Some(200), String::new());
+    lost.submit(Command::RefundOrder { order, amount, reason, by: None }).await;
+    settle(&lost, order).await;
+    roll_back(lost, &restored, START_MS).await;
+    {
+        let book = &mut *restored.gateway.0.lock();
+        let (mut failed, lost) = (book.refunds[0].clone(), book.refunds[1].clone());
+        let mut goodwill = Refund { id: RefundId::new("re_goodwill"), key: None, ..failed.clone() };
+        goodwill.amount.minor = 100;
+        failed.status = RefundStatus::Failed { code: "expired_card".to_owned() };
+        book.refunds = vec![lost, goodwill, failed];
+    }
+    restored.outbox.recover_refunds(OPERATOR, order, &IntentId::new("pi_0")).await;
+    reconcile(&restored).await;
+    let debts: Vec<i64> = restored.order(order).debts().iter().map(|debt| debt.amount).collect();
+    assert_eq!(debts, [PRICE], "{:?}", restored.order(order));
+    restored.close().await;
+}
+
+#[tokio::test]
 async fn relayed_refund_does_not_repeat_a_lost_one() {
     for (ticket, expected) in [(0, 1), (1, 2)] {
         let (stage, order) = restore_after(true, &[0]).await;

@@ -222,6 +222,26 @@ async fn polled_failure_is_recorded_after_an_earlier_dashboard_refund() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn rejected_refund_is_recorded_after_an_earlier_dashboard_refund() {
+    let stage = Stage::new().await;
+    let order = queue_refund(&stage).await;
+    add_charge(&stage, order);
+    let amount = charges::to_gateway_money(Money { amount: 100, currency: stage.order(order).currency });
+    let (id, intent) = (RefundId::new("re_goodwill"), IntentId::new("pi_0"));
+    stage.gateway.0.lock().refunds.push(Refund {
+        id,
+        intent,
+        key: None,
+        amount,
+        status: RefundStatus::Succeeded,
+    });
+    stage.gateway.0.lock().refund_error = Some("charge_not_refundable");
+    stage.outbox.launch();
+    assert_failed_refund_is_owed_in_full(&stage.await_order(order, has_no_refund_task).await);
+    stage.close().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
     for is_newest_first in [false, true] {
         let stage = Stage::new().await;
