@@ -346,7 +346,9 @@ async fn retry_failed_refunds(client: &mut OperatorClient) -> Result<(usize, Vec
 /// Prints the recorded gateway calls for an order.
 async fn print_gateway_calls(asking: &ConnectionArgs, order: OrderId) -> Result<ExitCode, CliError> {
     let mut client = OperatorClient::new(asking)?;
-    let told = client.request_json("GET", &format!("/v1/payments?order_id={order}"), None).await;
+    // The highest limit covers all refunds of an order, but the default does not.
+    let path = format!("/v1/payments?order_id={order}&limit={LISTED_PAYMENTS_MAX}");
+    let told = client.request_json("GET", &path, None).await;
     client.sign_out().await;
     let told: PendingPaymentsBody = told?;
     if asking.json {
