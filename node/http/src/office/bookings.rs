@@ -172,8 +172,7 @@ struct BookingSearchQuery {
     /// A booking or invoice number, or words from a name, e-mail address, seat or a reservation's phone number. Omit it
     /// to list all bookings, such as for a door list.
     q: Option<String>,
-    /// Whether to search the venue's upcoming performances, and then its past ones. A search for a seat or without `q`
-    /// goes back 30 days.
+    /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
     /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
     seat_id: Option<String>,

@@ -11,13 +11,10 @@ use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::{OfficeId, Order, OrderId, PerformanceId};
 use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::validation::DURATION_MINUTES_RANGE;
 
 use super::reservations::OpenReservation;
 use super::{read_ledger, staff};
 
-/// How long after its end a performance is still part of a venue-wide search for a seat, or without words: 30 days.
-const RECENT_MS: u64 = 30 * 24 * 3_600_000;
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;
 
@@ -117,10 +114,8 @@ pub fn in_venue(
         positions =
             Vec::from_iter(performances.map(|performance| search_position(performance, preferred, now_ms)));
     } else {
-        let is_indexing = !words.is_empty() && !index.covers(&[office.venue()])?;
-        let ends_from_ms = if is_indexing { 0 } else { now_ms.saturating_sub(RECENT_MS) };
         indexed = IndexedMatches::new();
-        positions = search_positions(replica, office, preferred, now_ms, ends_from_ms);
+        positions = search_positions(replica, office, preferred, now_ms);
     }
     positions.sort_unstable();
     positions.dedup();
@@ -175,26 +170,19 @@ fn is_match(words: &Keywords, (_id, customer, _hold): &OpenReservation) -> bool 
     words.matches_contact(&customer.name, &customer.phone)
 }
 
-/// Returns the positions of the venue's performances that end at `ends_from_ms` or later.
+/// Returns the positions of all the venue's performances, of any age.
 fn search_positions(
     replica: &Replica,
     office: OfficeId,
     preferred: Option<PerformanceId>,
     now_ms: u64,
-    ends_from_ms: u64,
 ) -> Vec<SearchPosition> {
     let Some(venue) = staff::office_venue(replica, office) else { return Vec::new() };
-    let longest_ms = u64::from(*DURATION_MINUTES_RANGE.end()) * 60_000;
-    let mut positions = Vec::new();
-    for performance in
-        replica.catalog_cache().read().upcoming_at_venue(venue.id, ends_from_ms.saturating_sub(longest_ms))
-    {
-        let ends_at_ms = performance.schedule.known_end_ms().unwrap_or(performance.schedule.starts_at_ms);
-        if ends_at_ms >= ends_from_ms || preferred == Some(performance.id) {
-            positions.push(search_position(performance, preferred, now_ms));
-        }
-    }
-    positions
+    let catalog = replica.catalog_cache().read();
+    catalog
+        .upcoming_at_venue(venue.id, 0)
+        .map(|performance| search_position(performance, preferred, now_ms))
+        .collect()
 }
 
 /// Returns a performance's position in a venue-wide search that began at `now_ms`.

@@ -206,7 +206,7 @@ async fn only_the_seller_finds_an_order_by_the_text_of_a_bank_statement() {
 }
 
 #[tokio::test]
-async fn a_name_is_found_a_year_after_the_performance() {
+async fn a_name_or_seat_is_found_a_year_after_the_performance() {
     let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
     let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let replica = &show.house.app.replica;
@@ -216,8 +216,10 @@ async fn a_name_is_found_a_year_after_the_performance() {
     past.schedule.occupancy = None;
     replica.catalog_cache().publish([Change::Performance(past.into())]);
     assert_eq!(show.house.app.selling.search_orders("Ada", Some(ORGANIZER)).await.orders.len(), 1);
-    let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=ada")).await;
-    assert_eq!(found["items"][0]["id"], expect_str(&booking["id"]));
+    for text in ["ada", "A1", ""] {
+        let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q={text}")).await;
+        assert_eq!(found["items"][0]["id"], expect_str(&booking["id"]), "{text}");
+    }
     show.close().await;
 }
 
