@@ -1,4 +1,4 @@
-//! Rotating the token key and the ticket key.
+//! Rotating the token key and the ticket key, and encryption at rest.
 
 use std::fs;
 use std::path::Path;
@@ -16,11 +16,13 @@ use marquee_node::node::store_options;
 use marquee_node::selling::codes::{CodeError, TicketClaims};
 use marquee_replication::NodeId;
 use marquee_replication::transport::{TrafficKind, call};
+use marquee_state::sales_index::views::terms::Person;
 use marquee_state::secret_files::SecretFiles;
 use serde_json::{Value, json};
 
 use crate::cluster::{CERTIFICATE_LIFETIME, create_and_sign_in, send_with_token};
 use crate::images::write_backup;
+use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::test_cluster::{TestCluster, with_timeout};
 use crate::test_node::{TestNode, build_request, with_json_body};
 
@@ -211,4 +213,48 @@ async fn backup_after_a_rotation_restores_old_and_new_tickets() {
         assert!(node.app.tokens.check(token, node.app.now_ms()).is_ok());
     }
     node.close().await;
+}
+
+/// Returns whether any file under `folder` contains `text`.
+fn any_file_contains(folder: &Path, text: &str) -> bool {
+    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).any(|path| {
+        if path.is_dir() {
+            any_file_contains(&path, text)
+        } else {
+            path.is_file() && String::from_utf8_lossy(&fs::read(&path).unwrap()).contains(text)
+        }
+    })
+}
+
+#[tokio::test]
+async fn encrypted_files_contain_no_name_or_index_term() {
+    let name = "Zéphyrine Quöxwald";
+    let person = Person::new(name, "");
+    let terms: Vec<_> = person.terms().into_iter().map(|term| String::from_utf8(term).unwrap()).collect();
+    assert_eq!(terms, ["zephyrinequoxwald", "quoxwald"]);
+    let root = tempfile::tempdir().unwrap();
+    // The unencrypted node is the control: its files must contain every text.
+    for (encryption, is_readable) in [(Encryption::Off, true), (storage_key(root.path(), "1"), false)] {
+        // The files must outlive the node. Dropping `root` deletes them.
+        let mut data = tempfile::tempdir_in(root.path()).unwrap();
+        data.disable_cleanup(true);
+        let folder = data.path().to_owned();
+        let mut settings = Settings::default();
+        settings.storage.encryption = encryption;
+        let show =
+            SalesFixture::open_in(data, HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
+        let hold = show.hold(&[0]).await;
+        let form = json!({
+            "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
+            "email": "buyer@example.com", "name": name,
+        });
+        let booking = show.post("/v1/bookings", &[("prefer", "wait=30")], &form).await.json();
+        assert_eq!(booking["status"], "booked", "{booking}");
+        assert_eq!(show.house.app.selling.search_orders(name, Some(ORGANIZER)).await.orders.len(), 1);
+        show.close().await;
+
+        for text in terms.iter().map(String::as_str).chain([name, person.name.as_str()]) {
+            assert_eq!(any_file_contains(&folder, text), is_readable, "{text}");
+        }
+    }
 }
