@@ -42,7 +42,8 @@ QUERIES = {
     "/organizer/orders": ["", "q={name}", "q=smith", "q={email}", "q={booking_number}", "q=nobodyatall"],
     "/v1/organizations/{id}/orders": ["", "q={name}", "{week}"],
     "/organizer/search": ["q={name}", "q=silent", "q=nobodyatall"],
-    "/organizer/events": ["", "q=silent"],
+    # The first search has five times as many results in the large chain. The second fills a page in both.
+    "/organizer/events": ["", "q=silent", "q=the"],
     "/organizer/calendar": ["", "venue={venues}"],
     "/organizer/customers": ["", "q={name}", "q=smith", "consent=yes"],
     "/organizer/analytics": ["", "{week}"],
