@@ -136,3 +136,6 @@ pub const RECOVERED_BALANCES: Level = Level(19);
 
 /// From this feature level on, the tax of a till's refund is stored only if it covers the whole refund.
 pub const WHOLE_REFUND_TAX: Level = Level(19);
+
+/// From this feature level on, canceling a performance also refunds the add-ons whose last ticket was exchanged away.
+pub const STRANDED_ADD_ONS: Level = Level(19);

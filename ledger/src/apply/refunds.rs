@@ -9,7 +9,7 @@ use super::state_updates::{FREE_SEAT, booked_by};
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask, TicketNotice};
 use crate::command::{Cancellation, CancellingParty, Outcome, SeatOrArea};
-use crate::commerce::{Plan, PurchaseChange, RefundCommand};
+use crate::commerce::{Item, Plan, PurchaseChange, RefundCommand};
 use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::ids::{OrderId, PerformanceId, TicketId};
@@ -146,6 +146,8 @@ impl LedgerEntry<'_> {
                 let refund = self.cancel_order(&mut order, &called_off.reason)?;
                 self.notify_buyer(&order, OrderNotice::Cancelled { refund })?;
                 self.save_order(&mut order)?;
+            } else {
+                self.steps.refund_stranded_add_ons(self, &mut order, &called_off.reason)?;
             }
         }
         called_off.through = ids.last().copied().unwrap_or(called_off.through);
@@ -157,6 +159,32 @@ impl LedgerEntry<'_> {
         self.tables.offers.insert(&tables::id_key(performance.0), record::encode(&offer).as_slice())?;
         self.inventory_mut(performance)?.set_performance(offer);
         Ok(Outcome::Treated { count })
+    }
+
+    /// Refunds the add-ons of an order without valid tickets if its purchase has no other ticket for the canceled
+    /// performance. They stayed for the ticket of a linked order, which has since moved to another performance.
+    pub(super) fn refund_stranded_add_ons(
+        &mut self,
+        order: &mut Order,
+        reason: &str,
+    ) -> Result<(), FatalError> {
+        if order.status != OrderStatus::Cancelled || !order.has_exchanges() {
+            return Ok(());
+        }
+        let has_add_on =
+            self.order_account(order)?.lines.iter().any(|line| line.is_sold && line.item == Item::AddOn);
+        let stays =
+            |other: &Order| other.performance == order.performance && other.valid_tickets().next().is_some();
+        if !has_add_on || self.other_orders(order)?.iter().any(stays) {
+            return Ok(());
+        }
+        let cause = Cause::system(reason);
+        let refunded =
+            self.commit_cancellation(order, &[], CancellingParty::Seller, SeatRelease::All, &cause)?;
+        if let Some(refund) = refunded.refund {
+            self.notify_buyer(order, OrderNotice::Refunded { refund })?;
+        }
+        self.save_order(order)
     }
 
     pub(super) fn refund_order(

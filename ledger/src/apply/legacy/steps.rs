@@ -205,4 +205,7 @@ steps! {
         journal_adopted_cash(entry: &mut LedgerEntry<'_>, transactions: &[Transaction], orders: &[Order])
             -> Result<(), FatalError> = Ok(());
     }
+    below STRANDED_ADD_ONS {
+        refund_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order, reason: &str) -> Result<(), FatalError> = Ok(());
+    }
 }

@@ -230,6 +230,23 @@ fn an_add_on_counts_until_the_last_ticket_of_its_purchase_ends() {
 }
 
 #[test]
+fn a_canceled_performance_refunds_an_add_on_whose_last_ticket_has_moved_away() {
+    for (level, refunded) in [(levels::QUANTITY_LIMITS, 0), (levels::STRANDED_ADD_ONS, 200)] {
+        let mut theater = Theater::new().with_stock();
+        theater.0.level = level;
+        let order = theater.buy_with_parking(&[0, 1], 2);
+        let reseated = theater.exchange(request_one(order, 0, PERFORMANCE, 2));
+        theater.cancel(order, &[1], CancellingParty::Seller);
+        let moved = theater.exchange(request(reseated, LATER, &[0]));
+        let cost = theater.cost(order);
+        let performance = PERFORMANCE;
+        theater.apply(Command::CancelPerformance { performance, reason: "Snow".to_owned() }).unwrap();
+        theater.apply(Command::CancelOrders { performance, limit: 9 }).unwrap();
+        assert_eq!((cost - theater.cost(order), theater.valid([moved])), (refunded, [1]));
+    }
+}
+
+#[test]
 fn a_late_win_needs_stock_for_an_add_on_that_outlived_its_tickets() {
     for (resold, valid) in [(1, 1), (2, 0)] {
         let mut theater = Theater::new().with_stock();
