@@ -10,7 +10,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -279,6 +279,7 @@ async fn forward_to_leader(
         started,
         deadline,
         in_doubt: AtomicBool::new(false),
+        slow_attempts: AtomicU32::new(0),
     };
     retry_while_moving(&front.app.replica.context().views, deadline, || trip.try_once()).await
 }
@@ -297,6 +298,8 @@ struct ForwardedRequest<'s> {
     deadline: Instant,
     /// Whether an earlier attempt may have been applied.
     in_doubt: AtomicBool,
+    /// The attempts that a live group did not answer in time. Each doubles the wait, so that a slow handler can finish.
+    slow_attempts: AtomicU32,
 }
 
 impl ForwardedRequest<'_> {
@@ -328,7 +331,8 @@ impl ForwardedRequest<'_> {
             (None, to_rpc_request(&self.parts, &self.body))
         };
         let request = RpcRequest::Http(request);
-        let until = self.deadline.min(Instant::now() + GROUP_LOOKUP_INTERVAL);
+        let wait = GROUP_LOOKUP_INTERVAL * 2_u32.saturating_pow(self.slow_attempts.load(Ordering::Relaxed));
+        let until = self.deadline.min(Instant::now() + wait);
         match here.context().home_client.send(group, &request, until, self.again).await {
             Ok(RpcResponse { reply: Reply::Moved, .. }) => self.wait_for_move(group),
             Ok(response) => {
@@ -354,6 +358,7 @@ impl ForwardedRequest<'_> {
                 }
                 self.in_doubt.fetch_or(!matches!(lost, RpcError::NobodyHome(_)), Ordering::Relaxed);
                 let is_slow = lost == RpcError::Unknown && self.is_group_alive(group);
+                self.slow_attempts.fetch_add(u32::from(is_slow), Ordering::Relaxed);
                 let is_homeless = !is_slow && self.started.elapsed() >= MAX_LEADER_WAIT;
                 if Instant::now() < self.deadline && !is_homeless {
                     return AttemptOutcome::Again;

@@ -86,6 +86,7 @@ impl SalesService {
             missed_venues.extend(scanned.unavailable);
         }
         orders.extend(self.emailed_guest_orders(&email).await?);
+        orders.retain(|order| !missed_venues.contains(&order.partition()));
         orders.sort_unstable();
         orders.dedup();
         missed_venues.extend(self.link_new_orders(id, &email, orders, GROUP_TIMEOUT).await?);
