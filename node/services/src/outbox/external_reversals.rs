@@ -6,7 +6,7 @@
 use futures_util::future::BoxFuture;
 use marquee_ledger::OrderId;
 use marquee_ledger::migration::GatewayResult;
-use marquee_ledger::order::GatewayRefundState;
+use marquee_ledger::order::{GatewayRefundState, RefundStatus as BookedStatus};
 use marquee_payments::{
     DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, PaymentGateway,
     PaymentRecord, Refund, RefundId, RefundStatus,
@@ -14,6 +14,7 @@ use marquee_payments::{
 
 use super::call_log::format_refund_status;
 use super::charges::to_payment_result;
+use super::lost_payments::RecoveryError;
 use super::merchants::{Merchant, is_unknown_to_gateway};
 use super::reconciliation::LookupError;
 use super::refund_matching::find_by_key;
@@ -69,23 +70,40 @@ impl Outbox {
         })
     }
 
-    /// Records the dashboard refunds that precede one of a payment's failed refunds, because recovery books failures
-    /// first. Returns `false` if this must be retried.
-    pub(super) async fn record_refunds_before_failures(
+    /// Prepares `record` for a recovery, which books failures first and lets every lost refund pay their debts.
+    ///
+    /// Removes the paid refunds that failed after Marquee's last one, since none can be their retry. Their own events
+    /// record them. Then records the dashboard refunds that precede a remaining failure, and returns `false` if that
+    /// must be retried.
+    pub(super) async fn order_failures_for_recovery(
         &self,
         merchant: Merchant<'_>,
-        record: &PaymentRecord,
-    ) -> bool {
-        let is_relevant = record.refunds.iter().any(|(refund, _metadata)| is_paid_from_dashboard(refund));
-        let Some(known) = self.client(merchant).filter(|_client| is_relevant) else { return true };
-        for (refund, _metadata) in &record.refunds {
-            if has_failed(refund)
-                && !self.record_earlier_refunds(merchant, &*known, &refund.intent, Some(&refund.id)).await
-            {
-                return false;
+        gateway: &dyn PaymentGateway,
+        order: OrderId,
+        record: &mut PaymentRecord,
+    ) -> Result<bool, RecoveryError> {
+        if !record.refunds.iter().any(|(refund, _metadata)| has_failed(refund)) {
+            return Ok(true);
+        }
+        let history = gateway.refund_history(record.intent.id.clone()).await?;
+        let Some(order) = self.fetch_order(order).await? else { return Ok(false) };
+        for late in history.iter().rev().take_while(|refund| changes_debts(refund)) {
+            let own = late.key.as_deref().and_then(|key| find_by_key(&order, key));
+            let is_booked_as_paid = own.is_some_and(|own| own.status == BookedStatus::Settled);
+            if has_failed(late) && (is_booked_as_paid || order.has_gateway_entry(late.id.as_str())) {
+                record.refunds.retain(|(refund, _metadata)| refund.id != late.id);
             }
         }
-        true
+        if history.iter().any(is_paid_from_dashboard) {
+            for (refund, _metadata) in &record.refunds {
+                if has_failed(refund)
+                    && !self.record_earlier_refunds(merchant, gateway, &refund.intent, Some(&refund.id)).await
+                {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     async fn record_fetched_refund(

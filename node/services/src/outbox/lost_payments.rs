@@ -313,8 +313,8 @@ impl Outbox {
     ) -> Result<RefundRecovery, RecoveryError> {
         let Some(client) = self.client(merchant) else { return Ok(RefundRecovery::Failed) };
         // A refund is committed before it is sent. Reading the order second ensures that it has every refund in flight.
-        let record = client.payment_record(intent.clone()).await?;
-        if !self.record_refunds_before_failures(merchant, &record).await {
+        let mut record = client.payment_record(intent.clone()).await?;
+        if !Box::pin(self.order_failures_for_recovery(merchant, &*client, id, &mut record)).await? {
             return Ok(RefundRecovery::Failed);
         }
         let mut lost = self.decode_refunds(&record);

@@ -143,7 +143,7 @@ async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_onc
 }
 
 #[tokio::test]
-async fn lost_dashboard_refund_does_not_pay_a_later_failure() {
+async fn lost_refunds_do_not_pay_a_later_failure() {
     let (lost, restored) = (new_stage().await, new_stage().await);
     let mut order = OrderId(0);
     for stage in [&lost, &restored] {
