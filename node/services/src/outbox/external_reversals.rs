@@ -72,9 +72,9 @@ impl Outbox {
 
     /// Prepares `record` for a recovery, which books failures first and lets every lost refund pay their debts.
     ///
-    /// Removes the paid refunds that failed after Marquee's last one, since none can be their retry. Their own events
-    /// record them. Then records the dashboard refunds that precede a remaining failure, and returns `false` if that
-    /// must be retried.
+    /// Removes each refund that the ledger counts as paid and that failed after Marquee's last refund, because no lost
+    /// refund can be its retry. Its own event records the failure. Then records the dashboard refunds that precede a
+    /// remaining failure. Returns `false` if this must be retried.
     pub(super) async fn order_failures_for_recovery(
         &self,
         merchant: Merchant<'_>,
