@@ -11,7 +11,7 @@ use super::ticket_limits::key_difference;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
-use crate::command::{HoldRequest, OrderRequest, PaymentChoice, PricedSeat, Secret};
+use crate::command::{CancellingParty, HoldRequest, OrderRequest, PaymentChoice, PricedSeat, Secret};
 use crate::commerce::PurchaseChange;
 use crate::error::FatalError;
 use crate::exchange::source::{ExchangeSource, ExchangeTerms};
@@ -29,6 +29,7 @@ use crate::rules::{Action, Party, Prohibition};
 use crate::terms::PerformanceStatus;
 
 const CHANGED_REASON: &str = "The tickets could no longer be exchanged when the payment arrived.";
+const STRANDED_REASON: &str = "The add-on ended with the last ticket for its performance.";
 
 impl LedgerEntry<'_> {
     pub(super) fn place_exchange_hold(&mut self, request: &ExchangeRequest) -> CommandResult {
@@ -225,7 +226,31 @@ impl LedgerEntry<'_> {
         order: &mut Order,
     ) -> Result<OrderNotice, FatalError> {
         self.retire_staff_secret(order)?;
-        self.book_sale(order, false)
+        let notice = self.book_sale(order, false)?;
+        self.steps.end_stranded_add_ons(self, order)?;
+        Ok(notice)
+    }
+
+    /// Cancels the add-ons of other orders that the booked exchange `order` leaves without a ticket for their performance.
+    /// The refund policy applies if the buyer made the exchange. Returns whether the caller must save the order.
+    ///
+    /// A rebooked exchange does not call this, because the lost refund names the add-ons and their fee.
+    pub(super) fn end_stranded_add_ons(&mut self, order: &mut Order) -> Result<bool, FatalError> {
+        let party = match order.replacement() {
+            Some(replacement) if replacement.by == Actor::Buyer => CancellingParty::Buyer,
+            Some(_replacement) => CancellingParty::Seller,
+            None => return Ok(false),
+        };
+        if !self.load_purchase(order)?.has_stranded_add_on() {
+            return Ok(false);
+        }
+        let cause = Cause::system(STRANDED_REASON);
+        let plan =
+            self.plan_checked(order, PurchaseChange::Cancel { tickets: &[], party, refund: None }, &cause)?;
+        if let Some(refund) = plan.refund_of(order.id) {
+            self.notify_buyer(order, OrderNotice::Refunded { refund })?;
+        }
+        self.commit(order, plan, SeatRelease::All, &cause)
     }
 
     pub(super) fn retire_staff_secret(&self, order: &mut Order) -> Result<(), FatalError> {

@@ -162,7 +162,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Refunds the add-ons of an order without valid tickets if its purchase has no other ticket for the canceled
-    /// performance. They stayed for the ticket of a linked order, which has since moved to another performance.
+    /// performance. They stayed for the ticket of a linked order, which a rebooked or older exchange moved away.
     pub(super) fn refund_stranded_add_ons(
         &mut self,
         order: &mut Order,

@@ -3,7 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{OrderAccount, Purchase, Seller};
+use super::{Item, OrderAccount, Purchase, Seller};
 use crate::error::FatalError;
 use crate::ids::{OrderId, TicketId};
 use crate::office::rows::OfficeRows;
@@ -95,6 +95,18 @@ impl PurchaseState {
         let chain =
             std::iter::successors(Some(order), |later| self.predecessor(later)).take(self.orders.len());
         chain.take_while(|member| member.forbids_partial_returns()).last().map(|first| first.id)
+    }
+
+    /// Returns whether a sold add-on has no ticket left for its performance.
+    pub(crate) fn has_stranded_add_on(&self) -> bool {
+        let sold = |item: Item| {
+            let accounts = self.orders.iter().zip(&self.purchase.accounts);
+            accounts
+                .flat_map(|(order, account)| account.lines.iter().map(move |line| (order.performance, line)))
+                .filter(move |(_performance, line)| line.is_sold && line.item == item)
+        };
+        sold(Item::AddOn)
+            .any(|(performance, _line)| sold(Item::Ticket).all(|(other, _ticket)| other != performance))
     }
 
     /// Returns what the payments of `order` can still refund. It is negative if a bank charged back refunded money.

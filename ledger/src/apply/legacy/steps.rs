@@ -209,3 +209,4 @@ steps! {
         refund_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order, reason: &str) -> Result<(), FatalError> = Ok(());
     }
 }
+        end_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order) -> Result<bool, FatalError> = Ok(false);

@@ -230,14 +230,50 @@ fn an_add_on_counts_until_the_last_ticket_of_its_purchase_ends() {
 }
 
 #[test]
+fn an_exchange_refunds_another_orders_add_on_that_it_leaves_without_a_ticket() {
+    for (level, refunds, sold) in
+        [(levels::QUANTITY_LIMITS, [0, 0], 2), (levels::STRANDED_ADD_ONS, [160, 200], 0)]
+    {
+        // The buyer pays a difference and gets the policy's share. Staff waive the difference and refund all.
+        for (waives_difference, refunded) in [false, true].into_iter().zip(refunds) {
+            let mut theater = Theater::new().with_stock();
+            theater.0.level = level;
+            let mut terms = terms_with(tier_rules());
+            terms.refund.share_basis_points = 8_000;
+            theater.amend(terms);
+            let order = theater.buy_with_parking(&[0, 1], 2);
+            let reseated = theater.exchange(request_one(order, 0, PERFORMANCE, 2));
+            theater.cancel(order, &[1], CancellingParty::Seller);
+            let (cost, by) = (theater.cost(order), SUPPORT.filter(|_staff| waives_difference));
+            let moved =
+                theater.exchange(ExchangeRequest { by, waives_difference, ..request(reseated, LATER, &[0]) });
+            assert_eq!(cost + theater.order(moved).amount_due() - theater.cost(order), refunded);
+            assert_eq!((theater.valid([moved]), theater.counts()[2]), ([1], (0, sold)));
+        }
+    }
+}
+
+#[test]
+fn an_add_on_moves_with_the_last_ticket_if_tickets_are_exchanged_one_by_one() {
+    let mut theater = Theater::new().with_stock();
+    theater.0.level = levels::STRANDED_ADD_ONS;
+    let order = theater.buy_with_parking(&[0, 1], 2);
+    let first = theater.exchange(request_one(order, 0, LATER, 0));
+    assert_eq!((theater.order(first).extras(), theater.counts()[2]), (0, (0, 2)));
+    let second = theater.exchange(request_one(order, 1, LATER, 1));
+    assert_eq!((theater.order(second).extras(), theater.counts()[2]), (200, (0, 0)));
+    assert_eq!(theater.sent([order, first, second]), [0; 3]);
+}
+
+#[test]
 fn a_canceled_performance_refunds_an_add_on_whose_last_ticket_has_moved_away() {
     for (level, refunded) in [(levels::QUANTITY_LIMITS, 0), (levels::STRANDED_ADD_ONS, 200)] {
         let mut theater = Theater::new().with_stock();
-        theater.0.level = level;
         let order = theater.buy_with_parking(&[0, 1], 2);
         let reseated = theater.exchange(request_one(order, 0, PERFORMANCE, 2));
         theater.cancel(order, &[1], CancellingParty::Seller);
         let moved = theater.exchange(request(reseated, LATER, &[0]));
+        theater.0.level = level;
         let cost = theater.cost(order);
         let performance = PERFORMANCE;
         theater.apply(Command::CancelPerformance { performance, reason: "Snow".to_owned() }).unwrap();

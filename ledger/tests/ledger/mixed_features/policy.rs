@@ -10,7 +10,7 @@ use marquee_ledger::exchange::Replacement;
 use marquee_ledger::history::Actor;
 use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund};
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
+use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, levels};
 
 use super::abandoned_exchanges::AbandonedRefunds;
 use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
@@ -66,10 +66,12 @@ pub(super) struct Agreed {
 /// One command's changes to a chain.
 #[derive(Debug, Default)]
 pub(super) struct Step {
-    /// The reversed lines, as they were before.
+    /// The reversed lines, as they were before. The add-ons that an exchange strands are not part of its price, and are
+    /// [checked separately](World::ends_stranded_add_ons).
     pub(super) ended: Vec<LineBooks>,
     /// The part of them that the seller keeps.
     pub(super) retained: i64,
+    retained_of_stranded: i64,
     /// The open amount of the newly sold lines, and how far it is below their value.
     pub(super) sold: i64,
     pub(super) discount: i64,
@@ -154,7 +156,8 @@ impl Intent {
 }
 
 impl Step {
-    fn add(&mut self, before: &OrderBooks, after: &OrderBooks) {
+    /// `replaced` is the order whose tickets the command exchanges, if any.
+    fn add(&mut self, before: &OrderBooks, after: &OrderBooks, replaced: Option<OrderId>) {
         for (old, new) in before.lines.iter().zip(&after.lines) {
             let change = new.open.gross() - old.open.gross();
             match (old.is_sold, new.is_sold) {
@@ -166,6 +169,9 @@ impl Step {
                 (false, true) => {
                     self.sold += new.open.gross();
                     self.discount += old.value - new.open.gross();
+                }
+                (true, false) if replaced.is_some_and(|id| id != after.order.id) => {
+                    self.retained_of_stranded += new.open.gross()
                 }
                 (true, false) => {
                     self.ended.push(LineBooks { reversed: new.reversed, ..*old });
@@ -215,15 +221,16 @@ impl World {
         let after: Vec<OrderBooks> = self.books.chain(first).cloned().collect();
         let before: Vec<&OrderBooks> =
             after.iter().map(|books| earlier.get(&books.order.id).unwrap_or(books)).collect();
-        let (mut step, mut exchange) = (Step::default(), None);
+        let link = before.iter().zip(&after).find_map(|(old, new)| {
+            Some((new.order.id, new.order.successors().get(old.order.successors().len())?.order))
+        });
+        let (mut step, (replaced, exchange)) = (Step::default(), link.unzip());
         for (old, new) in before.iter().zip(&after) {
-            step.add(old, new);
-            let successor = new.order.successors().get(old.order.successors().len());
-            exchange = exchange.or(successor.map(|successor| successor.order));
+            step.add(old, new, replaced);
         }
         let mut history = self.books.chains.get(&first).copied().unwrap_or_default();
         let (lowered, lost_extras) = (step.lowered(), self.recovery.submitted.cancellations.extras.clone());
-        let fees = step.retained + step.on_reversed.max(0);
+        let fees = step.retained + step.retained_of_stranded + step.on_reversed.max(0);
         let (holds, invariant) = match (intent, exchange) {
             (Intent::Adopts, _) => return self.adopt_code_uses(&after),
             (Intent::Recovers, _) => {
@@ -274,7 +281,10 @@ impl World {
         };
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
-        let keeps_extras = exchange.is_some() || keeps_extras(&before, &after, &lost_extras);
+        let keeps_extras = match link {
+            Some(link) => self.ends_stranded_add_ons(&before, &after, link, intent),
+            None => keeps_extras(&before, &after, &lost_extras),
+        };
         self.require(keeps_extras, Invariant::RefundFollowsPolicy, &(first, &step));
 
         self.check_bad_debt(&before, &after, &step, intent);
@@ -509,6 +519,40 @@ impl World {
             && step.retained == fee
             && is_covered
             && (!is_reseating || (step.sold, step.retained) == (step.reversed(), 0))
+    }
+
+    /// Outside the replaced order, an exchange ends only the add-ons whose performance has no valid ticket left. The seller
+    /// keeps what canceling them would leave. A rebooked exchange leaves them to the lost refund.
+    fn ends_stranded_add_ons(
+        &mut self,
+        before: &[&OrderBooks],
+        after: &[OrderBooks],
+        (replaced, new): (OrderId, OrderId),
+        intent: Intent,
+    ) -> bool {
+        let is_enabled = self.ledger.level >= levels::STRANDED_ADD_ONS && intent != Intent::Recovers;
+        let (mut stranded, mut retained) = (Vec::new(), Vec::new());
+        for (old, books) in before.iter().zip(after).filter(|(_old, books)| books.order.id != replaced) {
+            let has_ticket = after.iter().any(|other| {
+                other.order.performance == books.order.performance
+                    && other.order.valid_tickets().next().is_some()
+            });
+            for (index, line) in
+                books.lines.iter().enumerate().filter(|(index, _line)| old.lines[*index].is_sold)
+            {
+                let is_add_on = books.order.lines().get(index).is_some_and(|line| line.add_on().is_some());
+                if line.is_sold == (is_enabled && is_add_on && !has_ticket) {
+                    return false;
+                } else if !line.is_sold {
+                    stranded.push(*line);
+                    retained.push(line.open.gross());
+                }
+            }
+        }
+        self.reached.extend((!stranded.is_empty()).then_some("AddOnStranded"));
+        let order = &self.books.orders[&new].order;
+        let has_fee = order.replacement().unwrap().by == Actor::Buyer && !self.has_full_refund(order);
+        retained == if has_fee { policy_fees(order, &stranded) } else { vec![0; stranded.len()] }
     }
 
     /// Refunds that no gateway is working on stay owed less the chargeback, and used tickets stay valid.

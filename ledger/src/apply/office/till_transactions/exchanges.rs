@@ -120,6 +120,7 @@ impl LedgerEntry<'_> {
         } else {
             self.book_till_exchange(&made, performance, FREE_SEAT, replacement, frees_used_seats)?;
             self.pay_out_shares(&returned.payers, cash_increment, &clerk.actor)?;
+            self.end_add_ons_at_till(order)?;
         }
         if card_due != 0 {
             till.unpaid.push(PendingCardPayment { receipt, order, amount: card_due });
@@ -161,7 +162,18 @@ impl LedgerEntry<'_> {
         let PendingExchange { sale, performance, hold, replacement, frees_used_seats, .. } = pending;
         let sale = CounterSale { at_ms: self.at.now_ms, ..sale };
         self.book_till_exchange(&sale, performance, held_by(hold), replacement, frees_used_seats)?;
+        self.end_add_ons_at_till(sale.order)?;
         Ok(true)
+    }
+
+    /// Ends the add-ons that the exchange `id` has stranded. Their refund is not on the receipt, so call it after the
+    /// receipt's payouts.
+    fn end_add_ons_at_till(&mut self, id: OrderId) -> Result<(), FatalError> {
+        let mut order = self.load_linked_order(id)?;
+        if self.steps.end_stranded_add_ons(self, &mut order)? {
+            self.save_order(&mut order)?;
+        }
+        Ok(())
     }
 
     pub(super) fn void_pending_exchange(
