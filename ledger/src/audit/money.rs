@@ -83,8 +83,11 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
         "a refund waits without an open dispute",
     );
     // Banks and the gateway's dashboard can return money that Marquee refunds too, so only Marquee's own refunds
-    // are limited.
-    let is_crossed = order.refunds.iter().any(|refund| refund.status.gateway_state().is_some());
+    // are limited. A dropped refund shows that this has happened to another payment of the purchase.
+    let is_crossed = order.refunds.iter().any(|refund| {
+        refund.status.gateway_state().is_some()
+            || (refund.status == RefundStatus::Dropped && order.has_exchanges())
+    });
     // A bank transfer that replaces a failed dashboard refund can draw on another payment of the purchase.
     let failed = refunds(|status| status.gateway_state() == Some(GatewayRefundState::RefundFailed));
     let replaced = if order.has_exchanges() { failed.min(paid_otherwise) } else { 0 };
