@@ -198,10 +198,11 @@ impl OrderBooks {
     /// Adds a transaction. Returns whether each charge has its line's rate, or the performance's `rate` if it exchanges
     /// an imported ticket.
     pub(super) fn add(&mut self, transaction: &Transaction, intent: Intent, rate: Option<Percent>) -> bool {
-        let is_unassigned = matches!(
-            intent,
-            Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
-        );
+        let is_unassigned = transaction.cause != TransactionCause::Exchange
+            && matches!(
+                intent,
+                Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
+            );
         let (mut has_rates, exchanged) = (true, self.imports_exchanged_by(transaction));
         for charge in &transaction.charges {
             if let Some((index, _item)) = charge.line {
