@@ -137,5 +137,10 @@ pub const RECOVERED_BALANCES: Level = Level(19);
 /// From this feature level on, the tax of a till's refund is stored only if it covers the whole refund.
 pub const WHOLE_REFUND_TAX: Level = Level(19);
 
-/// From this feature level on, canceling a performance also refunds the add-ons whose last ticket was exchanged away.
+/// From this feature level on, an exchange refunds the add-ons that it leaves without a ticket. Canceling a performance
+/// refunds those that an earlier exchange left.
 pub const STRANDED_ADD_ONS: Level = Level(19);
+
+/// From this feature level on, a refund names the extras that a chargeback canceled for good. A recovery does not charge
+/// the fee for extras that stay sold to a ticket that was refunded in full.
+pub const RECOVERED_EXTRAS: Level = Level(19);

@@ -52,10 +52,13 @@ impl LedgerEntry<'_> {
         Ok(purchase.map_or(0, |purchase| purchase.retained_by_chargebacks(order.id)))
     }
 
-    /// Returns the [markers](crate::lost_payments::extra_marker) that a refund of the order's purchase sends.
-    pub(super) fn ended_extras(&self, order: &Order) -> Result<Vec<u8>, FatalError> {
-        let purchase = commerce::read_purchase(&*self.tables.offices, order)?;
-        Ok(purchase.map(|purchase| purchase.ended_extras()).unwrap_or_default())
+    /// Returns the [markers](crate::lost_payments::extra_marker) that a refund sends for the purchase of `orders`.
+    pub(super) fn ended_extras(&self, orders: &[Order]) -> Result<Vec<u8>, FatalError> {
+        let purchase = commerce::read_purchase(&*self.tables.offices, &orders[0])?;
+        let is_final = |account: &OrderAccount| {
+            orders.iter().any(|order| order.id == account.order && self.steps.is_final(account, order))
+        };
+        Ok(purchase.map(|purchase| purchase.ended_extras(is_final)).unwrap_or_default())
     }
 
     /// Loads the purchase of an order. The order's tickets and postings must still match each other.

@@ -68,7 +68,7 @@ impl LedgerEntry<'_> {
             });
         }
         if let Some(last) = history.orders.last_mut().filter(|_last| refund.is_some()) {
-            last.void_tickets.extend(self.steps.ended_extras(self, payer)?);
+            last.void_tickets.extend(self.steps.ended_extras(self, orders)?);
         }
         let scope = payer.performance.office().0;
         let mut row: TaskHistories = self.tables.offices.one(scope, payer.id.0)?.unwrap_or_default();

@@ -376,7 +376,7 @@ impl LedgerEntry<'_> {
 
     /// Enqueues the task that sends a refund to the gateway.
     pub(super) fn send_refund(&mut self, order: &mut Order, id: RefundId) -> Result<(), FatalError> {
-        let extras = self.steps.ended_extras(self, order)?;
+        let extras = self.steps.ended_extras(self, std::slice::from_ref(order))?;
         // A ticket that a chargeback canceled may be reissued, so it does not count.
         let void_tickets: Option<Vec<u8>> = (self.level >= levels::ROLLBACK_EPOCHS).then(|| {
             let void = (0..=u8::MAX).zip(&order.tickets).filter(|(_index, ticket)| {

@@ -7,6 +7,7 @@ use super::{Amount, Item, Seller, Tender};
 use crate::accounting::TaxClass;
 use crate::ids::OrderId;
 use crate::lost_payments::extra_marker;
+use crate::order::Order;
 
 /// The lines and payments of one buyer's orders, within one venue, seller and currency. Any payment can pay for any
 /// line.
@@ -108,7 +109,7 @@ impl Purchase {
         self.accounts.iter().find(|account| account.order == order)
     }
 
-    /// Returns what chargebacks left of the lines that they canceled. [`Order::postings`](crate::Order::postings) count
+    /// Returns what chargebacks left of the lines that they canceled. [`Order::postings`] count
     /// it as a fee, but a recovery must not, because replaying the dispute retains it again.
     pub(crate) fn retained_by_chargebacks(&self, order: OrderId) -> i64 {
         let lines = self.account(order).into_iter().flat_map(|account| &account.lines);
@@ -117,13 +118,22 @@ impl Purchase {
 
     /// Returns the markers of the extras that were canceled, unless all tickets were too. Extras end with the last ticket
     /// that a chargeback leaves, but a recovery books their refund while the charged-back tickets are still valid.
-    pub(crate) fn ended_extras(&self) -> Vec<u8> {
+    ///
+    /// An extra that a chargeback canceled counts only if its account `is_final`, so that no win can restore it.
+    pub(crate) fn ended_extras(&self, is_final: impl Fn(&OrderAccount) -> bool) -> Vec<u8> {
         let lines = |item: Item| {
-            self.accounts.iter().flat_map(|account| &account.lines).filter(move |line| line.item == item)
+            let lines = self
+                .accounts
+                .iter()
+                .flat_map(|account| account.lines.iter().map(move |line| (account, line)));
+            lines.filter(move |(_account, line)| line.item == item)
         };
         let has_ended = |item: &Item| {
             lines(*item).next().is_some()
-                && lines(*item).all(|line| !line.is_sold && line.charged_back.is_none())
+                && lines(*item).all(|(account, line)| {
+                    !line.is_sold
+                        && (line.charged_back.is_none() || (*item != Item::Ticket && is_final(account)))
+                })
         };
         if has_ended(&Item::Ticket) {
             return Vec::new();
@@ -166,6 +176,12 @@ impl OrderAccount {
     #[must_use]
     pub fn has_chargeback_balance(&self) -> bool {
         self.charged_back > 0 || self.remainder() > 0
+    }
+
+    /// Returns whether a ticket of `order` that a chargeback canceled can no longer be reissued.
+    pub(crate) fn is_final(&self, order: &Order) -> bool {
+        let mut tickets = self.lines.iter().filter_map(|line| line.charged_back.and(line.ticket));
+        tickets.any(|ticket| !order.tickets[usize::from(ticket)].is_charged_back)
     }
 
     /// Returns the sum of all charges, with tax.

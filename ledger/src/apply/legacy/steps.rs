@@ -11,7 +11,9 @@ use crate::apply::office::CheckedReturn;
 use crate::apply::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::PricedSeat;
-use crate::commerce::{Draft, LineId, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction};
+use crate::commerce::{
+    Draft, LineId, OrderAccount, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction,
+};
 use crate::discarded::DiscardedOrder;
 use crate::documents::{Document, DocumentRequest, OrderDocuments};
 use crate::error::FatalError;
@@ -133,6 +135,10 @@ steps! {
     below WAIVED_BUDGETS {
         exclude_waivers(state: &PurchaseState, order: &Order, growth: &mut [i64]) = ();
     }
+    below RECOVERED_EXTRAS {
+        is_final(account: &OrderAccount, order: &Order) -> bool = false;
+        limit_lost_fee(draft: &Draft<'_>, payer: usize, paid: &[&GatewayRefund], lines: &[LineId], fee: i64) -> i64 = fee;
+    }
 }
 
 // Steps of the command handlers.
@@ -170,7 +176,7 @@ steps! {
         book_branch_void(entry: &mut LedgerEntry<'_>, order: &mut Order, cause: &Cause<'_>) -> Result<(), FatalError> = Ok(());
     }
     below REFUND_RECOVERY {
-        ended_extras(entry: &LedgerEntry<'_>, order: &Order) -> Result<Vec<u8>, FatalError> = Ok(Vec::new());
+        ended_extras(entry: &LedgerEntry<'_>, orders: &[Order]) -> Result<Vec<u8>, FatalError> = Ok(Vec::new());
         inherited_reductions(entry: &mut LedgerEntry<'_>, order: &Order) -> Result<Vec<i64>, FatalError> = Ok(Vec::new());
         tickets_by_index(replacement: &Replacement) -> Vec<ReplacedTicket> = replacement.tickets.clone();
     }
@@ -206,7 +212,7 @@ steps! {
             -> Result<(), FatalError> = Ok(());
     }
     below STRANDED_ADD_ONS {
+        end_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order) -> Result<bool, FatalError> = Ok(false);
         refund_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order, reason: &str) -> Result<(), FatalError> = Ok(());
     }
 }
-        end_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order) -> Result<bool, FatalError> = Ok(false);

@@ -263,11 +263,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Returns whether a ticket that a chargeback canceled can no longer be reissued.
     pub(crate) fn has_final_cancellation(&self, order: usize) -> bool {
-        let lines = self.state.purchase.accounts[order].lines.iter();
-        let mut tickets = lines.filter_map(|line| line.charged_back.and(line.ticket));
-        tickets.any(|ticket| !self.order(order).tickets[usize::from(ticket)].is_charged_back)
+        self.state.purchase.accounts[order].is_final(self.order(order))
     }
 
     /// Returns the sum of the purchase's chargebacks that stand.

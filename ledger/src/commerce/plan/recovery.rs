@@ -42,6 +42,7 @@ impl Draft<'_> {
         let mut lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(&tickets) };
         self.context.steps.add_marked_extras(self, &mut lines, &paid, history);
         self.assign_gateway_refunds(&lines, amount.min(self.open_total(&lines)));
+        let fee = self.context.steps.limit_lost_fee(self, payer, &paid, &lines, fee);
         let released = self.reverse(&lines, &self.spread_retained(&lines, fee.max(0)));
         for order in 0..self.changes.len() {
             let own: Vec<usize> =
@@ -96,6 +97,26 @@ impl Draft<'_> {
             self.apply_gateway_refund(payer, rest);
         }
         Ok(if tickets.is_empty() { TransactionCause::Refund } else { TransactionCause::Cancellation })
+    }
+
+    /// Returns the part of `fee` that the lost history can have kept of `lines`. The tickets that a refund names bear no more
+    /// than that refund's fees. The rest was kept of extras, which stay sold because an exchange is missing.
+    pub(crate) fn limit_lost_fee(
+        &self,
+        payer: usize,
+        paid: &[&GatewayRefund],
+        lines: &[LineId],
+        fee: i64,
+    ) -> i64 {
+        let limits = paid.iter().filter_map(|refund| {
+            let void = refund.void_tickets.as_deref()?;
+            let is_named = |id: &LineId| {
+                id.0 == payer && self.line(*id).ticket.is_some_and(|ticket| void.contains(&ticket))
+            };
+            let later: Vec<LineId> = lines.iter().copied().filter(|id| !is_named(id)).collect();
+            Some(refund.fees.max(0).saturating_add(self.open_total(&later)))
+        });
+        limits.fold(fee, i64::min)
     }
 
     /// Reverses up to `amount` of the refunds that staff have written off since the rollback, because the lost refunds had

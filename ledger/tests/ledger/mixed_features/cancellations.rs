@@ -34,13 +34,15 @@ impl Cancellations {
             (order.id, (tickets.map(|(index, _ticket)| index).collect(), *fees))
         };
         let (mut extras, mut kept) = (Vec::new(), Vec::new());
-        for (ordered, line) in chain.iter().flat_map(|books| books.order.lines().iter().zip(&books.lines)) {
-            let kinds = if line.ticket.is_some() || line.is_sold || line.is_charged_back {
-                &mut kept
-            } else {
-                &mut extras
-            };
-            kinds.push(discriminant(&ordered.kind));
+        for OrderBooks { order, lines, .. } in chain {
+            // A win restores all of an order's charged-back lines or none.
+            let mut tickets = lines.iter().filter(|line| line.is_charged_back).filter_map(|line| line.ticket);
+            let is_restorable = tickets.all(|ticket| order.tickets[ticket].is_charged_back);
+            for (ordered, line) in order.lines().iter().zip(lines) {
+                let is_kept =
+                    line.ticket.is_some() || line.is_sold || (line.is_charged_back && is_restorable);
+                (if is_kept { &mut kept } else { &mut extras }).push(discriminant(&ordered.kind));
+            }
         }
         // Once every ticket is canceled, a refund names only the tickets.
         let has_ticket = chain.iter().any(|books| {

@@ -28,6 +28,8 @@ pub(super) struct LostRefunds {
     /// The part of `amount` that was requested with or after an exchange that the ledger lacks.
     after_missing_exchange: i64,
     pub(super) cancellations: Cancellations,
+    /// The payer's canceled tickets and its fees at each lost refund.
+    stages: Vec<(Vec<u8>, i64)>,
     /// Whether the operator refunds the remaining tickets of a lost order.
     cancels_rest: bool,
     /// Whether the history has an exchange that the operator gave up, and whose old tickets are valid.
@@ -202,6 +204,7 @@ impl World {
                 || refund.key.is_some_and(|(number, _epoch)| usize::from(number.0) >= refunds.len());
             if item.stage == Stage::Paid && !matches!(item.kind, ItemKind::Refund(_)) {
                 lost.amount += item.amount;
+                lost.stages.extend(refund.void_tickets.clone().map(|tickets| (tickets, refund.fees)));
                 if item.metadata.cancellations.funds.has_missing_exchange(&self.books) {
                     lost.after_missing_exchange += item.amount;
                 }
@@ -289,10 +292,11 @@ impl World {
         }
         if lost.lacks_exchange && after.iter().flat_map(|books| books.money.values()).all(|held| *held <= 0) {
             // The buyer has all money back, and keeps no ticket.
-            lost.cancellations.orders = before
-                .iter()
-                .map(|books| (books.order.id, (books.order.valid_ticket_indices(), books.fees)))
-                .collect();
+            for books in before {
+                let (tickets, fees) = lost.cancellations.orders.entry(books.order.id).or_default();
+                tickets.extend(books.order.valid_ticket_indices());
+                *fees = books.fees;
+            }
         }
         // A ticket may have been exchanged since the rollback.
         let is_named = |ticket: &(OrderId, usize)| {
@@ -312,19 +316,28 @@ impl World {
         let has_tickets =
             (!keeps_named || is_rejected_exchange) && (lost.cancels_rest || ended.iter().all(is_named));
 
-        let (mut lost_fee, mut fee, mut reversed) = (0, 0, 0);
+        let (mut lost_fee, mut fee, mut lines) = (0, 0, Vec::new());
         for (old, new) in before.iter().zip(after) {
             lost_fee +=
                 lost.cancellations.orders.get(&old.order.id).map_or(0, |(_tickets, fees)| fees - old.fees);
             fee += new.fees - old.fees;
-            let lines = old
+            let changed = old
                 .lines
                 .iter()
                 .zip(&new.lines)
                 .filter(|(old, new)| !new.is_sold && (old.is_sold || old.reversed != new.reversed));
-            reversed += lines.map(|(_old, line)| line.reversed).sum::<i64>();
+            let is_payer = Some(old.order.id) == lost.payer;
+            lines.extend(changed.map(|(_old, line)| (line.ticket.filter(|_ticket| is_payer), line.reversed)));
         }
-        let has_fee = fee == lost_fee.clamp(0, reversed);
+        let reversed_except = |tickets: &[u8]| -> i64 {
+            let others =
+                lines.iter().filter(|line| line.0.is_none_or(|ticket| !tickets.contains(&(ticket as u8))));
+            others.map(|line| line.1).sum()
+        };
+        // A ticket that was refunded without a fee cannot bear a later one.
+        let limits = lost.stages.iter().map(|(tickets, fees)| fees + reversed_except(tickets));
+        let reversed = reversed_except(&[]);
+        let has_fee = fee == lost_fee.clamp(0, limits.fold(reversed, i64::min));
 
         let released = if lost.cancels_rest { lost.named_price(&after[0]) } else { reversed } - fee;
         let expected = lost.expected_balances(
