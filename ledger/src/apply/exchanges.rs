@@ -232,18 +232,19 @@ impl LedgerEntry<'_> {
     }
 
     /// Cancels the add-ons of other orders that the booked exchange `order` leaves without a ticket for their performance.
-    /// The refund policy applies if the buyer made the exchange. Returns whether the caller must save the order.
+    /// The replaced tickets' refund terms apply if the buyer made the exchange. Returns whether the caller must save the order.
     ///
     /// A rebooked exchange does not call this, because the lost refund names the add-ons and their fee.
     pub(super) fn end_stranded_add_ons(&mut self, order: &mut Order) -> Result<bool, FatalError> {
-        let party = match order.replacement() {
-            Some(replacement) if replacement.by == Actor::Buyer => CancellingParty::Buyer,
-            Some(_replacement) => CancellingParty::Seller,
-            None => return Ok(false),
-        };
+        let Some(replacement) = order.replacement() else { return Ok(false) };
         if !self.load_purchase(order)?.has_stranded_add_on() {
             return Ok(false);
         }
+        let old = self.load_linked_order(replacement.order)?;
+        let terms = &self.inventory_mut(old.performance)?.offer.terms;
+        let whole_until_ms = old.with_current_deadlines(terms).whole_until_ms;
+        let has_fee = replacement.by == Actor::Buyer && self.at.now_ms >= whole_until_ms;
+        let party = if has_fee { CancellingParty::Buyer } else { CancellingParty::Seller };
         let cause = Cause::system(STRANDED_REASON);
         let plan =
             self.plan_checked(order, PurchaseChange::Cancel { tickets: &[], party, refund: None }, &cause)?;

@@ -83,7 +83,7 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
         "a refund waits without an open dispute",
     );
     // Banks and the gateway's dashboard can return money that Marquee refunds too, so only Marquee's own refunds
-    // are limited. A dropped refund shows that this has happened to another payment of the purchase.
+    // are limited. After an exchange, a dropped refund can mean that this has happened to another payment.
     let is_crossed = order.refunds.iter().any(|refund| {
         refund.status.gateway_state().is_some()
             || (refund.status == RefundStatus::Dropped && order.has_exchanges())

@@ -112,11 +112,14 @@ impl Draft<'_> {
             self.check_refund(amount, self.open_total(&lines))?;
         }
         self.assign_gateway_refunds(&lines, refund.unwrap_or(0));
+        // Add-ons that an exchange has stranded end under the terms of the replaced tickets.
+        let replaced = self.order(order).replacement().filter(|_replacement| tickets.is_empty());
+        let terms = replaced.and_then(|old| self.state.orders.iter().position(|other| other.id == old.order));
         let mut retained = match (refund, party) {
             (Some(amount), _) => self.spread_retained(&lines, self.open_total(&lines) - amount),
             // After a rescheduling, even fees that are never refunded go back.
             (None, CancellingParty::Buyer) if self.context.now_ms >= self.order(order).whole_until_ms => {
-                self.retained_by_policy(order, &lines)
+                self.retained_by_policy(terms.unwrap_or(order), &lines)
             }
             (None, CancellingParty::Buyer | CancellingParty::Seller) => vec![0; lines.len()],
         };

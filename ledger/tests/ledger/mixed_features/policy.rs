@@ -550,9 +550,9 @@ impl World {
             }
         }
         self.reached.extend((!stranded.is_empty()).then_some("AddOnStranded"));
-        let order = &self.books.orders[&new].order;
-        let has_fee = order.replacement().unwrap().by == Actor::Buyer && !self.has_full_refund(order);
-        retained == if has_fee { policy_fees(order, &stranded) } else { vec![0; stranded.len()] }
+        let [old, new] = [replaced, new].map(|id| &self.books.orders[&id].order);
+        let has_fee = new.replacement().unwrap().by == Actor::Buyer && !self.has_full_refund(old);
+        retained == if has_fee { policy_fees(old, &stranded) } else { vec![0; stranded.len()] }
     }
 
     /// Refunds that no gateway is working on stay owed less the chargeback, and used tickets stay valid.
