@@ -21,6 +21,8 @@ use tokio::time::Instant;
 
 /// The work of one slice starts together, so that it can share a log entry.
 const SLICE: Duration = Duration::from_millis(10);
+/// The length of a slice while the node is selling.
+const SELLING_SLICE: Duration = Duration::from_millis(20);
 /// The cost that one slice admits while the node is selling.
 pub const SLICE_COST: usize = 64;
 /// The cost that one slice admits otherwise. It bounds the delay of the first sale after a pause.
@@ -35,7 +37,7 @@ const IMPORTED_ORDER_COST: usize = 3;
 const SELLING_PERIOD: Duration = Duration::from_secs(5);
 /// During sales, the state is synced after bulk work of this cost. A sync blocks sales while it writes all pages that
 /// changed since the previous one, and bulk work changes many.
-const UNSYNCED_COST_MAX: usize = 25 * SLICE_COST;
+const UNSYNCED_COST_MAX: usize = 12 * SLICE_COST;
 
 /// A queue of bulk work. The lanes take turns, so a backlog in one does not block the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,10 +81,11 @@ impl Pacer {
         let mut slice = self.slice.lock().await;
         let now = Instant::now();
         let is_selling = self.is_selling();
-        let budget = if is_selling { SLICE_COST } else { IDLE_SLICE_COST };
+        let (budget, length) =
+            if is_selling { (SLICE_COST, SELLING_SLICE) } else { (IDLE_SLICE_COST, SLICE) };
         // The cast is safe: `spent` stays below twice `IDLE_SLICE_COST`.
         let full_slices = (slice.spent / budget) as u32;
-        let ends_at = slice.started_at.map_or(now, |at| at + SLICE * full_slices.max(1));
+        let ends_at = slice.started_at.map_or(now, |at| at + length * full_slices.max(1));
         if full_slices > 0 && now < ends_at {
             tokio::time::sleep_until(ends_at).await;
         }
@@ -200,9 +203,9 @@ mod tests {
 
     /// Submits `count` items at once, and returns the number of slices until the last one was admitted.
     async fn slices_for(pacer: &Pacer, lane: Lane, count: usize, cost: usize) -> u128 {
-        let started = Instant::now();
+        let (started, length) = (Instant::now(), if pacer.is_selling() { SELLING_SLICE } else { SLICE });
         join_all((0..count).map(|_item| pacer.admit(lane, cost))).await;
-        started.elapsed().as_millis() / SLICE.as_millis()
+        started.elapsed().as_millis() / length.as_millis()
     }
 
     #[tokio::test(start_paused = true)]
