@@ -83,6 +83,8 @@ pub(super) struct LineBooks {
     pub(super) is_ticket: bool,
     /// Refunds that name no ticket, and so count against the next one that is canceled.
     pub(super) unassigned: i64,
+    /// Such refunds that a rebooked exchange has carried over from the replaced lines. They stay with this line.
+    pub(super) carried: i64,
     /// The retained part that repays the discount of a group's other tickets. It comes back with the last of them.
     pub(super) withheld: i64,
     /// The open amount at the line's reversal, after unassigned refunds have moved to it.
@@ -109,6 +111,7 @@ impl OrderBooks {
             refund,
             is_ticket: true,
             unassigned: 0,
+            carried: 0,
             withheld: 0,
             reversed: 0,
             taken: 0,
@@ -198,11 +201,10 @@ impl OrderBooks {
     /// Adds a transaction. Returns whether each charge has its line's rate, or the performance's `rate` if it exchanges
     /// an imported ticket.
     pub(super) fn add(&mut self, transaction: &Transaction, intent: Intent, rate: Option<Percent>) -> bool {
-        let is_unassigned = transaction.cause != TransactionCause::Exchange
-            && matches!(
-                intent,
-                Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
-            );
+        let is_unassigned = matches!(
+            intent,
+            Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
+        );
         let (mut has_rates, exchanged) = (true, self.imports_exchanged_by(transaction));
         for charge in &transaction.charges {
             if let Some((index, _item)) = charge.line {
@@ -213,6 +215,11 @@ impl OrderBooks {
                     line.reversed = line.open.gross();
                     line.has_ended_since_rollback = intent != Intent::Recovers;
                     self.reduced += line.price.gross() - line.reversed;
+                } else if charge.kind == ChargeKind::Reduction
+                    && is_unassigned
+                    && transaction.cause == TransactionCause::Exchange
+                {
+                    line.carried -= gross;
                 } else if charge.kind == ChargeKind::Reduction && (is_unassigned || gross > 0) {
                     line.unassigned = (line.unassigned - gross).max(0);
                 } else if charge.kind == ChargeKind::Retained
@@ -357,6 +364,16 @@ impl World {
         (changed | &journaled.collect()).into_iter().for_each(|id| self.check_billed_amounts(id));
     }
 
+    /// A free line may have no transaction, so only the purchase has its status.
+    pub(super) fn is_line_sold(&self, order: OrderId, index: usize) -> bool {
+        let line = self.books.orders[&order].lines[index];
+        if line.price != Amount::ZERO {
+            return line.is_sold;
+        }
+        let state = self.ledger.read(|reader| reader.purchase_state(order)).unwrap().unwrap();
+        state.purchase.account(order).unwrap().lines[index].is_sold
+    }
+
     /// Checks the invariants that the sums of a chain have at all times.
     pub(super) fn check_chain(&mut self, first: OrderId) {
         let chain: Vec<OrderBooks> = self.books.chain(first).cloned().collect();
@@ -366,13 +383,7 @@ impl World {
                 let is_within = (0..=line.price.tax).contains(&line.open.tax)
                     && (0..=line.price.net).contains(&line.open.net);
                 self.require(is_within, Invariant::TaxIsNeverNegative, &(order.id, line));
-                // A free line may have no transaction, so only the purchase has its status.
-                let is_sold = if line.price == Amount::ZERO {
-                    let state = self.ledger.read(|reader| reader.purchase_state(order.id)).unwrap().unwrap();
-                    state.purchase.account(order.id).unwrap().lines[index].is_sold
-                } else {
-                    line.is_sold
-                };
+                let is_sold = self.is_line_sold(order.id, index);
                 let is_right = match line.ticket {
                     // A bank transfer is charged when it is ordered, or with its first payment after the upgrade.
                     _ if order.awaits_transfer() => {

@@ -96,9 +96,12 @@ impl ChainHistory {
             // An exchange that refunds less than its quote has reversed that much of the old tickets' reductions.
             Some(quote) => quote.refund - (step.returned() - step.sold),
             // A lost refund of the full price moves the canceled lines' share of a dashboard refund to the other lines.
-            None => {
-                step.ended.iter().map(|line| line.unassigned).sum::<i64>().min(step.lowered() - abandoned)
-            }
+            None => step
+                .ended
+                .iter()
+                .map(|line| line.unassigned + line.carried)
+                .sum::<i64>()
+                .min(step.lowered() - abandoned),
         };
         self.recovered.reductions -= reversed.min(self.recovered.reductions).max(0);
         let returned_fees = self.returned_fees(step);
@@ -541,7 +544,10 @@ impl World {
                 books.lines.iter().enumerate().filter(|(index, _line)| old.lines[*index].is_sold)
             {
                 let is_add_on = books.order.lines().get(index).is_some_and(|line| line.add_on().is_some());
-                if line.is_sold == (is_enabled && is_add_on && !has_ticket) {
+                let must_end = is_enabled && is_add_on && !has_ticket;
+                let is_right =
+                    if must_end { !self.is_line_sold(books.order.id, index) } else { line.is_sold };
+                if !is_right {
                     return false;
                 } else if !line.is_sold {
                     stranded.push(*line);
