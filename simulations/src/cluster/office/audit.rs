@@ -192,6 +192,9 @@ fn find_discrepancy(books: &OfficeRecords, sold: &TillSale, order: &Order) -> Op
     let postings = order.postings.iter().flat_map(|posting| &posting.lines);
     let cash: i64 =
         postings.filter(|(account, _amount)| *account == PostingAccount::Gateway).map(|line| line.1).sum();
+    // A branch can void a sale that the venue has refunded too, and the order then records both payouts.
+    let kept = sold.returns.iter().filter(|(_till, by)| !books.is_unreplicated(order.id.partition(), *by));
+    let payouts = kept.count().max(usize::from(is_returned));
     let is_used = books.entries.keys().any(|ticket| ticket.order() == order.id);
     let may_clash = sold.returns.len() > 1 || (is_returned && is_used) || books.may_be_resold(order.id);
     let flaws = [
@@ -214,7 +217,7 @@ fn find_discrepancy(books: &OfficeRecords, sold: &TillSale, order: &Order) -> Op
         ),
         (is_clash && !may_clash, "is listed as a clash without a cause"),
         (
-            !is_in_doubt && cash != if is_returned { 0 } else { sold.price() },
+            !is_in_doubt && cash != sold.price() * (1 - payouts as i64),
             "records a different amount of cash than the tills took",
         ),
     ];
