@@ -99,8 +99,8 @@ impl Draft<'_> {
         Ok(if tickets.is_empty() { TransactionCause::Refund } else { TransactionCause::Cancellation })
     }
 
-    /// Returns the part of `fee` that the lost history can have kept of `lines`. The tickets that a refund names bear no more
-    /// than that refund's fees. The rest was kept of extras, which stay sold because an exchange is missing.
+    /// Limits `fee` to what the lost history can have retained on `lines`. The fee for the tickets that a refund names is at
+    /// most that refund's `fees`. Any excess was retained on extras, which stay sold because an exchange is missing.
     pub(crate) fn limit_lost_fee(
         &self,
         payer: usize,
