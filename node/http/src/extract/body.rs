@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody};
 use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, header};
 use bytes::Bytes;
-use http_body_util::{BodyExt, LengthLimitError, Limited};
+use http_body_util::BodyExt;
 use marquee_config::Limits;
 use marquee_formats::forms::deserialize::to_json_pointer;
 use serde::de::DeserializeOwned;
@@ -68,7 +68,10 @@ pub(crate) async fn read_body(
         _ = tokio::time::timeout(patience, drain(body, limits.upload.as_usize())).await;
         return Err(body_too_large(limit));
     }
-    let bytes = tokio::time::timeout(limits.request_timeout / 2, collect_limited(body, limit)).await;
+    // Anybody can send a small body, so its announced length reserves no memory.
+    let capacity = announced.filter(|_length| size == Size::Large).unwrap_or(0);
+    let bytes =
+        tokio::time::timeout(limits.request_timeout / 2, collect_limited(body, capacity, limit)).await;
     bytes.map_err(|_elapsed| Problem::new(kinds::REQUEST_TIMEOUT))?
 }
 
@@ -83,13 +86,26 @@ async fn drain(mut body: Body, bytes_max: usize) {
     }
 }
 
-async fn collect_limited(body: Body, limit: usize) -> Result<Bytes, Problem> {
-    match Limited::new(body, limit).collect().await {
-        Ok(body) => Ok(body.to_bytes()),
-        Err(error) if error.is::<LengthLimitError>() => Err(body_too_large(limit)),
-        // The client has disconnected and will not see this response.
-        Err(_gone) => Err(Problem::new(kinds::REQUEST_TIMEOUT)),
+/// Copies each frame as it arrives. Joining the frames at the end would need twice the memory.
+async fn collect_limited(mut body: Body, capacity: usize, limit: usize) -> Result<Bytes, Problem> {
+    let mut bytes = Vec::new();
+    while let Some(frame) = body.frame().await {
+        // After an error, the client has disconnected and will not see the response.
+        let frame = frame.map_err(|_gone| Problem::new(kinds::REQUEST_TIMEOUT))?;
+        let Ok(data) = frame.into_data() else { continue };
+        if data.len() > limit - bytes.len() {
+            return Err(body_too_large(limit));
+        }
+        if bytes.is_empty() {
+            // Most bodies are one frame, and so is a body that a middleware has already read.
+            if body.is_end_stream() {
+                return Ok(data);
+            }
+            bytes.reserve_exact(capacity);
+        }
+        bytes.extend_from_slice(&data);
     }
+    Ok(bytes.into())
 }
 
 fn body_too_large(limit: usize) -> Problem {
@@ -199,6 +215,22 @@ mod tests {
     struct NestedItem {
         #[serde(rename = "a/b~c")]
         number: u8,
+    }
+
+    #[tokio::test]
+    async fn frames_are_joined_up_to_the_limit() {
+        for (limit, expected) in [(5, Ok(Bytes::from("abcde"))), (4, Err("body-too-large"))] {
+            let frames = futures_util::stream::iter(["ab", "", "cde"].map(Ok::<_, std::io::Error>));
+            let result = collect_limited(Body::from_stream(frames), 0, limit).await;
+            assert_eq!(result.map_err(|problem| problem.code()), expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn body_that_is_already_in_memory_is_not_copied() {
+        let upload = Bytes::from(vec![7; 100]);
+        let collected = collect_limited(Body::from(upload.clone()), 100, 100).await.unwrap();
+        assert_eq!(collected.as_ptr(), upload.as_ptr());
     }
 
     fn assert_parse_error(body: &str, code: &str, place: &str) {
