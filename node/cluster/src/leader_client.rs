@@ -194,7 +194,6 @@ impl LeaderClient {
     ///
     /// # Errors
     /// If there is no definite reply by the deadline; see [`RpcError`].
-    #[compile_once]
     pub async fn send(
         &self,
         group: GroupId,
@@ -202,9 +201,26 @@ impl LeaderClient {
         deadline: Instant,
         again: bool,
     ) -> Result<RpcResponse, RpcError> {
+        self.send_with_deadlines(group, request, deadline, deadline, again).await
+    }
+
+    /// Like [`send`](Self::send), but starts no attempt after `search_deadline`. An attempt in progress may run until
+    /// `deadline`.
+    ///
+    /// # Errors
+    /// If there is no definite reply in time; see [`RpcError`].
+    #[compile_once]
+    pub async fn send_with_deadlines(
+        &self,
+        group: GroupId,
+        request: &RpcRequest,
+        search_deadline: Instant,
+        deadline: Instant,
+        again: bool,
+    ) -> Result<RpcResponse, RpcError> {
         let mut trip =
             RetryState { group, tried: 0, looked: 0, avoid: None, in_doubt: false, is_undecided: false };
-        while Instant::now() < deadline {
+        while Instant::now() < search_deadline {
             if self.views.current().is_written_off(group) {
                 // Pause, because callers may retry at once.
                 tokio::time::sleep(UNREACHABLE_RETRY_DELAY).await;

@@ -19,6 +19,8 @@ const VOTE: ObservedVote = ObservedVote { leader: NodeId(2), term: 5 };
 enum MockBehavior {
     /// Answers as the leader.
     Answers,
+    /// Answers as the leader, after three seconds.
+    AnswersSlowly,
     /// Was just elected, and becomes ready after this many requests.
     TakesOverAfter(u32),
     /// Is the leader, but is transferring leadership to this node.
@@ -51,6 +53,9 @@ impl LocalHandler for MockNode {
         let names = |home: Option<u64>, term| Reply::NotHome { home: home.map(NodeId), term };
         let reply = match *self.does.lock() {
             MockBehavior::Answers => Reply::Answer(Bytes::copy_from_slice(&self.node.0.to_le_bytes())),
+            MockBehavior::AnswersSlowly => {
+                return tokio::time::sleep(Duration::from_secs(3)).map(|()| Reply::Nothing.into()).boxed();
+            }
             MockBehavior::TakesOverAfter(times) if asked >= times => {
                 Reply::Answer(Bytes::copy_from_slice(&self.node.0.to_le_bytes()))
             }
@@ -189,4 +194,18 @@ async fn non_idempotent_request_is_not_retried_elsewhere() {
     let stage = test_cluster([MockBehavior::Names(None, 3), MockBehavior::Nothing, MockBehavior::Answers]);
     assert_eq!(stage.send(false).await, Err(RpcError::Unknown));
     assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "no other node should be tried");
+}
+
+#[tokio::test(start_paused = true)]
+async fn search_deadline_ends_the_search_for_a_leader_but_not_the_wait_for_its_reply() {
+    let leaderless = MockBehavior::Names(None, 3);
+    for (second_node, expected) in
+        [(MockBehavior::AnswersSlowly, (None, 3)), (leaderless, (Some(RpcError::NobodyHome(GROUP)), 2))]
+    {
+        let cluster = test_cluster([leaderless, second_node, leaderless]);
+        let (start, request) = (Instant::now(), RpcRequest::Query(Query::GroupStatus));
+        let [search, reply] = [2, 60].map(|seconds| start + Duration::from_secs(seconds));
+        let result = cluster.home_client.send_with_deadlines(GROUP, &request, search, reply, false).await;
+        assert_eq!((result.err(), start.elapsed().as_secs()), expected);
+    }
 }

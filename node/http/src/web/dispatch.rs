@@ -333,7 +333,14 @@ impl ForwardedRequest<'_> {
         let request = RpcRequest::Http(request);
         let wait = GROUP_LOOKUP_INTERVAL * 2_u32.saturating_pow(self.slow_attempts.load(Ordering::Relaxed));
         let until = self.deadline.min(Instant::now() + wait);
-        match here.context().home_client.send(group, &request, until, self.again).await {
+        // A request that cannot be resent has only one attempt, so a live group gets all the remaining time.
+        let deadline = if !self.again && self.is_group_alive(group) { self.deadline } else { until };
+        match here
+            .context()
+            .home_client
+            .send_with_deadlines(group, &request, until, deadline, self.again)
+            .await
+        {
             Ok(RpcResponse { reply: Reply::Moved, .. }) => self.wait_for_move(group),
             Ok(response) => {
                 let response = reply_to_response(group, response);
