@@ -7,7 +7,7 @@ pub mod site;
 mod standalone;
 
 use marquee_cluster::replica::Replica;
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_state::catalog::entity::Event;
 use marquee_state::catalog::presentation::ImageHash;
 
@@ -64,6 +64,15 @@ impl Branding {
     #[must_use]
     pub fn for_event(selling: &SalesService, event: &Event) -> Self {
         Self::for_seller(selling, OrganizationId::from_owner(event.stamp.owner))
+    }
+
+    /// Returns the brand of a performance's event, or the site's if the performance is unknown.
+    #[must_use]
+    pub fn for_performance(selling: &SalesService, performance: PerformanceId) -> Self {
+        match selling.performance_details_or_draft(performance) {
+            Some(details) => Self::for_event(selling, &details.event),
+            None => Self::for_site(selling),
+        }
     }
 
     /// Returns the brand in `[cluster.site]`, even if there is a single seller.

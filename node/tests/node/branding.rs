@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::cluster::create_and_sign_in;
 use crate::host_fixture::give_host;
 use crate::organizations::call_ok;
-use crate::pages::{Browser, body_text};
+use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::TestResponse;
 
@@ -83,6 +83,50 @@ async fn waiting_room_has_the_sellers_brand() {
     let page = Browser::new(&show.house).get(&format!("/performances/{}/queue", show.performance)).await;
     assert!(body_text(&page).contains("data-testid=\"room\""), "{page:?}");
     assert_sellers_brand(&page, &home);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn signing_in_during_a_purchase_keeps_the_sellers_brand() {
+    let show = open_branded_sale().await;
+    let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
+    let (mut browser, path) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let map = browser.get(&path).await;
+    let held = browser.submit(&map, &format!("{path}/hold"), &[("quantity", "2")]).await;
+    let checkout = browser.follow(&held).await;
+    let links: Vec<_> =
+        body_text(&checkout).split('"').filter(|value| value.starts_with("/sign-in")).collect();
+    assert_eq!(links.len(), 2, "the header and the form each have a link: {links:?}");
+    for link in links {
+        // A real browser sends the checkout's cookies only to the checkout.
+        let mut visitor = Browser::new(&show.house);
+        assert_sellers_brand(&visitor.get(&link.replace("sign-in", "sign-up")).await, &home);
+        let form = visitor.get(link).await;
+        assert_sellers_brand(&form, &home);
+        let then = field_value(&form, "then");
+        let fields =
+            [("email", "nobody@example.com"), ("password", "not the password"), ("then", then.as_str())];
+        assert_sellers_brand(&visitor.submit(&form, "/sign-in", &fields).await, &home);
+        assert_eq!(browser.get(&then).await.status, 200, "{then}");
+    }
+    assert!(body_text(&browser.get("/sign-in").await).contains(" · Marquee</title>"));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn downloads_and_the_question_form_of_a_booking_do_not_name_the_platform() {
+    let show = open_branded_sale().await;
+    let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
+    let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let (mut browser, path) =
+        (Browser::new(&show.house), format!("/bookings/{}", order["id"].as_str().unwrap()));
+    browser.get(&format!("{path}?key={}", order["token"].as_str().unwrap())).await;
+    for (file, name) in [("tickets.pdf", "tickets.pdf"), ("calendar.ics", "booking.ics")] {
+        let download = browser.get(&format!("{path}/{file}")).await;
+        let disposition = download.header("content-disposition");
+        assert!(disposition.ends_with(&format!("filename=\"{name}\"")), "{disposition}");
+    }
+    assert_sellers_brand(&browser.get(&format!("{path}/question")).await, &home);
     show.close().await;
 }
 

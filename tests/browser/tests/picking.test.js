@@ -236,7 +236,7 @@ test("on a phone, prices come first, the best seats are shown, and one button co
   assert.deepEqual(await page.locator(".button:not(.quiet):visible").allInnerTexts(), ["Continue"]);
   await page.getByTestId("menu").click();
   await page.getByTestId("sign-in-link").click();
-  await page.waitForURL("**/sign-in");
+  await page.waitForURL((url) => url.pathname === "/sign-in");
   assert.deepEqual(wrong, []);
   await context.close();
 });

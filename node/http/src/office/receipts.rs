@@ -14,6 +14,7 @@ use marquee_ledger::office::till::{
 use marquee_ledger::pricing::{TaxTotal, tax_totals};
 use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TillId};
 use marquee_print::receipt;
+use marquee_services::branding::Branding;
 use marquee_services::office::read_ledger;
 use marquee_services::office::tills::{self, CardSettlement};
 use marquee_texts::Texts;
@@ -472,7 +473,7 @@ async fn download_receipt_pdf(
     let (tickets, receipt) = build_printout(&app, till, number, texts)?;
     ticket_pdf::run_render_job(move || receipt::render_pdf(tickets.as_ref(), receipt.as_ref()))
         .await
-        .map(|bytes| ticket_pdf::pdf_response(&app, bytes))
+        .map(|bytes| ticket_pdf::pdf_response(&Branding::for_site(&app.selling), bytes))
 }
 
 /// Export a till session as CSV

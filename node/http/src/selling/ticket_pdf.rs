@@ -70,12 +70,11 @@ pub async fn tickets_pdf_response(
         let words = "the order has no valid ticket that you hold";
         Problem::not_found("ticket").detail(words)
     })?;
-    Ok(pdf_response(app, bytes))
+    Ok(pdf_response(&Branding::for_performance(&app.selling, order.performance), bytes))
 }
 
-pub(crate) fn pdf_response(app: &App, bytes: Vec<u8>) -> Response {
-    let disposition =
-        format!("inline; filename=\"{}\"", Branding::for_site(&app.selling).file_name("tickets.pdf"));
+pub(crate) fn pdf_response(brand: &Branding, bytes: Vec<u8>) -> Response {
+    let disposition = format!("inline; filename=\"{}\"", brand.file_name("tickets.pdf"));
     let headers = [
         (header::CONTENT_TYPE, "application/pdf"),
         (header::CONTENT_DISPOSITION, disposition.as_str()),

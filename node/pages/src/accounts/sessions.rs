@@ -88,7 +88,7 @@ pub(crate) async fn show_sign_in(
         false => is_renewal.then_some(kinds::SESSION_TOO_OLD),
     };
     page_context.render(&SignInPage {
-        frame: page_context.layout(NavItem::SignIn),
+        frame: page_context.layout_for_path(NavItem::SignIn, &then),
         problem: reason.map(|kind| ProblemView::new(&Problem::new(kind))),
         then: safe_redirect_path(&then).to_owned(),
         email: String::new(),
@@ -107,7 +107,7 @@ pub(crate) async fn show_sign_up(
     if let Some(host) = page_context.seller_host() {
         return Ok(redirect_to_platform(&page_context, host, routes::PAGE_SIGN_UP.path, &then));
     }
-    let frame = page_context.layout(NavItem::SignIn);
+    let frame = page_context.layout_for_path(NavItem::SignIn, &then);
     let [name, email, zip] = std::array::from_fn(|_field| String::new());
     page_context.render(&SignUpPage {
         frame,
@@ -160,7 +160,7 @@ fn reject_sign_in(
         false => ProblemView::new(problem),
     };
     let page = SignInPage {
-        frame: page_context.layout(NavItem::SignIn),
+        frame: page_context.layout_for_path(NavItem::SignIn, then),
         problem: Some(view),
         then: safe_redirect_path(then).to_owned(),
         email,
@@ -171,7 +171,7 @@ fn reject_sign_in(
 
 fn ask_for_code(page_context: &PageContext, link: &AccountLink, then: &str) -> Result<Response, Problem> {
     page_context.render(&CodePage {
-        frame: page_context.layout(NavItem::SignIn),
+        frame: page_context.layout_for_path(NavItem::SignIn, then),
         problem: None,
         then: safe_redirect_path(then).to_owned(),
         token: link.token(&page_context.app.request_secret),
@@ -205,7 +205,8 @@ pub(crate) async fn finish_sign_in(
             reject_sign_in(&page_context, &problem, String::new(), &then)
         }
         Err(problem) => {
-            let (frame, view) = (page_context.layout(NavItem::SignIn), Some(ProblemView::new(&problem)));
+            let (frame, view) =
+                (page_context.layout_for_path(NavItem::SignIn, &then), Some(ProblemView::new(&problem)));
             let then = safe_redirect_path(&then).to_owned();
             page_context.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
         }
@@ -230,7 +231,7 @@ pub(crate) struct SignUpForm {
 impl SignUpForm {
     fn page_with_error(&self, page_context: &PageContext, problem: &Problem) -> SignUpPage {
         SignUpPage {
-            frame: page_context.layout(NavItem::SignIn),
+            frame: page_context.layout_for_path(NavItem::SignIn, &self.then),
             request: random_token(),
             problem: Some(ProblemView::new(problem)),
             then: safe_redirect_path(&self.then).to_owned(),

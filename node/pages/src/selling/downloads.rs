@@ -59,8 +59,8 @@ pub(crate) fn calendar_response<'t>(
     front: &CanonicalUrl,
 ) -> Result<Response, Problem> {
     let document = render_calendar_entry(app, order, valid, (id, page), &front.0)?;
-    let disposition =
-        format!("attachment; filename=\"{}\"", Branding::for_site(&app.selling).file_name("booking.ics"));
+    let brand = Branding::for_performance(&app.selling, order.performance);
+    let disposition = format!("attachment; filename=\"{}\"", brand.file_name("booking.ics"));
     let headers = [
         (header::CONTENT_TYPE, "text/calendar; charset=utf-8"),
         (header::CONTENT_DISPOSITION, disposition.as_str()),

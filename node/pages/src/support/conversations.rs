@@ -177,6 +177,7 @@ pub(crate) async fn ask_about_booking(
     let (found, OrderRole::Buyer) = load_visible_order(&page_context, id)? else {
         return Err(Problem::not_found("order"));
     };
+    let frame = page_context.order_layout(&found.order);
     let form = NewConversationForm {
         subject: String::new(),
         message: String::new(),
@@ -185,7 +186,7 @@ pub(crate) async fn ask_about_booking(
         name: found.order.buyer.name,
     };
     let page = build_new_conversation_page(&page_context, form, None).await;
-    page_context.render(&page)
+    page_context.render(&NewConversationPage { frame, ..page })
 }
 
 async fn build_new_conversation_page(

@@ -77,7 +77,8 @@ impl PageContext {
         self.event_layout(NavItem::Bookings, &details.event).with_legal_notice("seller", &seller.name)
     }
 
-    /// Builds the layout data for a page that has not loaded its subject, such as an error page.
+    /// Builds the layout data for a page that has not loaded its subject, such as an error page, or a sign-in
+    /// page that continues at `path`.
     pub(crate) fn layout_for_path(&self, here: NavItem, path: &str) -> PageLayout {
         match self.seller_of_path(path) {
             Some(seller) => self.seller_layout(here, seller),
@@ -109,7 +110,10 @@ impl PageContext {
         let performance = match (segments.next()?, segments.next()?) {
             ("s", slug) => return self.app.replica.catalog_cache().read().seller_by_slug(slug),
             ("performances" | "waitlist", id) => id.parse().ok()?,
-            ("checkout", _hold) => self.held?,
+            // The checkout's cookie is not sent to the sign-in page, so the link names the performance.
+            ("checkout", _hold) => {
+                self.held.or_else(|| segments.next()?.strip_prefix("performance=")?.parse().ok())?
+            }
             ("bookings", id) => {
                 let order = load_order(id.parse().ok()?)?;
                 selling.order_role(&order, &self.credentials()).map(|_role| order.performance)?

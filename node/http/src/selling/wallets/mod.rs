@@ -110,13 +110,12 @@ async fn add_google_pass(
     Ok(axum::Json(WalletLink { url }))
 }
 
-/// Returns the images of a performance's Apple passes, or `None` if no logo is available.
-async fn pass_images(app: &App, performance: PerformanceId) -> Option<Vec<(&'static str, Vec<u8>)>> {
-    let details = app.selling.performance_details_or_draft(performance)?;
-    let logo = Branding::for_event(&app.selling, &details.event).logo?;
+/// Returns the images of a brand's Apple passes, or `None` if no logo is available.
+async fn pass_images(app: &App, brand: &Branding) -> Option<Vec<(&'static str, Vec<u8>)>> {
+    let logo = brand.logo.as_ref()?;
     let mut images = Vec::new();
     for (name, size) in AppleWalletClient::image_sizes(logo.width, logo.height) {
-        let png = app.pictures.renditions.logo_png(&logo, size).await?;
+        let png = app.pictures.renditions.logo_png(logo, size).await?;
         images.push((name, png.to_vec()));
     }
     Some(images)
@@ -130,7 +129,8 @@ async fn pkpass_response(
     pass: &Pass,
 ) -> Result<Response, Problem> {
     let now = timestamp_from_ms(app.now_ms());
-    let images = pass_images(app, performance).await;
+    let brand = Branding::for_performance(&app.selling, performance);
+    let images = pass_images(app, &brand).await;
     let bytes = apple.pkpass_with_images(
         pass,
         images,
@@ -141,8 +141,7 @@ async fn pkpass_response(
     // Apple Wallet requires this header. `If-Modified-Since` is ignored, because a pass can change twice in
     // one second.
     let modified = now.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
-    let disposition =
-        format!("attachment; filename=\"{}\"", Branding::for_site(&app.selling).file_name("ticket.pkpass"));
+    let disposition = format!("attachment; filename=\"{}\"", brand.file_name("ticket.pkpass"));
     let headers = [
         (header::CONTENT_TYPE, "application/vnd.apple.pkpass"),
         (header::CONTENT_DISPOSITION, disposition.as_str()),
