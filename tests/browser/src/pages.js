@@ -203,6 +203,12 @@ export async function furnish(node) {
     /** Seats kept for the customer: a hold is short, so another one is made in time. */
     async checkout() {
       if (!hold || Date.parse(hold.expires_at) - Date.now() < 2 * 60_000) {
+        // Until it expires, the previous hold counts toward the customer's ticket limit.
+        try {
+          if (hold) await customer("DELETE", `/v1/holds/${hold.id}`);
+        } catch (error) {
+          if (Date.parse(hold.expires_at) > Date.now()) throw error;
+        }
         hold = await customer("POST", `/v1/performances/${picturesque.performance}/holds`, best);
       }
       return `/checkout/${hold.id}`;
