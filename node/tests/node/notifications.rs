@@ -531,7 +531,7 @@ async fn the_unsubscribe_link_that_a_reply_quotes_covers_only_that_seller() {
     let composer = MessageComposer(app.clone());
     let resent = composer.compose(confirmation).await.unwrap().unwrap();
     assert!(resent.text.contains(&quoted) && resent.html.contains(&quoted), "{}", resent.text);
-    browser.send("POST", &quoted, "choices=yes&reminders=on&announcements=on").await;
+    browser.send("POST", &quoted, "choices=yes&reminders=on&announcements=on&returns=on").await;
     assert!(!composer.compose(confirmation).await.unwrap().unwrap().text.contains("/letters/"));
     assert_eq!(post_announcement(&show, &organizer, "three", &form("Doors open early.")).await.status, 202);
     while count_emails_with(&catcher, "ada@example.com", "Doors open early.") == 0 {
@@ -566,7 +566,7 @@ async fn opt_out_from_one_seller_is_shown_to_the_account_that_confirms_the_email
     assert_eq!(opt_outs[0]["topics"], json!(["announcements"]));
     let mut browser = sign_in_browser(&show, "ada@example.com").await;
     assert!(body_text(&browser.get("/account/notifications").await).contains(link));
-    browser.send("POST", link, "choices=yes&reminders=on&announcements=on").await;
+    browser.send("POST", link, "choices=yes&reminders=on&announcements=on&returns=on").await;
     assert_eq!(exported().await, json!([]));
     show.close().await;
 }

@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use marquee_config::Settings;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::command::CancellingParty;
+use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::{EventDetails, Schedule};
 use marquee_node::catalog::seat_map::SeatMap;
@@ -23,11 +22,13 @@ use marquee_services::selling::waitlist::{self, notify_due_waitlists};
 use marquee_state::messages::{MessageAudience, ScheduledMessageSpec, WaitlistMember};
 use serde_json::json;
 
+use crate::email_verification::confirm_email;
 use crate::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
+use crate::organizations::call_ok;
 use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{self, ORGANIZER, STRANGER};
-use crate::transactional_email::{start_with_mail, start_with_mail_settings, wait_for_email};
+use crate::transactional_email::{start_with_mail, wait_for_email};
 
 /// Handles queries addressed to a group's leader by running them on the local replica.
 struct LocalLeader(Replica);
@@ -349,10 +350,53 @@ async fn on_sale_reminder_is_sent_when_the_sale_starts() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reply_to_an_availability_notice_reaches_the_seller_and_quotes_only_its_link() {
+    const ANN: &str = "ann@example.com";
+    let (show, catcher) = start_with_mail().await;
+    let (replica, seller) = (&show.house.app.replica, OrganizationId::from_owner(ORGANIZER));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let profile = json!({"name": "Riverside", "color": "#ffff00", "contact_email": "stage@example.com"});
+    call_ok(&show, &organizer, "PATCH", &format!("organizations/{seller}"), profile).await;
+    let ann = show.sign_up(ANN, "Ann Archer").await;
+    let headers = [("authorization", ann.as_str())];
+    let account = show.get("/v1/accounts/me", &headers).await.json();
+    let member = WaitlistMember::Account(account["id"].as_str().unwrap().parse().unwrap());
+    let join_and_notify = async |performance: PerformanceId| {
+        waitlist::join_waitlist(replica, performance, member.clone(), "en").await.unwrap().unwrap();
+        notify_due_waitlists(replica, &mut BTreeSet::from([performance])).await.unwrap();
+    };
+
+    join_and_notify(show.performance).await;
+    let subject = "Tickets are available: Harbour Lights";
+    let text = wait_for_email(&catcher, ANN, subject).await;
+    let email = catcher.messages().into_iter().find(|email| email.subject == subject).unwrap();
+    assert!(email.reply_to.contains("stage@example.com"), "{}", email.reply_to);
+    assert!(!text.contains(&email.unsubscribe) && !email.html.contains(&email.unsubscribe), "{text}");
+
+    let path = |text: &str| text[text.find("/letters/").unwrap()..].trim().to_owned();
+    let (quoted, platform) = (path(&text), path(&email.unsubscribe));
+    let subscribed = "name=\"returns\" value=\"on\" checked";
+    let mut browser = Browser::new(&show.house);
+    assert_eq!(browser.send("POST", &quoted, "").await.status, 200);
+    assert!(!body_text(&browser.get(&quoted).await).contains(subscribed));
+    assert!(body_text(&browser.get(&platform).await).contains(subscribed), "other sellers are unaffected");
+
+    // An unconfirmed account cannot lift the opt-out, so it is removed from the seller's next list.
+    let other = show.other_performance;
+    join_and_notify(other).await;
+    assert_eq!(replica.snapshot().unwrap().messages().waitlist_entries(other, 0, 9).unwrap(), []);
+
+    confirm_email(&show, &catcher, ANN).await;
+    let export = show.get("/v1/accounts/me/export", &headers).await.json();
+    assert_eq!(export["seller_opt_outs"][0]["topics"], json!(["returns"]), "{export}");
+    join_and_notify(other).await;
+    assert!(body_text(&browser.get(&quoted).await).contains(subscribed));
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
-    let mut settings = Settings::default();
-    settings.cluster.seller.email = "help@example.com".to_owned();
-    let (show, catcher) = start_with_mail_settings(settings).await;
+    let (show, catcher) = start_with_mail().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let bob = json!({"email": "bob@example.com"});
     show.post(&show.performance_path("returns"), &[], &bob).await.assert_problem(409, "not-sold-out");
@@ -410,8 +454,6 @@ async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
     // explicitly.
     let caught = catcher.messages();
     let to_bob = caught.iter().find(|letter| letter.to == ["bob@example.com"]).unwrap();
-    assert!(to_bob.text.contains(&to_bob.unsubscribe));
-    assert_eq!(to_bob.reply_to, "", "a reply would quote a link that covers all sellers");
     let link = format!("/{}", to_bob.unsubscribe.splitn(4, '/').nth(3).unwrap());
     assert_eq!(browser.send("POST", &link, "List-Unsubscribe=One-Click").await.status, 200);
     let leaves = show

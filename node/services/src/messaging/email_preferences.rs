@@ -23,8 +23,8 @@ use subtle::ConstantTimeEq;
 use crate::messaging::queueing::{is_feature_level_error, submit_message_command};
 use crate::organizations::payment_blocks::seller_id;
 
-/// The topics that a recipient can stop for one seller. Waitlists read only the platform-wide opt-outs.
-pub const SELLER_TOPICS: [Topic; 2] = [Topic::Reminders, Topic::Announcements];
+/// The topics that a recipient can stop for one seller.
+pub const SELLER_TOPICS: [Topic; 3] = [Topic::Reminders, Topic::Announcements, Topic::Returns];
 
 const PAYLOAD_BYTES: usize = 4 + 8 + 16 + 1;
 const MAC_BYTES: usize = 16;
@@ -116,7 +116,7 @@ pub fn resubscribe_link(
 }
 
 /// Derives the key of an e-mail address's opt-outs from one seller. It is stored, so the derivation must never change.
-pub(super) fn seller_mailbox(at: MailboxId, seller: OrganizationId) -> MailboxId {
+pub(crate) fn seller_mailbox(at: MailboxId, seller: OrganizationId) -> MailboxId {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&at.hash.to_be_bytes()).update(&seller.owner().0.to_be_bytes());
     let mut hash = [0; 8];

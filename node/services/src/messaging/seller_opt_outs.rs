@@ -1,7 +1,8 @@
 //! Lists the caller's opt-outs from single sellers.
 //!
 //! They are stored under a hash of the e-mail address and the seller, so they cannot be enumerated. A seller e-mails
-//! only about orders, so the candidates are the sellers at the venues of the caller's orders.
+//! only about orders and waitlists, so the candidates are the sellers at the venues of the caller's orders and
+//! waitlist notifications.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::messages::OrdersByEmailQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_state::accounts::{Account, shard_of};
 use marquee_state::messages::{MailboxId, Topic};
 
@@ -72,7 +73,13 @@ async fn candidate_sellers(replica: &Replica, account: &Account) -> Result<Vec<O
     let query = OrdersByEmailQuery { to: account.email.clone(), limit: usize::MAX };
     let mut orders = replica.query_shard(shard_of(&account.email), query).await?;
     orders.extend(replica.snapshot()?.accounts().orders(account.id, None, usize::MAX)?);
-    let venues: BTreeSet<u32> = orders.iter().map(|order| order.partition()).collect();
+    let mut venues: BTreeSet<u32> = orders.iter().map(|order| order.partition()).collect();
+    let notifications = replica.snapshot()?.messages().notifications(account.id, None, usize::MAX)?;
+    for notification in notifications {
+        if notification.noted.about.topic() == Some(Topic::Returns) {
+            venues.extend(notification.noted.performance.map(PerformanceId::partition));
+        }
+    }
     if venues.is_empty() {
         return Ok(Vec::new());
     }

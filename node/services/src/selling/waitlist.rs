@@ -15,7 +15,7 @@ use marquee_cluster::queries::messages::StillWaitlistedQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{PerformanceId, person};
+use marquee_ledger::{AccountId, PerformanceId, person};
 use marquee_replication::NodeId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
@@ -28,6 +28,7 @@ use marquee_state::partition::Partition;
 
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{MessageFanout, is_feature_level_error, submit_message_command};
+use crate::organizations::payment_blocks::seller_id;
 use crate::selling::availability_of;
 
 /// The interval between checks for available seats.
@@ -44,7 +45,8 @@ const DELETE_BATCH_SIZE: usize = 100;
 const MAX_CONCURRENT_CHECKS: usize = 16;
 
 /// Adds a person to a performance's waitlist, at most once. An account that had unsubscribed from waitlist
-/// e-mails is resubscribed.
+/// e-mails is resubscribed. An opt-out from the seller belongs to the mailbox's owner, so it is lifted only if the
+/// account has confirmed its e-mail address.
 ///
 /// # Errors
 /// If a group does not respond.
@@ -59,14 +61,31 @@ pub async fn join_waitlist(
         && let Some(account) = replica.context().account(replica.id(), id).await?
     {
         let at = MailboxId::from_email(&account.email);
-        let unwanted = email_preferences::fetch_opt_outs(replica, at, Some(id)).await?;
-        if unwanted.has(Topic::Returns) {
-            let wanted = unwanted.with(Topic::Returns, false);
-            email_preferences::set_opt_outs(replica, at, OptOutScope::Account(id), wanted).await?;
+        resubscribe(replica, at, Some(id)).await?;
+        if account.address.is_proved
+            && let Some(at) = mailbox_for_seller(replica, performance, &account.email)
+        {
+            resubscribe(replica, at, None).await?;
         }
     }
     let language = language.to_owned();
     Ok(replica.submit_messages(Command::Wish { performance, who, language }).await?.map(drop))
+}
+
+/// Turns waitlist e-mails back on for one account at a mailbox, or for the whole mailbox.
+async fn resubscribe(replica: &Replica, at: MailboxId, account: Option<AccountId>) -> Result<(), Failure> {
+    let opt_outs = email_preferences::fetch_opt_outs(replica, at, account).await?;
+    if !opt_outs.has(Topic::Returns) {
+        return Ok(());
+    }
+    let scope = account.map_or(OptOutScope::Reader, OptOutScope::Account);
+    email_preferences::set_opt_outs(replica, at, scope, opt_outs.with(Topic::Returns, false)).await
+}
+
+/// Returns the key of an e-mail address's opt-outs from a performance's seller, if the performance is known.
+fn mailbox_for_seller(replica: &Replica, performance: PerformanceId, to: &EmailAddress) -> Option<MailboxId> {
+    let seller = seller_id(&replica.catalog_cache().read(), performance)?;
+    Some(email_preferences::seller_mailbox(MailboxId::from_email(to), seller))
 }
 
 /// Removes a person from a performance's waitlist.
@@ -330,6 +349,11 @@ async fn email_if_still_waiting(
         if !context.query(group, waits).await? {
             return Ok(None);
         }
+    }
+    if let Some(at) = mailbox_for_seller(replica, performance, &to)
+        && email_preferences::fetch_opt_outs(replica, at, None).await?.has(Topic::Returns)
+    {
+        return Ok(None);
     }
     Ok(Some(to))
 }
