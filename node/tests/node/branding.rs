@@ -174,6 +174,9 @@ async fn operator_names_the_site_of_a_standalone_node() {
         assert!(text.contains(" · Quay ") && text.contains("/brand/1a2b3c.svg"), "{text}");
         assert!(!text.contains("Marquee") && !text.contains("<b>Tickets"), "{text}");
     }
+    for path in ["/till", "/door"] {
+        assert!(body_text(&Browser::new(node).get(path).await).contains(" · Quay "), "{path}");
+    }
     assert!(body_text(&operator.get("/cluster/setup").await).contains("launch-brand\" data-done=\"true"));
 
     // A restart begins with the settings of the configuration file.

@@ -4,9 +4,11 @@
 //! token needs the account's home node, and a box office must keep selling while offline.
 
 use askama::Template;
+use axum::extract::State;
 use axum::http::{HeaderMap, Uri, header};
 use axum::response::{Html, IntoResponse, Response};
-use marquee_http::{Problem, web::cookies};
+use marquee_http::{App, Problem, web::cookies};
+use marquee_services::branding::Branding;
 use marquee_texts::{Language, Texts};
 
 use crate::web::visit::render_template;
@@ -16,6 +18,7 @@ use crate::{web::assets, web::style_sheets};
 #[template(path = "till.html")]
 struct TillPage {
     texts: Texts,
+    site_name: String,
     assets: &'static str,
     modules: Vec<&'static str>,
     sheets: [&'static str; 5],
@@ -23,13 +26,18 @@ struct TillPage {
 
 /// Serves the point-of-sale page. `?lang=` overrides the language, because the form that sets the language
 /// cookie needs a session.
-pub(crate) async fn show_till(uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+pub(crate) async fn show_till(
+    State(app): State<App>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     let named = query.find_map(|(name, tag)| (name == "lang").then_some(tag));
     let chosen = named.as_deref().or_else(|| cookies::get(&headers, cookies::LANGUAGE));
     let language = Language::negotiate(&headers, chosen);
     let page = TillPage {
         texts: Texts::for_language(language),
+        site_name: Branding::for_site(&app.selling).name,
         assets: assets::url_prefix(),
         modules: assets::modules_to_preload("till/page.js"),
         sheets: [
