@@ -14,6 +14,7 @@ use crate::organizations::call_ok;
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::TestResponse;
+use crate::transactional_email::start_with_mail;
 
 const SELLER: OrganizationId = OrganizationId::from_owner(ORGANIZER);
 const LEGAL_NAME: &str = "Millbrook Arts LLC";
@@ -110,6 +111,22 @@ async fn signing_in_during_a_purchase_keeps_the_sellers_brand() {
         assert_eq!(browser.get(&then).await.status, 200, "{then}");
     }
     assert!(body_text(&browser.get("/sign-in").await).contains(" · Marquee</title>"));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn forgotten_password_page_keeps_the_brand_of_the_sign_in_page() {
+    let (show, _catcher) = start_with_mail().await;
+    edit_profile(&show, json!({"name": "Riverside", "color": "#ffff00"})).await;
+    let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
+    let mut browser = Browser::new(&show.house);
+    let sign_in = browser.get(&format!("/sign-in?then={home}")).await;
+    let link = body_text(&sign_in).split('"').find(|value| value.starts_with("/forgotten-password")).unwrap();
+    let form = browser.get(link).await;
+    assert_sellers_brand(&form, &home);
+    let then = field_value(&form, "then");
+    let fields = [("email", "nobody@example.com"), ("then", then.as_str())];
+    assert_sellers_brand(&browser.submit(&form, "/forgotten-password", &fields).await, &home);
     show.close().await;
 }
 

@@ -11,7 +11,7 @@ use marquee_services::accounts::signed_links::AccountLink;
 use marquee_state::accounts::Password;
 use serde::Deserialize;
 
-use crate::accounts::sessions::{continue_sign_in, session_request};
+use crate::accounts::sessions::{RedirectQuery, continue_sign_in, session_request};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
 
@@ -24,7 +24,7 @@ struct RecoveryPage {
     words: String,
     /// The form's action URL.
     action: &'static str,
-    email: String,
+    form: RecoveryForm,
     is_sent: bool,
 }
 
@@ -50,7 +50,7 @@ impl RecoveryKind {
     fn build_page(
         self,
         page_context: &PageContext,
-        email: String,
+        form: RecoveryForm,
         is_sent: bool,
         problem: Option<&Problem>,
     ) -> RecoveryPage {
@@ -60,33 +60,34 @@ impl RecoveryKind {
             Self::Bookings => ("find-bookings", "find-bookings-words", "/find-bookings"),
         };
         RecoveryPage {
-            frame: page_context.layout(NavItem::SignIn),
+            frame: page_context.layout_for_path(NavItem::SignIn, &form.then),
             problem: problem.map(ProblemView::new),
             title: texts.t(title).into_owned(),
             words: texts.t(words).into_owned(),
             action,
-            email,
+            form,
             is_sent,
         }
     }
 
-    fn show_form(self, page_context: &PageContext) -> Result<Response, Problem> {
+    fn show_form(self, page_context: &PageContext, then: String) -> Result<Response, Problem> {
         require_email_enabled(page_context)?;
-        page_context.render(&self.build_page(page_context, String::new(), false, None))
+        let form = RecoveryForm { email: String::new(), then };
+        page_context.render(&self.build_page(page_context, form, false, None))
     }
 
-    fn submit_form(self, page_context: &PageContext, email: String) -> Result<Response, Problem> {
+    fn submit_form(self, page_context: &PageContext, form: RecoveryForm) -> Result<Response, Problem> {
         require_email_enabled(page_context)?;
         match authentication::request_recovery(
             &page_context.context(),
-            &email,
+            &form.email,
             matches!(self, Self::Password),
         ) {
-            Ok(()) => page_context.render(&self.build_page(page_context, email, true, None)),
+            Ok(()) => page_context.render(&self.build_page(page_context, form, true, None)),
             Err(problem) if problem.status().is_server_error() => Err(problem),
             Err(problem) => page_context.render_with_status(
                 problem.status(),
-                &self.build_page(page_context, email, false, Some(&problem)),
+                &self.build_page(page_context, form, false, Some(&problem)),
             ),
         }
     }
@@ -109,11 +110,17 @@ pub(crate) fn require_email_enabled(page_context: &PageContext) -> Result<(), Pr
 pub(crate) struct RecoveryForm {
     #[serde(default)]
     email: String,
+    /// The page at which the sign-in would have continued. It only selects the brand.
+    #[serde(default)]
+    then: String,
 }
 
 /// Shows the forgotten password form.
-pub(crate) async fn show_forgot_password(page_context: PageContext) -> Result<Response, Problem> {
-    RecoveryKind::Password.show_form(&page_context)
+pub(crate) async fn show_forgot_password(
+    page_context: PageContext,
+    Query(RedirectQuery { then }): Query<RedirectQuery>,
+) -> Result<Response, Problem> {
+    RecoveryKind::Password.show_form(&page_context, then)
 }
 
 /// Sends a password reset link.
@@ -121,12 +128,12 @@ pub(crate) async fn send_password_reset(
     page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Password.submit_form(&page_context, posted.form.email)
+    RecoveryKind::Password.submit_form(&page_context, posted.form)
 }
 
 /// Shows the form for recovering booking links.
 pub(crate) async fn show_find_bookings(page_context: PageContext) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.show_form(&page_context)
+    RecoveryKind::Bookings.show_form(&page_context, String::new())
 }
 
 /// Sends the links to all bookings made with an e-mail address.
@@ -134,7 +141,7 @@ pub(crate) async fn send_booking_links(
     page_context: PageContext,
     posted: PostedForm<RecoveryForm>,
 ) -> Result<Response, Problem> {
-    RecoveryKind::Bookings.submit_form(&page_context, posted.form.email)
+    RecoveryKind::Bookings.submit_form(&page_context, posted.form)
 }
 
 /// The token of an e-mailed link.

@@ -64,7 +64,7 @@ struct SignUpPage {
 #[derive(Debug, Default, Deserialize)]
 pub(crate) struct RedirectQuery {
     #[serde(default)]
-    then: String,
+    pub(super) then: String,
 }
 
 /// Shows the sign-in form.
