@@ -143,7 +143,13 @@ async fn downloads_and_the_question_form_of_a_booking_do_not_name_the_platform()
         let disposition = download.header("content-disposition");
         assert!(disposition.ends_with(&format!("filename=\"{name}\"")), "{disposition}");
     }
-    assert_sellers_brand(&browser.get(&format!("{path}/question")).await, &home);
+    let form = browser.get(&format!("{path}/question")).await;
+    assert_sellers_brand(&form, &home);
+    let performance = field_value(&form, "performance");
+    let fields = [("performance", performance.as_str()), ("subject", " ")];
+    let rejected = browser.submit_once(&form, "/conversations/new", &fields).await;
+    assert_eq!(rejected.status, 422);
+    assert_sellers_brand(&rejected, &home);
     show.close().await;
 }
 

@@ -94,6 +94,9 @@ pub(crate) struct NewConversationForm {
     email: String,
     #[serde(default)]
     name: String,
+    /// Selects the brand of a rejected form. A guest's booking cannot, because its cookie is not sent with the form.
+    #[serde(default)]
+    performance: String,
 }
 
 /// Form that replies to or closes a conversation.
@@ -184,6 +187,7 @@ pub(crate) async fn ask_about_booking(
         order: BookingNumber::from(id).to_string(),
         email: found.order.buyer.email,
         name: found.order.buyer.name,
+        performance: found.order.performance.to_string(),
     };
     let page = build_new_conversation_page(&page_context, form, None).await;
     page_context.render(&NewConversationPage { frame, ..page })
@@ -215,7 +219,8 @@ async fn build_new_conversation_page(
         }));
     }
     NewConversationPage {
-        frame: page_context.layout(NavItem::Elsewhere),
+        frame: page_context
+            .layout_for_path(NavItem::Elsewhere, &format!("/performances/{}", form.performance)),
         problem: problem.map(ProblemView::for_form),
         form,
         bookings,
