@@ -12,7 +12,7 @@ use marquee_ledger::office::till::{
     Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender,
 };
 use marquee_ledger::pricing::{TaxTotal, tax_totals};
-use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TillId};
+use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrganizationId, PerformanceId, TillId};
 use marquee_print::receipt;
 use marquee_services::branding::Branding;
 use marquee_services::office::read_ledger;
@@ -26,7 +26,7 @@ use super::devices::configured_devices;
 use super::fields::RequestLanguage;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::receipt_layout::build_printout;
-use super::staff::{IdAndNumber, StaffCredentials, StaffPermission};
+use super::staff::{IdAndNumber, StaffCredentials, StaffPermission, office_venue};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
@@ -471,9 +471,10 @@ async fn download_receipt_pdf(
 ) -> Result<Response, Problem> {
     who.authorize(&app, till.office(), StaffPermission::Counter)?;
     let (tickets, receipt) = build_printout(&app, till, number, texts)?;
+    let owner = OrganizationId::from_owner(office_venue(&app, till.office())?.stamp.owner);
     ticket_pdf::run_render_job(move || receipt::render_pdf(tickets.as_ref(), receipt.as_ref()))
         .await
-        .map(|bytes| ticket_pdf::pdf_response(&Branding::for_site(&app.selling), bytes))
+        .map(|bytes| ticket_pdf::pdf_response(&Branding::for_seller(&app.selling, owner), bytes))
 }
 
 /// Export a till session as CSV

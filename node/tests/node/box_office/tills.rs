@@ -1,13 +1,13 @@
 //! A till session from opening to export, and till permissions.
 
 use marquee_config::Settings;
-use marquee_ledger::{OfficeId, VenueId};
+use marquee_ledger::{OfficeId, OrganizationId, VenueId};
 use marquee_node::accounts::Role;
 use marquee_node::directory::{Command, DIRECTORY_GROUP};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::sales_fixture::STRANGER;
+use crate::sales_fixture::{ORGANIZER, STRANGER};
 
 #[tokio::test]
 async fn till_session_sells_closes_and_exports() {
@@ -60,11 +60,15 @@ async fn till_session_sells_closes_and_exports() {
     let lines: Vec<_> = str::from_utf8(&table.body).unwrap().lines().collect();
     assert!(lines[4].contains(",exchange,cash,USD,-45.00,") && lines[4].contains(",'=1+1,"), "{lines:#?}");
     assert!(lines[5].contains(",closing,,USD,144.50,-0.50,"), "{lines:#?}");
+    let profile = format!("organizations/{}", OrganizationId::from_owner(ORGANIZER));
+    let branded = organizer.send("PATCH", &profile, json!({"name": "Riverside", "color": "#ffff00"})).await;
+    assert!(branded.status.is_success(), "{branded:?}");
     for number in 1..=5 {
         let printed = clerk
             .send("GET", &till_path(office, &format!("/receipts/{number}/print.pdf")), Value::Null)
             .await;
         assert!(printed.body.starts_with(b"%PDF"), "{printed:?}");
+        assert_eq!(printed.header("content-disposition"), "inline; filename=\"tickets.pdf\"");
     }
     show.close().await;
 }
