@@ -72,7 +72,7 @@ def new_exhaustive_types(released: Promises, current: Promises) -> list[str]:
 
 def listed_changes(guide: str, release: str) -> set[str]:
     """The names in the first column of the upgrade guide's table of changes since the release."""
-    section = guide.partition(f"### Since `{release}`\n")[2].partition("\n#")[0]
+    section = guide.partition(f"### Incompatible changes since `{release}`\n")[2].partition("\n#")[0]
     cells = (line.split("|")[1] for line in section.splitlines() if line.startswith("|"))
     return {name for cell in cells for name in cell.split("`")[1::2]}
 
@@ -85,7 +85,7 @@ def violations(releases: dict[str, Promises], latest: str, current: Promises, gu
     ]
     listed = listed_changes(guide, latest)
     found += [
-        f"{name}: {change}; undo this, or list it under 'Since {latest}' in docs/upgrading.md"
+        f"{name}: {change}; undo this, or list it under 'Incompatible changes since {latest}' in docs/upgrading.md"
         for name, change in sorted(changed_shapes(releases[latest], current).items())
         if name not in listed
     ]

@@ -177,7 +177,8 @@ class PromisesTest(unittest.TestCase):
             "old": Promises(paths={"path": "path"}, shapes={"outdated": ""}),
             "new": Promises(shapes={"a": "", "b": "", "c": ""}),
         }
-        guide = "### Since `new`\n\n| `a`, `path` | Use `b`. |\n\n### Since `old`\n\n| `c` | Changed. |\n"
+        heading = "### Incompatible changes since"
+        guide = f"{heading} `new`\n\n| `a`, `path` | Use `b`. |\n\n{heading} `old`\n\n| `c` | Changed. |\n"
         self.assertEqual(reported(releases, Promises(), guide), ["b", "c", "path"])
 
     def assert_edits(
