@@ -126,6 +126,13 @@ async fn local_cli_authenticates_with_the_nodes_keys() {
         "{}",
         decode_utf8(&refused.stderr)
     );
+
+    // A starting node creates the directory before its keys.
+    let keys = elsewhere.join("keys");
+    std::fs::create_dir_all(&keys).unwrap();
+    let early = ask().await;
+    assert!(decode_utf8(&early.stderr).contains("has no keys"), "{early:?}");
+    assert_eq!(keys.read_dir().unwrap().count(), 0, "only the node generates keys");
     demo.stop().await;
 }
 

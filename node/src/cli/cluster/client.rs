@@ -19,7 +19,7 @@ use marquee_cluster::identity::ClusterMembership;
 use marquee_http::cluster::status_types::ClusterStatusBody;
 use marquee_payments::http::connector;
 use marquee_state::accounts::tokens::AccessTokens;
-use marquee_state::keys::KeyFolder;
+use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::secret_files::SecretFiles;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -99,19 +99,24 @@ pub(super) fn is_refusal(error: &CliError, code: &str) -> bool {
 fn issue_local_token(config: &Path) -> Result<Result<Zeroizing<String>, UnreadableKeys>, CliError> {
     let storage = load_node_settings(config)?.storage;
     let folder = &storage.data_dir;
+    let no_keys = || {
+        let folder = folder.display();
+        CliError::usage(format!("{folder} has no keys: the node with this configuration has not started yet"))
+    };
     if !folder.join("keys").is_dir() {
-        let words = format!(
-            "{} has no keys: the node with this configuration has never been started",
-            folder.display()
-        );
-        return Err(CliError::usage(words));
+        return Err(no_keys());
     }
     if ClusterMembership::is_confined_directory(folder).unwrap_or(false) {
         let words = "a confined box office's keys cannot authenticate an operator; use --email, and specify another \
          node with --node";
         return Err(CliError::usage(words.to_owned()));
     }
-    let keys = KeyFolder::open(folder)?.with_files(&SecretFiles::from_settings(&storage));
+    let keys = KeyFolder::open(folder)?;
+    // Loading would generate the missing key, and could replace the one that a starting node generates.
+    if matches!(keys.require_key("access"), Err(KeyError::Lost { .. })) {
+        return Err(no_keys());
+    }
+    let keys = keys.with_files(&SecretFiles::from_settings(&storage));
     let tokens = match AccessTokens::open(&keys, control::LOCAL_TOKEN_LIFETIME, Arc::default()) {
         Ok(tokens) => tokens,
         Err(error) => {
