@@ -2,6 +2,8 @@
 
 use std::fs;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use marquee_ledger::{AccountId, PerformanceId, VenueId};
 use marquee_node::accounts::shard_of;
@@ -110,6 +112,57 @@ async fn changed_email_signs_in_at_every_node() {
     town.stop_all().await;
 }
 
+fn venue_form(number: usize) -> Value {
+    value!({
+        "kind": "theater", "name": format!("Theater {number}"), "address": "1 Main Street", "city": "Oakland",
+        "region": "CA", "country": "US", "zip": "94612", "time_zone": "America/Los_Angeles",
+        "point": {"lat": 37.808, "lon": -122.27},
+    })
+}
+
+/// Any node handles these routes itself, and the client sends no idempotency key.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn locally_handled_requests_succeed_while_leadership_moves() {
+    let town = TestCluster::open(3, 3).await;
+    let directory = |app: &App| app.replica.context().replica(GroupId(1));
+    for node in 1..=2 {
+        let is_whole = |app: &App| directory(app).is_some_and(|at| at.group().members().voters.len() == 3);
+        town.wait_until("the directory has three voters", node, is_whole).await;
+    }
+    let is_done = AtomicBool::new(false);
+    let transfer = async {
+        for to in [2, 1, 2] {
+            while !directory(town.app(to)).unwrap().is_leader() {
+                // Only the leader accepts the transfer, and only if the target has caught up.
+                for replica in town.members().filter_map(|(_id, node)| directory(&node.app)) {
+                    _ = replica.group().transfer_leadership(NodeId(to)).await;
+                }
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        }
+        is_done.store(true, Ordering::Relaxed);
+    };
+    let send_until_done = async |path: &str, body: &Value| {
+        let mut count = 0;
+        while count == 0 || !is_done.load(Ordering::Relaxed) {
+            let response = town.send(1, "POST", path, body).await;
+            assert!(response.status.is_success(), "{path}: {response:?}");
+            count += 1;
+        }
+        count
+    };
+    let venue = venue_form(1);
+    let ((), venues, _drains) = tokio::join!(
+        with_timeout("the transfers", transfer),
+        send_until_done("/v1/venues", &venue),
+        send_until_done("/v1/cluster/nodes/n3/drain", &Value::Null),
+    );
+    let placed = |app: &App| app.replica.context().views.current().placements().len();
+    town.wait_until("every venue is placed", 1, |app| placed(app) >= venues).await;
+    assert_eq!(placed(town.app(1)), venues, "no command was applied twice");
+    town.stop_all().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_joins_drains_and_rejoins() {
     let town = TestCluster::open(3, 3).await;
@@ -145,12 +198,7 @@ async fn node_joins_drains_and_rejoins() {
     }
     // A follower's catalog copy lags behind the leader's answer. Several writes make that race likely.
     for nth in 0..10 {
-        let venue = value!({
-            "kind": "theater", "name": format!("Theater {nth}"), "address": "1 Main Street", "city": "Oakland",
-            "region": "CA", "country": "US", "zip": "94612", "time_zone": "America/Los_Angeles",
-            "point": {"lat": 37.808, "lon": -122.27},
-        });
-        let created = town.send(2, "POST", "/v1/venues", &venue).await;
+        let created = town.send(2, "POST", "/v1/venues", &venue_form(nth)).await;
         assert_eq!(created.status, 201, "{created:?}");
     }
     let again = town.send(1, "POST", "/v1/cluster/nodes/n2/rejoin", &Value::Null).await;

@@ -6,6 +6,7 @@
 //! consistent point-in-time view.
 
 mod failure;
+pub mod follow_leader;
 mod local_reads;
 mod snapshot;
 
@@ -356,9 +357,23 @@ impl Replica {
             if let Some(cost) = context.pacer.observe(command) {
                 context.pacer.admit(Lane::Commands, cost).await;
             }
-            return self.propose_encoded(encoded).await;
+            return self.propose_as_leader(encoded, again).await;
         }
         self.forward(command, partition, encoded, again).await
+    }
+
+    /// Proposes a command to this replica, which was the leader a moment ago; see [`follow_leader`].
+    async fn propose_as_leader(&self, encoded: Bytes, again: bool) -> Result<LogAnswer, Failure> {
+        if !follow_leader::is_on() {
+            return self.propose_encoded(encoded).await;
+        }
+        let resend = || Box::pin(self.0.context.send_log_command(self.0.id, encoded.clone(), again));
+        match self.propose_encoded(encoded.clone()).await {
+            Err(Failure::NotHome { .. }) => resend().await,
+            // If the second attempt fails too, the first may still commit.
+            Err(Failure::OutcomeUnknown) if again => resend().await.or(Err(Failure::OutcomeUnknown)),
+            result => result,
+        }
     }
 
     #[compile_once]
@@ -374,7 +389,7 @@ impl Replica {
             let group = context.owning_group(partition, self.0.id);
             if self.leads(group) || self.has_taken_over(partition, group) {
                 return AttemptOutcome::Answered(match self.check_feature_level(command.level()) {
-                    Ok(()) => self.propose_encoded(encoded.clone()).await,
+                    Ok(()) => self.propose_as_leader(encoded.clone(), again).await,
                     Err(too_new) => Err(too_new),
                 });
             }
@@ -498,7 +513,7 @@ impl Replica {
         match replica {
             Some(replica) => {
                 replica.check_feature_level(command.level())?;
-                replica.propose_locally(encode_command(&command)).await
+                Ok(replica.propose_as_leader(encode_command(&command), true).await?.base)
             }
             None => context.send_command(group, encode_command(&command), true).await,
         }

@@ -8,6 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::audit_notes::{self, AuditNotes};
 use marquee_cluster::queries::support::ConversationById;
+use marquee_cluster::replica::follow_leader;
 use marquee_cluster::trace;
 use marquee_ledger::{ConversationId, OrderId, TicketId};
 use marquee_services::access::is_allowed;
@@ -66,7 +67,8 @@ pub(crate) async fn record_request(
         return run.await;
     }
     // A write has its own task, so that a client cannot avoid the entry by disconnecting.
-    match tokio::spawn(trace::scope(trace::current(), tokio::time::timeout(timeout, run))).await {
+    let run = follow_leader::inherit(tokio::time::timeout(timeout, run));
+    match tokio::spawn(trace::scope(trace::current(), run)).await {
         Ok(Ok(response)) => response,
         Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
         Err(error) => Problem::unexpected(&error).into_response(),

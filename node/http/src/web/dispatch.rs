@@ -1,6 +1,6 @@
 //! Sends a request to a local handler, or forwards it to the leader on another node.
 //!
-//! A forwarded `POST` or `DELETE` carries an idempotency key, either the client's or a generated one. It can
+//! In a cluster, a `POST` or `DELETE` carries an idempotency key, either the client's or a generated one. It can
 //! therefore be resent to a new leader after a failure and is still applied only once. If no leader is
 //! reachable, a read is served from the local replica, if there is one, and marked as stale.
 //!
@@ -21,7 +21,7 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use marquee_cluster::leader_client::{RpcError, RpcResponse};
 use marquee_cluster::move_retry::{self, AttemptOutcome, retry_while_moving};
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::{Failure, follow_leader};
 use marquee_cluster::rpc::{HttpRequest, Reply, RpcRequest};
 use marquee_cluster::trace;
 use marquee_replication::{GroupId, NodeId};
@@ -92,7 +92,7 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
     let address = parts.uri.clone();
     let found = routing::find_route(&parts.method, address.path())
         .filter(|found| !found.route.decider.is_handled_locally(front.app.is_confined_box_office()));
-    let Some(found) = found else { return handle_locally(front, Request::from_parts(parts, body)).await };
+    let Some(found) = found else { return handle_anywhere(front, parts, body).await };
     if found.route.body == routing::BodyLimit::Large
         && let Err(problem) = routing::authorize(&front.app, found.route, &mut parts).await
     {
@@ -106,7 +106,7 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
     let asked = routing::RoutingInput { found, headers: &parts.headers, body: &body, app: &front.app };
     let forms = asked.sign_in_email_variants();
     match asked.partition() {
-        None => handle_locally(front, Request::from_parts(parts, Body::from(body))).await,
+        None => handle_anywhere(front, parts, Body::from(body)).await,
         Some(owner) => {
             if let Some(extract::Caller::Account(signed)) = parts.extensions.get::<extract::Caller>()
                 && let Some(client) = parts.extensions.get::<PeerIp>()
@@ -243,6 +243,14 @@ async fn local_server_for(
         if is_moved { AttemptOutcome::Moved(server) } else { AttemptOutcome::Answered(server) }
     };
     retry_while_moving(&context.views, move_retry::default_deadline(), look).await
+}
+
+/// Handles a request that needs no particular leader. The handler runs once, so its commands must survive a change of
+/// leader by themselves.
+async fn handle_anywhere(front: &GroupServer, mut parts: Parts, body: Body) -> Response {
+    let reads = parts.method.is_safe();
+    make_retryable(&mut parts, reads);
+    follow_leader::enable(handle_locally(front, Request::from_parts(parts, body))).await
 }
 
 async fn handle_locally(server: &GroupServer, request: Request) -> Response {
