@@ -684,7 +684,7 @@ impl<T: DeserializeOwned> FromRequest<App> for PostedForm<T> {
                 _other => _ = content.append_pair(&name, &value),
             }
         }
-        // A node that forwards a form adds this header, and may send the form again after a failover.
+        // In a cluster, the receiving node adds this header, so that the form can be sent again after a failover.
         if common.request.is_empty()
             && let Some(key) = parts.headers.get("idempotency-key")
         {
