@@ -52,6 +52,7 @@ export async function startMarquee({ empty = false, history = false, cluster = f
     url: told.nodes[0].http,
     mail: told.mail,
     txtRecords: resolver.texts,
+    aRecords: resolver.ips,
     login: (role) => told.accounts.find((account) => account.role === role),
     async stop() {
       child.kill("SIGTERM");
