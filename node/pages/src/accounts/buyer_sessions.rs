@@ -10,6 +10,7 @@ use marquee_ledger::OrganizationId;
 use marquee_services::SellerHost;
 use marquee_services::accounts::buyer_sessions;
 use marquee_services::branding::Branding;
+use marquee_services::organizations::host_checks::url_host;
 use serde::Deserialize;
 
 use crate::web::visit::{
@@ -70,10 +71,13 @@ pub(crate) async fn show_confirmation(
     let (host, _cipher) = SellerHost::find(app, id).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let email = page_context.load_account().await?.map(|account| account.email.to_string());
     let policy = app.siblings.redirecting_form_csp(&app.geo, &host.url);
+    let brand = Branding::for_seller(&app.selling, id);
+    // A seller without a brand gets the site's name, which on this page would mean the platform.
+    let seller = if brand.seller.is_some() { brand.name } else { url_host(&host.url) };
     let mut response = page_context.render(&ConfirmationPage {
         frame: page_context.layout(NavItem::SignIn),
         host,
-        seller: Branding::for_seller(&app.selling, id).name,
+        seller,
         email: email.unwrap_or_default(),
         then: safe_redirect_path(&parameters.then).to_owned(),
         browser: parameters.browser,
