@@ -204,9 +204,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("node.toml");
         for (text, expected) in [
-            ("[storage]\ncache = '512MiB'", true),
+            ("[storage]\ncache = '96MiB'", true),
             ("storage.cache = '32MiB'", true),
-            ("[storage]\n#cache = '512MiB'", false),
+            ("[storage]\n#cache = '96MiB'", false),
             ("[node]", false),
         ] {
             fs::write(&file, text).unwrap();

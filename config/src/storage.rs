@@ -25,7 +25,7 @@ pub struct Storage {
     /// Default: 1 s.
     #[serde(with = "crate::duration")]
     pub sync_interval: Duration,
-    /// Total cache size of the two databases. Default: 512 MiB, or 16 MiB on a box office node.
+    /// Total cache size of the two databases. Default: 96 MiB, or 16 MiB on a box office node.
     pub cache: ByteSize,
     /// Age of the last `marquee backup` at which monitoring reports it. Zero turns the check off. Default: 26 hours.
     #[serde(with = "crate::duration")]
@@ -42,7 +42,9 @@ impl Default for Storage {
             data_dir: PathBuf::from("data"),
             encryption: Encryption::Off,
             sync_interval: Duration::from_secs(1),
-            cache: ByteSize::mib(512),
+            // redb caches every page that it writes, so bulk work fills a cache of any size. The kernel caches the
+            // files as well, in memory that it can reclaim.
+            cache: ByteSize::mib(96),
             backup_max_age: Duration::from_hours(26),
             erase_within: Duration::from_hours(24),
         }

@@ -22,8 +22,7 @@ use super::{
 use crate::node::{Node, is_replicated_elsewhere, store_options, with_replicated_settings};
 use crate::shutdown::leave_service;
 
-/// Replaces the default of `storage.cache` on a box office. The kernel caches the files as well, in memory that it
-/// can reclaim.
+/// Replaces the default of `storage.cache` on a box office, which often has little memory.
 const BOX_OFFICE_CACHE: ByteSize = ByteSize::mib(16);
 
 pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, CliError> {

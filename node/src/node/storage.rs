@@ -28,7 +28,8 @@ pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
     }
     let key = storage.encryption.read_key()?.map(|key| StorageKey::new(*key.bytes())).transpose()?;
     Ok(StoreOptions {
-        cache_bytes: storage.cache.as_usize(),
+        // redb counts a page as 4 KiB. With its reference counts, it falls into the allocator's size class of 5 KiB.
+        cache_bytes: storage.cache.as_usize() / 5 * 4,
         key,
         sync_interval: storage.sync_interval,
         ..StoreOptions::new(&storage.data_dir)
