@@ -1,12 +1,15 @@
 """Imports sold tickets while customers buy tickets at another venue."""
 
 import io
+import random
 import re
+import string
 import time
 import zipfile
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from api import ORGANIZER_EMAIL, ROWS_PER_SECTION, SEATS_PER_ROW, Client, create_performance, sign_in
@@ -17,6 +20,7 @@ from processes import workspace
 
 TICKETS = 100_000
 TICKETS_PER_ORDER = 2
+FIRST_ORDER_AT = datetime(2025, 1, 1, tzinfo=UTC)
 SEATS_ON_SALE = 20_000
 PURCHASE_PAUSE_S = 0.05
 # Long enough for the node's idle threads to exit and its allocator to release the memory that the setup used.
@@ -90,13 +94,21 @@ def import_beside_purchases(run: Run, tickets: int, encode: Callable[[str], byte
 
 
 def order_file(tickets: int) -> str:
-    lines = ["order,section,row,seat,price,status,email,name,barcode"]
-    for number in range(tickets):
-        row, seat = divmod(number, SEATS_PER_ROW)
-        section, row = divmod(row, ROWS_PER_SECTION)
-        order = number // TICKETS_PER_ORDER
-        buyer = f"patron-{order}@example.org,Patron {order}"
-        lines.append(f"A{order},Section {section + 1},{row + 1},{seat + 1},60.00,paid,{buyer},{number:020}")
+    """Names and barcodes are random, as in a real export, so each batch changes pages all over their indexes."""
+    rng = random.Random(1)
+
+    def word(length: int) -> str:
+        return "".join(rng.choices(string.ascii_lowercase, k=length))
+
+    lines = ["order,order date,email,name,consent,section,row,seat,price,status,barcode"]
+    for start in range(0, tickets, TICKETS_PER_ORDER):
+        placed_at = FIRST_ORDER_AT + timedelta(minutes=start)
+        first, last, consent = word(6), word(8), rng.choice(["yes", "no"])
+        order = f"A{start},{placed_at:%Y-%m-%d %H:%M},{first}.{last}@example.org,{first} {last},{consent}"
+        for number in range(start, min(start + TICKETS_PER_ORDER, tickets)):
+            row, seat = divmod(number, SEATS_PER_ROW)
+            section, row = divmod(row, ROWS_PER_SECTION)
+            lines.append(f"{order},Section {section + 1},{row + 1},{seat + 1},60.00,paid,{word(32)}")
     return "\n".join(lines)
 
 
