@@ -15,7 +15,7 @@ import { chooseCard } from "../src/paying.js";
 const HOST = "tickets.seller.test";
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 
-let node, browser, shop;
+let node, browser, shop, setBrand;
 /** The raw requests to the seller's host, by connection. They include the service worker's requests. */
 const received = [];
 
@@ -24,7 +24,8 @@ before(async () => {
   const seller = await signedIn(node, "organizer");
   await putOnSale(seller);
   const [{ id }] = (await seller("GET", "/v1/organizations")).items;
-  await seller("PATCH", `/v1/organizations/${id}`, { name: "Riverside", color: "#14532d" });
+  setBrand = (brand) => seller("PATCH", `/v1/organizations/${id}`, brand);
+  await setBrand({ name: "Riverside", color: "#14532d" });
   const path = `/v1/organizations/${id}/host-name`;
   const { records: [ownership, routing] } = await seller("PUT", path, { name: HOST });
   node.txtRecords.add(ownership.value);
@@ -89,8 +90,11 @@ test("a buyer signs in on the platform and buys on the seller's host, which rece
   // The service worker stores the ticket for offline use.
   await waitForAsync(page, async () => Boolean(await caches.match(location.pathname, { ignoreVary: true })));
 
+  // An unbranded seller is named by its host, because the buyer is still signed in to the platform.
+  await setBrand({ color: "" });
   await page.getByTestId("menu").click();
   await page.getByTestId("sign-out").click();
+  await page.getByRole("heading", { name: `Signed out of ${HOST}` }).waitFor();
   await page.getByTestId("left-seller").getByRole("link").click();
   await page.waitForURL(`${shop}/`);
   assert.equal(await page.getByTestId("sign-in-link").count(), 1);
