@@ -22,3 +22,8 @@ export function announcer(element) {
     pending = setTimeout(() => (element.textContent = text), 50);
   };
 }
+
+/** Ends the current task. Startup runs in several short tasks, so that a slow phone stays responsive. */
+export function nextTask() {
+  return new Promise((resolve) => setTimeout(resolve));
+}

@@ -8,8 +8,9 @@ export const language = document.documentElement.lang || "en";
 const messages = {};
 // Made when they are needed: the first of them takes a phone 50 ms, and most pages' scripts say no number.
 let plurals, numbers;
-/** In these languages, 0 to 999 are written as plain digits and only 1 is singular, so small counts need no formatter. */
-const hasPlainCounts = ["en", "de", "es"].includes(language);
+/** In these languages, counts below a million need no formatter: only 1 is singular, and there is at most one separator. */
+const grouping = { en: { separator: ",", from: 1000 }, de: { separator: ".", from: 1000 }, es: { separator: ".", from: 10_000 } }[language];
+const isPlainCount = (/** @type {string | number} */ value) => grouping && /^\d{1,6}$/.test(String(value));
 
 await learn("");
 
@@ -39,6 +40,12 @@ export function known(key) {
   return key in messages ? t(key) : undefined;
 }
 
+/** @param {number} value */
+export function formatNumber(value) {
+  if (!isPlainCount(value)) return (numbers ??= new Intl.NumberFormat(language)).format(value);
+  return value < grouping.from ? String(value) : String(value).replace(/\d{3}$/, `${grouping.separator}$&`);
+}
+
 /** A message that was read, with what it puts in. */
 function write(parts, values) {
   if (typeof parts === "string") return parts;
@@ -46,8 +53,7 @@ function write(parts, values) {
     if (typeof part === "string") return part;
     const [name, variants] = part;
     const value = values[name];
-    const isPlain = hasPlainCounts && /^\d{1,3}$/.test(value);
-    if (variants) return write(variants[value] ?? variants[isPlain ? (Number(value) === 1 ? "one" : "other") : (plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
-    return typeof value === "number" && !isPlain ? (numbers ??= new Intl.NumberFormat(language)).format(value) : String(value);
+    if (variants) return write(variants[value] ?? variants[isPlainCount(value) ? (Number(value) === 1 ? "one" : "other") : (plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
+    return typeof value === "number" ? formatNumber(value) : String(value);
   }).join("");
 }

@@ -126,3 +126,17 @@ test("no page is wider than the window: on a phone, in German, and from right to
     }
   }
 });
+
+test("scripts write numbers as Intl does", async () => {
+  const numbers = [0, 1, 999, 1000, 9999, 10_000, 999_999, 1_000_000, -12_345, 1234.5];
+  for (const locale of ["en", "de", "es"]) {
+    const { page, context } = await newPerson(browser, node.url, { locale });
+    await page.goto("/");
+    const written = await page.evaluate(async (numbers) => {
+      const url = document.querySelector("script[src$='/search-box.js']").getAttribute("src").replace("search-box", "texts");
+      return numbers.map((await import(url)).formatNumber);
+    }, numbers);
+    assert.deepEqual(written, numbers.map((number) => number.toLocaleString(locale)));
+    await context.close();
+  }
+});

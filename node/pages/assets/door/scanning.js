@@ -1,7 +1,7 @@
 /** The screen of a phone at work: its gate, the line, the count, the viewfinder, and the direction in which people pass. */
 
 import { make } from "../elements.js";
-import { language, t, texts } from "../texts.js";
+import { formatNumber, t, texts } from "../texts.js";
 import { Answer } from "./answer.js";
 import { hasOldBarcodes } from "./barcodes.js";
 import { Camera } from "./camera.js";
@@ -159,7 +159,7 @@ export class Scanning {
     /** @type {(label: string, what: "admitted" | "inside" | "sold") => HTMLElement} */
     const figure = (label, what) => {
       const sum = chosen.reduce((sum, { id }) => sum + (counts.get(id)?.[what] ?? NaN), 0);
-      return make("div", {}, make("dt", {}, label), make("dd", {}, Number.isNaN(sum) ? "–" : sum.toLocaleString(language)));
+      return make("div", {}, make("dt", {}, label), make("dd", {}, Number.isNaN(sum) ? "–" : formatNumber(sum)));
     };
     update(this.#counts, figure(t("door-inside"), "inside"), figure(t("door-arrived"), "admitted"), figure(t("door-sold"), "sold"));
   }

@@ -4,7 +4,7 @@
  */
 
 import { make } from "../elements.js";
-import { language, t, texts } from "../texts.js";
+import { formatNumber, t, texts } from "../texts.js";
 import { BRUSH, CROSS, icon } from "./icons.js";
 import { capacity, counts } from "./model.js";
 import { layout } from "./seats.js";
@@ -70,7 +70,7 @@ export class Contents {
       colour.setAttribute("aria-label", t("editor-colour-of", { name: category.name }));
       use.setAttribute("aria-pressed", String(editor.paint === category.key));
       use.setAttribute("aria-label", t("editor-paint-with", { name: category.name }));
-      line.querySelector(".editor-count").textContent = (told.categories.get(category.key) ?? 0).toLocaleString(language);
+      line.querySelector(".editor-count").textContent = formatNumber(told.categories.get(category.key) ?? 0);
       line.querySelector(".editor-drop").setAttribute("aria-label", t("editor-remove-name", { name: category.name }));
     });
   }
@@ -105,7 +105,7 @@ export class Contents {
     const fill = () => list.replaceChildren(...things.map((thing) => make("li", {}, this.#thing(thing))));
     const details = make(
       "details", { open: isOpen, "data-testid": "tree-section" },
-      make("summary", { "data-focus": `section ${section.key}`, class: editor.section === section.key ? "is-current" : null }, make("span", {}, dotOf(section), section.name || t("editor-unnamed")), make("span", { class: "soft small" }, (told.sections.get(section.key) ?? 0).toLocaleString(language))),
+      make("summary", { "data-focus": `section ${section.key}`, class: editor.section === section.key ? "is-current" : null }, make("span", {}, dotOf(section), section.name || t("editor-unnamed")), make("span", { class: "soft small" }, formatNumber(told.sections.get(section.key) ?? 0))),
       make("div", { class: "row" },
         make("button", { type: "button", class: "link-button small", "data-focus": `edit ${section.key}`, "data-testid": "edit-section", onclick: () => (editor.set({ section: section.key }), this.on.section(section.key)) }, t("editor-act-edit-section")),
         editor.section === section.key ? make("span", { class: "soft small" }, t("editor-draws-here")) : make("button", { type: "button", class: "link-button small", "data-focus": `here ${section.key}`, onclick: () => editor.set({ section: section.key }) }, t("editor-act-draw-here"))),
@@ -131,7 +131,7 @@ export class Contents {
     };
     return make(
       "button", { type: "button", class: isBad ? "tree-thing is-bad" : "tree-thing", "aria-pressed": String(editor.selected.has(thing.id)), "data-focus": thing.id, "data-testid": "tree-thing", "data-kind": thing.kind, onclick: choose },
-      make("span", {}, nameOf(thing)), make("span", { class: "soft small" }, thing.kind === "stage" ? "" : capacity(thing).toLocaleString(language)),
+      make("span", {}, nameOf(thing)), make("span", { class: "soft small" }, thing.kind === "stage" ? "" : formatNumber(capacity(thing))),
     );
   }
 }

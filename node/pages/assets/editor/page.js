@@ -1,7 +1,7 @@
 /** The page on which an organizer draws a hall: shows it, and fetches what is wanted to change it. */
 
 import { Refused } from "../api.js";
-import { announcer, make } from "../elements.js";
+import { announcer, make, nextTask } from "../elements.js";
 import { learn, t } from "../texts.js";
 import { Camera } from "./camera.js";
 import { Contents, nameOf } from "./contents.js";
@@ -238,6 +238,7 @@ class Page {
   async open() {
     try {
       const doc = await this.saving.load();
+      await nextTask();
       if (doc) this.editor.open(doc);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;

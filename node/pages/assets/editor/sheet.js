@@ -93,8 +93,9 @@ export class Sheet {
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.plan?.paint(context, camera);
     this.#grid();
-    this.base = this.#layer(this.base, (thing) => !this.moving?.ids.has(thing.id));
-    this.#place(this.base, ratio);
+    // An empty layer, as while the hall loads, would take as long to copy as a full one.
+    this.base = this.editor.doc.things.length > 0 ? this.#layer(this.base, (thing) => !this.moving?.ids.has(thing.id)) : null;
+    if (this.base) this.#place(this.base, ratio);
     if (this.moving) {
       this.carried = this.#layer(this.carried, (thing) => this.moving.ids.has(thing.id));
       this.#placeCarried(ratio);

@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
-import { language, t, texts } from "../texts.js";
+import { formatNumber, t, texts } from "../texts.js";
 import { list } from "../words.js";
 import { when } from "./dates.js";
 import { button, check, count, counted, dialog, entry, field, mistake, notice, row } from "./forms.js";
@@ -43,7 +43,7 @@ export function doorRules(office, dates, performance, changed) {
 export function doorCount(office, date) {
   return part(async () => {
     const tally = await read(`/v1/performances/${date.id}/door/count`);
-    const figure = (name) => make("div", {}, make("dt", {}, texts.word("office-count", name)), make("dd", { "data-testid": name }, tally[name].toLocaleString(language)));
+    const figure = (name) => make("div", {}, make("dt", {}, texts.word("office-count", name)), make("dd", { "data-testid": name }, formatNumber(tally[name])));
     const figures = make("dl", { class: "figures" }, ...["sold", "admitted", "inside", "objections"].map(figure));
     if (tally.objections === 0) return [figures];
     const passage = ({ at, gate, is_exit: isExit, objection, undone_by: undoneBy }) => {

@@ -14,7 +14,6 @@ export class MapWords {
     this.sections = measureSections(hall);
     this.areas = hall.areas.map((area) => roomiest(area.outline));
     this.tables = new Map(hall.rows.filter((row) => row.table).map((row) => [row, tableTop(hall, row)]).filter(([, top]) => top));
-    this.labels = hall.rows.filter((row) => !this.tables.has(row) && row.label !== hall.sections[row.section].name).flatMap((row) => labelsOf(hall, row));
     this.prefix = commonPrefix(hall.sections.map((section) => section.name));
     this.widths = new Map();
   }
@@ -68,7 +67,8 @@ export class MapWords {
   }
 
   #rowLabels(pitch) {
-    const { view, colours } = this;
+    const { hall, view, colours } = this;
+    this.labels ??= hall.rows.filter((row) => !this.tables.has(row) && row.label !== hall.sections[row.section].name).flatMap((row) => labelsOf(hall, row));
     const look = { weight: 600, size: Math.round(Math.min(14, pitch * 0.7)), colour: colours.soft, room: Infinity };
     const [[left, top], [right, bottom]] = [view.toMap(-60, -20), view.toMap(view.width + 60, view.height + 20)];
     for (const { text, x, y } of this.labels) if (x > left && x < right && y > top && y < bottom) this.#word(text, x, y, look);
@@ -79,7 +79,7 @@ export class MapWords {
       this.redraw();
     }, () => {});
     const edgeLook = { ...look, colour: colours.ink, pill: true };
-    for (const { text, x, y } of this.edgeLabels?.(this.hall, view, this.grid, (text) => this.#width(text, look)) ?? []) this.#word(text, x, y, edgeLook);
+    for (const { text, x, y } of this.edgeLabels?.(hall, view, this.grid, (text) => this.#width(text, look)) ?? []) this.#word(text, x, y, edgeLook);
   }
 
   /** Setting a font has the browser look at styles, also when it is the same. */
@@ -134,8 +134,12 @@ function measureSections(hall) {
     let [left, right, top, bottom, sumX, sumY, seats] = [Infinity, -Infinity, Infinity, -Infinity, 0, 0, 0];
     for (const row of section.rows) {
       for (const seat of hall.rows[row].seats) {
-        const [x, y] = [hall.x[seat], hall.y[seat]];
-        [left, right, top, bottom] = [Math.min(left, x), Math.max(right, x), Math.min(top, y), Math.max(bottom, y)];
+        const x = hall.x[seat];
+        const y = hall.y[seat];
+        left = Math.min(left, x);
+        right = Math.max(right, x);
+        top = Math.min(top, y);
+        bottom = Math.max(bottom, y);
         sumX += x;
         sumY += y;
         seats++;

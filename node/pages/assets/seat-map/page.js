@@ -1,7 +1,7 @@
 /** The page on which seats are picked: loads the hall, follows its changes, and holds what is chosen. */
 
 import { call, Refused, visit } from "../api.js";
-import { announcer, make } from "../elements.js";
+import { announcer, make, nextTask } from "../elements.js";
 import { holds, watch as watchHolds } from "../hold/own.js";
 import { language, learn, t } from "../texts.js";
 import { money, tickets } from "../words.js";
@@ -38,11 +38,6 @@ function notice(kind, words, ...actions) {
   while (notices.children.length > 3) notices.firstElementChild.remove();
   say(words);
   return element;
-}
-
-/** Ends the current task. Startup runs in several short tasks, so that a slow phone stays responsive. */
-function nextTask() {
-  return new Promise((resolve) => setTimeout(resolve));
 }
 
 async function start() {

@@ -70,6 +70,8 @@ export class Picture {
   /** True if something is still to be painted. */
   #paint(at) {
     const { canvas, context, view, colours } = this;
+    // The view is 1 × 1 until its first resize, which draws again.
+    if (view.width === 1) return false;
     const ratio = this.tiles.begin(view, Math.min(2, window.devicePixelRatio || 1), at);
     const [width, height] = [Math.round(view.width * ratio), Math.round(view.height * ratio)];
     if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });

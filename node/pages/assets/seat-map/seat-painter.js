@@ -207,7 +207,8 @@ function ribbon(hall, row) {
   const span = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
   let last = -1;
   row.seats.forEach((seat, at) => {
-    const [x, y] = [hall.x[seat], hall.y[seat]];
+    const x = hall.x[seat];
+    const y = hall.y[seat];
     const gap = last < 0 ? Infinity : Math.hypot(x - hall.x[last], y - hall.y[last]);
     if (gap > 260) {
       if (last >= 0) path.lineTo(hall.x[last], hall.y[last]);
