@@ -42,7 +42,7 @@ impl Default for Storage {
             data_dir: PathBuf::from("data"),
             encryption: Encryption::Off,
             sync_interval: Duration::from_secs(1),
-            // redb caches every page that it writes, so bulk work fills a cache of any size. The kernel caches the
+            // redb caches every page that it writes, so an import can fill a large cache. The kernel caches the
             // files as well, in memory that it can reclaim.
             cache: ByteSize::mib(96),
             backup_max_age: Duration::from_hours(26),
