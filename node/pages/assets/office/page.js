@@ -1,6 +1,6 @@
 /** The organizer's page of a venue's box office. */
 
-import { make, nextTask } from "../elements.js";
+import { make } from "../elements.js";
 import { learn, t } from "../texts.js";
 import { allotments } from "./allotments.js";
 import { branches } from "./branches.js";
@@ -19,10 +19,7 @@ await Promise.all([learn("seats-"), learn("office-")]);
 root.append(part(async () => {
   const office = await read(`/v1/offices/${root.dataset.office}`);
   const dates = await datesOf(read, office);
-  const options = dates.map((date) => [date.id, dateWords(office, date)]);
-  await nextTask();
-  const ofDate = oneDate(office, dates, options);
-  await nextTask();
+  const ofDate = oneDate(office, dates);
   return [
     section(t("office-clerks"), t("office-clerks-words"), members(office.id, ["clerk"])),
     section(t("office-scanners"), t("office-scanners-words"), members(office.id, ["scanner"])),
@@ -32,14 +29,9 @@ root.append(part(async () => {
   ];
 }));
 
-/**
- * The door and the allotments of the selected performance.
- * @param {Office} office
- * @param {Performance[]} dates
- * @param {string[][]} options the id and label of each performance
- */
-function oneDate(office, dates, options) {
-  const which = select("date", options, nextDate(office, dates)?.id);
+/** The door and the allotments of the date that is chosen. @param {Office} office @param {Performance[]} dates */
+function oneDate(office, dates) {
+  const which = select("date", dates.map((date) => [date.id, dateWords(office, date)]), nextDate(office, dates)?.id);
   const shown = make("div", { class: "stack" }, make("p", { class: "soft" }, t("office-no-dates")));
   const show = () => {
     const date = dates[which.selectedIndex];
