@@ -178,7 +178,7 @@ impl ThreeNodeCluster {
     }
 
     /// Returns how long the latest move froze sales, in milliseconds. The coordinator may learn that the
-    /// move has ended after every node's directory shows it, so this follows the phase, as the CLI does.
+    /// move has ended after every node's directory shows it, so this follows the phase.
     pub(crate) async fn reported_pause(&self, on_sale: &PerformanceOnSale) -> Option<u64> {
         let path = format!("/v1/cluster/venues/{}/move", on_sale.venue);
         let ended = async {

@@ -190,12 +190,12 @@ pub struct VenueMoveBody {
     /// The group that owns the venue.
     #[schema(example = "g1")]
     pub group: String,
-    /// Number of times the venue has moved to another group.
+    /// Increases with every completed or canceled move of the venue, and with every attempt at a takeover.
     pub epoch: u64,
     /// The destination group.
     #[schema(example = "g2")]
     pub moving_to: Option<String>,
-    /// `copying`, `frozen`, `clearing`, `done` or `called-off`; null if no node has a record of a move.
+    /// `copying`, `frozen`, `clearing`, `done` or `called-off`; null if no leader knows the phase of the latest move.
     /// Sales continue during `copying`, pause while `frozen`, and resume in the new group during `clearing`.
     #[schema(example = "copying")]
     pub phase: Option<String>,

@@ -1,12 +1,13 @@
 //! Moving venues between groups.
 
 use axum::extract::State;
+use marquee_cluster::migration::progress::{MovePhase, MoveProgress};
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::self_repair::pin_manual_change;
 use marquee_ledger::VenueId;
 use marquee_replication::GroupId;
 use marquee_services::cluster::LEADER_TIMEOUT;
-use marquee_state::directory::Command;
+use marquee_state::directory::{Command, Placement};
 use marquee_state::quoted::QuotedText;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -77,7 +78,8 @@ pub(super) async fn move_venue(
 
 /// Get the progress of a venue move
 ///
-/// Progress comes from the leader that runs the move, and is lost if that leader fails.
+/// A move has ended when `epoch` has increased and `moving_to` is null. It has succeeded if `group` is its destination.
+/// The phase and the counters come from the leader that runs the move, and may be missing after a change of leader.
 #[utoipa::path(
     get, operation_id = "read_move", path = routes::VENUE_MOVE.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id or unique name")),
@@ -107,9 +109,21 @@ pub(super) async fn read_move_progress(
             .ok()?
             .ok()?
     });
-    let told = futures_util::future::join_all(asked).await;
-    let progress = told.into_iter().flatten().max_by_key(|progress| progress.epoch);
+    let reports = futures_util::future::join_all(asked).await;
+    let current = reports.into_iter().flatten().filter(|progress| is_current(progress, placement));
+    let progress = current.max_by_key(|progress| (progress.epoch, progress.attempt));
     Ok(axum::Json(VenueMoveBody::new(placement, progress)))
+}
+
+/// Returns whether `progress` agrees with the directory. A node keeps its last record of a move after it has lost
+/// leadership, so it may report an earlier move, or a phase that another leader has completed.
+fn is_current(progress: &MoveProgress, placement: Placement) -> bool {
+    let has_ended = match progress.phase {
+        MovePhase::Copying | MovePhase::Frozen => false,
+        MovePhase::Clearing | MovePhase::Done | MovePhase::CalledOff => true,
+    };
+    progress.epoch > placement.epoch
+        || (progress.epoch == placement.epoch && placement.moving_to.is_none() && has_ended)
 }
 
 /// Resolves a venue's number, id or unique name to its number.
@@ -144,5 +158,28 @@ impl OperatorContext<'_> {
             problem.with_field_error("/to", format!("there is no node or group {called:?}"))
         })?;
         Ok(GroupId(node.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_of_a_former_leader_or_an_earlier_move_is_ignored() {
+        let settled = Placement { venue: 7, group: GroupId(2), epoch: 3, moving_to: None, seizure: None };
+        let moving = Placement { moving_to: Some(GroupId(1)), ..settled };
+        for (placement, epoch, phase, expected) in [
+            (settled, 3, MovePhase::Done, true),
+            (settled, 3, MovePhase::CalledOff, true),
+            (settled, 3, MovePhase::Frozen, false),
+            (settled, 3, MovePhase::Copying, false),
+            (settled, 2, MovePhase::CalledOff, false),
+            (moving, 4, MovePhase::Frozen, true),
+            (moving, 3, MovePhase::Done, false),
+        ] {
+            let progress = MoveProgress { epoch, phase, ..MoveProgress::default() };
+            assert_eq!(is_current(&progress, placement), expected, "{progress:?} for {placement:?}");
+        }
     }
 }

@@ -287,7 +287,7 @@ pub struct VenuePlacementBody {
     /// The group that owns the venue.
     #[schema(example = "g2")]
     pub group: String,
-    /// Number of times the venue has moved to another group.
+    /// Increases with every completed or canceled move of the venue, and with every attempt at a takeover.
     pub epoch: u64,
     /// Destination group of a move in progress.
     pub moving_to: Option<String>,

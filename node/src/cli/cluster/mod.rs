@@ -549,7 +549,7 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         }),
         ClusterCommand::Move { venue, to, change: ChangeArgs { plan, asking } } => {
             with_client(&asking, async |client| {
-                venue_move::move_venue(client, &encode_path_segment(&venue), &to, plan, asking.json).await
+                venue_move::move_venue(client, &venue, &to, plan, asking.json).await
             })
         }
         ClusterCommand::Promote { of, to, accept_loss, change: ChangeArgs { plan, asking } } => {

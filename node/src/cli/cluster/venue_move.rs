@@ -9,17 +9,16 @@ use serde_json::json;
 
 use super::changes::format_change;
 use super::client::OperatorClient;
+use super::encode_path_segment;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, output};
 
-/// Polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait for a move that makes no progress.
 const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) const MOVE_ADVICE: &str = "The cluster keeps retrying the move. Run `marquee cluster status`, and resolve the findings of both groups";
 
-/// Starts a venue move and shows its progress until it ends, or prints the plan. `venue` must be
-/// percent-encoded.
+/// Starts a venue move and shows its progress until it ends, or prints the plan.
 pub(super) async fn move_venue(
     client: &mut OperatorClient,
     venue: &str,
@@ -27,34 +26,32 @@ pub(super) async fn move_venue(
     plan: bool,
     json: bool,
 ) -> Result<ExitCode, CliError> {
-    let path = format!("/v1/cluster/venues/{venue}/move");
-    let told: ChangePlanBody =
+    let path = format!("/v1/cluster/venues/{}/move", encode_path_segment(venue));
+    let before: Option<VenueMoveBody> =
+        if plan || json { None } else { Some(client.request_json("GET", &path, None).await?) };
+    let started: ChangePlanBody =
         client.request_json("POST", &format!("{path}?plan={plan}"), Some(&json!({ "to": to }))).await?;
     if json {
-        output::json(&told);
+        output::json(&started);
         return Ok(ExitCode::SUCCESS);
     }
-    output::text(&format_change(&told));
-    if plan || told.steps.is_empty() {
-        return Ok(ExitCode::SUCCESS);
-    }
+    output::text(&format_change(&started));
+    let destination = started.steps.iter().find_map(|step| step.to.as_deref());
+    let Some((before, destination)) = before.zip(destination) else { return Ok(ExitCode::SUCCESS) };
     let (mut last, mut deadline) = (String::new(), move_deadline(venue));
     loop {
-        let look: VenueMoveBody = client.request_json("GET", &path, None).await?;
-        let words = format_progress(&look);
-        if words != last {
-            output::text(&words);
-            last = words;
-        }
-        // The cluster directory may show the move as finished before the source group leaves the `frozen`
-        // phase. Keep polling until the result is known.
-        let is_told = look.phase.as_deref() != Some("frozen");
-        if look.moving_to.is_none() && is_told {
-            let stays = look.phase.as_deref() == Some("called-off");
-            return Ok(if stays { ExitCode::FAILURE } else { ExitCode::SUCCESS });
-        }
-        deadline.check(look.rows_sent, &last)?;
         tokio::time::sleep(POLL_INTERVAL).await;
+        let status: VenueMoveBody = client.request_json("GET", &path, None).await?;
+        if let Some((text, exit_code)) = describe_outcome(&status, before.epoch, destination) {
+            output::text(&text);
+            return Ok(exit_code);
+        }
+        let text = format_progress(&status);
+        if text != last {
+            output::text(&text);
+            last = text;
+        }
+        deadline.check(status.rows_sent, &last)?;
     }
 }
 
@@ -62,28 +59,38 @@ pub(super) fn move_deadline(venue: &str) -> Deadline {
     Deadline::new(format!("the move of venue {venue}"), STALL_TIMEOUT, MOVE_ADVICE)
 }
 
-pub(super) fn format_progress(look: &VenueMoveBody) -> String {
-    let VenueMoveBody { group, moving_to, phase, rows_sent, frozen_ms, halted, .. } = look;
-    let doing = match (moving_to, phase.as_deref()) {
-        (None, Some("frozen")) => format!("The venue has arrived at {group}."),
-        (None, Some("called-off")) => format!(
-            "The move was cancelled because the destination could not take over; the venue stays in \
-         {group}."
-        ),
-        (None, _) => {
-            let pause = frozen_ms.map(|ms| format!(" Sales were paused for {ms} ms.")).unwrap_or_default();
-            format!("The venue now sells in {group}.{pause}")
-        }
-        (Some(to), None) => format!("Waiting to move the venue to {to}."),
-        (Some(to), Some("copying")) => {
+/// Returns the result of a move that has ended. It follows from the placement alone, because the phase does not
+/// survive a change of leader. Both a completed and a canceled move advance the epoch.
+fn describe_outcome(
+    status: &VenueMoveBody,
+    epoch_before: u64,
+    destination: &str,
+) -> Option<(String, ExitCode)> {
+    let VenueMoveBody { group, epoch, moving_to, frozen_ms, .. } = status;
+    if *epoch <= epoch_before || moving_to.as_deref() == Some(destination) {
+        return None;
+    }
+    if group != destination {
+        return Some((format!("The move was canceled, and the venue is in {group}.\n"), ExitCode::FAILURE));
+    }
+    let pause = frozen_ms.map(|ms| format!(" Sales were paused for {ms} ms.")).unwrap_or_default();
+    Some((format!("The venue now sells in {group}.{pause}\n"), ExitCode::SUCCESS))
+}
+
+pub(super) fn format_progress(status: &VenueMoveBody) -> String {
+    let VenueMoveBody { moving_to, phase, rows_sent, halted, .. } = status;
+    let Some(to) = moving_to else { return "Waiting for the move to start.\n".to_owned() };
+    let step = match phase.as_deref() {
+        None => format!("Waiting to move the venue to {to}."),
+        Some("copying") => {
             format!("Copying the venue to {to}: {} so far.", counted(rows_sent, "row", "rows"))
         }
-        (Some(to), Some("frozen")) => format!("Sales are paused while {to} receives the last changes."),
-        (Some(to), Some(_other)) => format!("Moving the venue to {to}."),
+        Some("frozen") => format!("Sales are paused while {to} receives the last changes."),
+        Some(_other) => format!("Moving the venue to {to}."),
     };
-    match halted.as_ref().filter(|_why| moving_to.is_some()) {
-        Some(why) => format!("{doing} The move was interrupted and resumes automatically: {why}.\n"),
-        None => format!("{doing}\n"),
+    match halted {
+        Some(reason) => format!("{step} The move was interrupted and resumes automatically: {reason}.\n"),
+        None => format!("{step}\n"),
     }
 }
 
@@ -91,26 +98,41 @@ pub(super) fn format_progress(look: &VenueMoveBody) -> String {
 mod tests {
     use super::*;
 
+    fn placed(group: &str, epoch: u64) -> VenueMoveBody {
+        VenueMoveBody { group: group.to_owned(), epoch, ..VenueMoveBody::default() }
+    }
+
     #[test]
     fn progress_is_reported_for_each_phase() {
-        let mut look = VenueMoveBody {
-            group: "g1".to_owned(),
-            moving_to: Some("g2".to_owned()),
-            ..VenueMoveBody::default()
-        };
-        assert_eq!(format_progress(&look), "Waiting to move the venue to g2.\n");
-        (look.phase, look.rows_sent) = (Some("copying".to_owned()), 1_200);
-        assert_eq!(format_progress(&look), "Copying the venue to g2: 1200 rows so far.\n");
-        look.halted = Some("no leader".to_owned());
+        let mut status = VenueMoveBody { moving_to: Some("g2".to_owned()), ..placed("g1", 0) };
+        assert_eq!(format_progress(&status), "Waiting to move the venue to g2.\n");
+        (status.phase, status.rows_sent) = (Some("copying".to_owned()), 1_200);
+        assert_eq!(format_progress(&status), "Copying the venue to g2: 1200 rows so far.\n");
+        status.halted = Some("no leader".to_owned());
         assert!(
-            format_progress(&look)
+            format_progress(&status)
                 .ends_with("The move was interrupted and resumes automatically: no leader.\n")
         );
-        (look.group, look.moving_to, look.frozen_ms) = ("g2".to_owned(), None, Some(41));
-        assert_eq!(format_progress(&look), "The venue now sells in g2. Sales were paused for 41 ms.\n");
-        (look.group, look.phase) = ("g1".to_owned(), Some("called-off".to_owned()));
-        assert!(format_progress(&look).starts_with(
-            "The move was cancelled because the destination could not take over; the venue stays in g1"
-        ));
+    }
+
+    #[test]
+    fn outcome_follows_the_placement_whatever_the_phase() {
+        for phase in [None, Some("frozen"), Some("done"), Some("called-off")] {
+            let outcome =
+                |now| describe_outcome(&VenueMoveBody { phase: phase.map(str::to_owned), ..now }, 4, "g2");
+            assert_eq!(outcome(placed("g1", 4)), None, "this node has yet to learn of the move");
+            assert_eq!(outcome(VenueMoveBody { moving_to: Some("g2".to_owned()), ..placed("g1", 4) }), None);
+            assert_eq!(
+                outcome(VenueMoveBody { frozen_ms: Some(41), ..placed("g2", 5) }),
+                Some((
+                    "The venue now sells in g2. Sales were paused for 41 ms.\n".to_owned(),
+                    ExitCode::SUCCESS
+                ))
+            );
+            for group in ["g1", "g3"] {
+                let text = format!("The move was canceled, and the venue is in {group}.\n");
+                assert_eq!(outcome(placed(group, 5)), Some((text, ExitCode::FAILURE)));
+            }
+        }
     }
 }
