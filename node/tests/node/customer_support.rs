@@ -28,7 +28,8 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
 
     let mut ada = Browser::new(&show.house);
     let form = ada.get(&format!("/conversations/new?order={order}")).await;
-    assert!(body_text(&form).contains(order), "{}", body_text(&form));
+    let number = booked["number"].as_str().unwrap();
+    assert_eq!([field_value(&form, "order"), field_value(&form, "order_id")], [number, order]);
     let subject = "A <b>lamp</b>";
     let mut asked = vec![
         ("email", "ada@example.com"),
@@ -41,8 +42,6 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     assert_eq!(wrong.status, 422);
     assert!(body_text(&wrong).contains("Write your message.") && body_text(&wrong).contains("lamp"));
     assert!(!body_text(&wrong).contains("<b>lamp"), "{}", body_text(&wrong));
-    // The booking number that customers see also works.
-    let number = booked["number"].as_str().unwrap();
     (asked[2].1, asked[4].1) = (number, "Where do I sit?\n\nAda");
     let sent = ada.submit(&wrong, "/conversations/new", &asked).await;
     let again = ada.submit(&wrong, "/conversations/new", &asked).await;
@@ -386,6 +385,31 @@ async fn a_requester_cannot_tell_whether_a_booking_exists() {
             OrderId::from_parts(order.millis() - 1, order.partition(), BookingNumber::from(order).counter());
         let body = json!({"subject": "Hi", "message": "Hello", "email": "max@example.com", "order_id": guess.to_string()});
         show.post("/v1/support", &[], &body).await.assert_problem(404, "unknown-order");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_question_names_the_prefilled_order_unless_its_number_was_changed() {
+    let (show, _catcher) = start_with_mail().await;
+    let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    let (order, number) = (booked["id"].as_str().unwrap(), booked["number"].as_str().unwrap());
+    for (typed, expected) in [(number, json!(order)), ("", Value::Null)] {
+        let mut guest = Browser::new(&show.house);
+        let form = guest.get(&format!("/conversations/new?order={order}")).await;
+        let fields = [
+            ("email", "max@example.com"),
+            ("order", typed),
+            ("order_id", order),
+            ("subject", "Hi"),
+            ("message", "Hello"),
+        ];
+        let sent = guest.submit(&form, "/conversations/new", &fields).await;
+        let page = guest.follow(&sent).await;
+        let token = body_text(&page).split("?key=").nth(1).unwrap().split('"').next().unwrap();
+        let path = sent.header("location").replace("/conversations", "/v1/support");
+        let own = show.get(&path, &[("x-conversation-token", token)]).await.json();
+        assert_eq!(own["order_id"], expected, "{own}");
     }
     show.close().await;
 }

@@ -90,6 +90,9 @@ pub(crate) struct NewConversationForm {
     message: String,
     #[serde(default)]
     order: String,
+    /// The id behind a prefilled booking number. Unlike a number, it identifies the order while its venue is offline.
+    #[serde(default)]
+    order_id: String,
     #[serde(default)]
     email: String,
     #[serde(default)]
@@ -97,6 +100,14 @@ pub(crate) struct NewConversationForm {
     /// Selects the brand of a rejected form. A guest's booking cannot, because its cookie is not sent with the form.
     #[serde(default)]
     performance: String,
+}
+
+impl NewConversationForm {
+    /// Returns the order's id, unless the customer has changed the prefilled booking number.
+    fn order_reference(&self) -> &str {
+        let is_unchanged = |id: OrderId| BookingNumber::from(id).to_string() == self.order;
+        if self.order_id.parse().is_ok_and(is_unchanged) { &self.order_id } else { &self.order }
+    }
 }
 
 /// Form that replies to or closes a conversation.
@@ -184,7 +195,8 @@ pub(crate) async fn ask_about_booking(
     let form = NewConversationForm {
         subject: String::new(),
         message: String::new(),
-        order: BookingNumber::from(id).to_string(),
+        order: id.to_string(),
+        order_id: String::new(),
         email: found.order.buyer.email,
         name: found.order.buyer.name,
         performance: found.order.performance.to_string(),
@@ -195,7 +207,7 @@ pub(crate) async fn ask_about_booking(
 
 async fn build_new_conversation_page(
     page_context: &PageContext,
-    form: NewConversationForm,
+    mut form: NewConversationForm,
     problem: Option<&Problem>,
 ) -> NewConversationPage {
     let (mut bookings, mut is_partial) = (Vec::new(), false);
@@ -217,6 +229,12 @@ async fn build_new_conversation_page(
                 page_context.texts().format_time(starts_at_ms, &details.zone, page_context.app.now_ms());
             Some((booking.order.id.to_string(), format!("{}, {}", details.event.facts.title, when.text)))
         }));
+    }
+    // Links carry the order's id, but without a list to choose from, the form asks for the number on the ticket.
+    if bookings.is_empty()
+        && let Ok(id) = form.order.parse::<OrderId>()
+    {
+        (form.order, form.order_id) = (BookingNumber::from(id).to_string(), id.to_string());
     }
     NewConversationPage {
         frame: page_context
@@ -245,7 +263,7 @@ pub(crate) async fn open_conversation(
     let question = SupportRequest {
         subject: form.subject.clone(),
         message: form.message.clone(),
-        order: form.order.clone(),
+        order: form.order_reference().to_owned(),
         email: is_guest.then(|| form.email.clone()),
         name: is_guest.then(|| form.name.clone()),
     };
