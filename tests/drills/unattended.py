@@ -34,10 +34,17 @@ def run(shop: Shop, interval_s: float) -> list[Kill]:
         newcomer = deployment.add_node("node-6")
         deployment.wait_until_balanced(newcomer)
     status, node_id = deployment.status(), deployment.node_id(newcomer)
-    led = [group for group in status["groups"] if group["home"] == node_id]
-    require(any(group["venues"] and group["account_shards"] for group in led), f"the new node leads only {led}")
+    [own] = [group for group in status["groups"] if group["id"] == node_id.replace("n", "g")]
+    require(own["venues"] and own["account_shards"], f"the new node's group lacks venues or account shards: {own}")
     [replicas] = [node["replicas"] for node in status["nodes"] if node["id"] == node_id]
     require(replicas > 1, "the new node has no replica of another node's group")
+
+    def other_leader() -> object:
+        [group] = [group for group in deployment.status()["groups"] if group["id"] == own["id"]]
+        return group["home"] != node_id and group
+
+    # After an election, leadership returns to the group's own node with a delay.
+    deployment.wait("the new node to lead its group", other_leader)
     return kills
 
 
