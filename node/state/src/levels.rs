@@ -30,6 +30,7 @@
 //! | 17 | 19 | Price lists and inherited terms. Tiers by quantity and add-on stock. Answers can be corrected. Promo codes in any script. Going live removes sandbox sales. |
 //! | 18 | 20 | Storefronts and their host names. Imported orders and their old barcodes, which going live keeps. Orders record their campaign. |
 //! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
+//! | 20 | 22 | Price lists can follow the program day. Orders have an extension record. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -71,7 +72,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(19);
+pub const LATEST: Level = Level(20);
 
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
