@@ -31,6 +31,7 @@ pub mod migration;
 mod part;
 pub mod presentation;
 pub mod prices;
+pub mod program_day;
 pub mod publication;
 pub mod query;
 pub mod rules;
