@@ -220,17 +220,6 @@ impl LedgerEntry<'_> {
         self.track_copy_of_buyer(&old, order)
     }
 
-    /// Like [`book_sale`](Self::book_sale), for an order that was placed from a hold.
-    pub(in crate::apply) fn book_online_sale(
-        &mut self,
-        order: &mut Order,
-    ) -> Result<OrderNotice, FatalError> {
-        self.retire_staff_secret(order)?;
-        let notice = self.book_sale(order, false)?;
-        self.steps.end_stranded_add_ons(self, order)?;
-        Ok(notice)
-    }
-
     /// Cancels the add-ons of other orders that the booked exchange `order` leaves without a ticket for their performance.
     /// The replaced tickets' refund terms apply if the buyer made the exchange. Returns whether the caller must save the order.
     ///
@@ -262,24 +251,6 @@ impl LedgerEntry<'_> {
             order.purchase_part().retired_secret = Some(retired);
         }
         Ok(())
-    }
-
-    pub(super) fn commit_sale(
-        &mut self,
-        order: &mut Order,
-        frees_used: bool,
-    ) -> Result<OrderNotice, FatalError> {
-        let replacement = order.replacement();
-        let actor = replacement.map(|replacement| &replacement.by).or_else(|| order.sold_by());
-        let (cause, replaced) =
-            (Cause::by(actor.cloned().unwrap_or(Actor::Buyer)), replacement.map(|old| old.order));
-        let plan = self.plan_checked(order, PurchaseChange::Sale, &cause)?;
-        self.commit(order, plan, SeatRelease::Checked { frees_used }, &cause)?;
-        let Some(replaced) = replaced else { return Ok(OrderNotice::Booked) };
-        let old = self.load_linked_order(replaced)?;
-        self.inherit_door_note(&old, order)?;
-        self.inherit_confirmations(&old, order)?;
-        Ok(OrderNotice::Exchanged)
     }
 
     /// Copies the door note to the new order. Otherwise an exchange would lift a block by staff.

@@ -15,7 +15,7 @@
 //! | `seat_selection` | choosing seats |
 //! | `pricing` | order lines, repricing and the checkout form |
 //! | `promo_codes`, `code_access`, `code_returns`, `declined_holds` | promo codes and their counters; presales and held-back seats; uses after a cancellation or a decline |
-//! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
+//! | `holds`, `orders`, `payments`, `sales`, `refunds` | the purchase lifecycle |
 //! | `stock` | the quantities of tiers and add-ons |
 //! | `ticket_limits` | the tickets that count toward a person's limit |
 //! | `hold_resizing` | changing the number of a hold's standing tickets |
@@ -99,6 +99,7 @@ mod promo_codes;
 mod purchase_import;
 mod refunds;
 mod rollbacks;
+mod sales;
 mod sales_totals;
 mod sandbox;
 mod seat_selection;

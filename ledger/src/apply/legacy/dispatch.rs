@@ -7,7 +7,6 @@ use crate::apply::history::Cause;
 use crate::apply::payments::CaptureTiming;
 use crate::apply::refunds::Refunded;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::debts::{Debt, DebtAction};
 use crate::error::FatalError;
@@ -30,10 +29,6 @@ macro_rules! by_level {
 }
 
 by_level! {
-    /// Books the sale of an order that has its seats, and cancels the tickets that it replaces. Returns the notice for
-    /// the buyer. The caller must save the order.
-    book_sale(order: &mut Order, frees_used_seats: bool) -> Result<OrderNotice, FatalError> = post_sale | commit_sale;
-
     /// Books and refunds a captured payment that gets no seats. The caller must save the order.
     book_unfulfilled(order: &mut Order, amount: i64, reason: &str) -> Result<(), FatalError>
         = post_unfulfilled | commit_unfulfilled;

@@ -12,7 +12,7 @@ use crate::order::{Order, PaymentStatus};
 const DIFFERENCE_REASON: &str = "Price difference of an exchange.";
 
 impl LedgerEntry<'_> {
-    pub(super) fn post_sale(
+    pub(in crate::apply) fn post_sale(
         &mut self,
         order: &mut Order,
         frees_used_seats: bool,
