@@ -68,10 +68,13 @@ async fn checklist_and_notice_follow_the_state() {
     }
     assert!(body_text(&page).contains(NOTICE));
     assert!(body_text(&organizer.get("/organizer").await).contains(NOTICE));
-    assert!(!body_text(&organizer.get("/").await).contains(NOTICE));
+    assert!(body_text(&organizer.get("/").await).contains(NOTICE));
+    assert!(body_text(&organizer.get("/till").await).contains("Every sale is a test"));
 
     show.house.app.replica.context().set_test_payments(false);
     assert_step(&operator.get("/cluster/setup").await, "live", true);
-    assert!(!body_text(&organizer.get("/organizer").await).contains(NOTICE));
+    for path in ["/organizer", "/bookings", "/till"] {
+        assert!(!body_text(&organizer.get(path).await).contains("Every sale is a test"), "{path}");
+    }
     show.close().await;
 }

@@ -37,6 +37,13 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
     }
 }
 
+/// Returns the warning for the tickets and e-mails of an order that going live will delete. Imported orders stay.
+#[must_use]
+pub fn test_sale_notice(app: &crate::App, texts: Texts, order: &Order) -> Option<String> {
+    let is_test = app.replica.context().has_test_payments() && !order.is_imported();
+    is_test.then(|| texts.t("test-mode-sale").into_owned())
+}
+
 /// Formats an organization's legal name, street address, tax number and contact on one line.
 #[must_use]
 pub fn format_legal_details(texts: Texts, brand: &Brand) -> String {

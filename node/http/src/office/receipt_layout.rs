@@ -96,6 +96,9 @@ fn layout_receipt(
         PrintoutLine::Rule,
         PrintoutLine::Heading(title.clone()),
     ];
+    if app.replica.context().has_test_payments() {
+        lines.push(PrintoutLine::Text(format!("{} {}", texts.t("test-mode"), texts.t("test-mode-text"))));
+    }
     for (sign, traded) in [(-1, &body.returned), (1, &body.sold)] {
         let Some(traded) = traded else { continue };
         if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id) {

@@ -22,7 +22,7 @@ use tokio::sync::Semaphore;
 
 use crate::api::display_text::{
     distinct_hall_name, format_door_time, format_legal_seller, format_line_item, format_order_refund_terms,
-    format_venue, seat_label_parts,
+    format_venue, seat_label_parts, test_sale_notice,
 };
 use crate::{App, Problem, kinds};
 
@@ -174,7 +174,11 @@ pub(crate) fn build_ticket_sheet(
     ];
     Ok(PrintableBooking {
         brand_color: brand.dark_color(),
-        brand_name: brand.name,
+        brand_name: match test_sale_notice(app, texts, order) {
+            // The heading is cut off after one line, so the warning comes first.
+            Some(notice) => format!("{notice} · {}", brand.name),
+            None => brand.name,
+        },
         title: texts.with("printed-title", "title", title),
         language: texts.language().tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),

@@ -51,7 +51,9 @@ export class Counter {
       make("h1", {}, t("till-number", { number: state.number })),
       aside(office.venue.name, office.branch, office.duty === "clerk" && office.you),
       make("div", { class: "row" }, this.find, button(t("till-receipts"), () => listReceipts(this), { key: "J" }), button(t("till-menu"), () => menu(this), { key: "M" })));
-    document.body.replaceChildren(make("main", { class: "till" }, bar, this.troubles, this.notices, this.desk));
+    const { testMode } = document.body.dataset;
+    const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode)] : [];
+    document.body.replaceChildren(make("main", { class: "till" }, ...testNotice, bar, this.troubles, this.notices, this.desk));
     till.onChange = () => this.#showTill();
     basket.onChange = () => {
       this.panel.show();

@@ -3,7 +3,7 @@
 //! A reply quotes the e-mail, so if it goes to a seller, the body must contain no token that is valid beyond that seller.
 
 use marquee_http::App;
-use marquee_http::api::display_text::format_legal_seller;
+use marquee_http::api::display_text::{format_legal_seller, test_sale_notice};
 use marquee_ledger::Order;
 use marquee_services::branding::{Branding, Color};
 use marquee_services::organizations::storefronts::storefront_path;
@@ -20,6 +20,8 @@ pub(crate) struct EmailBranding {
     pub(super) legal_seller: String,
     /// Label and URL of each link below the legal seller.
     pub(super) links: Vec<(String, String)>,
+    /// The warning above an e-mail about a test sale.
+    pub(super) test_notice: Option<String>,
 }
 
 impl EmailBranding {
@@ -28,7 +30,13 @@ impl EmailBranding {
     pub(super) fn for_site(app: &App) -> Self {
         let mut brand = Branding::for_site(&app.selling);
         brand.reply_to = None;
-        Self { brand, origin: app.shop_url(), legal_seller: String::new(), links: Vec::new() }
+        Self {
+            brand,
+            origin: app.shop_url(),
+            legal_seller: String::new(),
+            links: Vec::new(),
+            test_notice: None,
+        }
     }
 
     /// Returns the branding of an e-mail about a performance, or about one of its orders.
@@ -46,7 +54,8 @@ impl EmailBranding {
         let storefront = brand.seller.map(|id| storefront_path(&app.replica.catalog_cache().read(), id));
         let mut links = Vec::from_iter(storefront.map(|path| link("email-storefront", &path)));
         links.push(link("terms", &seller.terms_path));
-        Self { brand, origin, legal_seller: format_legal_seller(texts, &seller), links }
+        let test_notice = order.and_then(|order| test_sale_notice(app, texts, order));
+        Self { brand, origin, legal_seller: format_legal_seller(texts, &seller), links, test_notice }
     }
 
     /// Returns the color of the line below the name, which may have any contrast.

@@ -611,7 +611,11 @@ impl EmailContent {
         };
         let facts = self.facts.iter().map(fact).collect::<Vec<_>>().join("\n");
         let action = self.action.iter().chain(&self.instead).map(|(words, link)| format!("{words}:\n{link}"));
-        let parts = std::iter::once(self.headline.clone())
+        let parts = branding
+            .test_notice
+            .iter()
+            .cloned()
+            .chain([self.headline.clone()])
             .chain(self.paragraphs.iter().cloned())
             .chain([facts])
             .chain(action)

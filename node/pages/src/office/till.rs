@@ -19,6 +19,7 @@ use crate::{web::assets, web::style_sheets};
 struct TillPage {
     texts: Texts,
     site_name: String,
+    is_test_mode: bool,
     assets: &'static str,
     modules: Vec<&'static str>,
     sheets: [&'static str; 5],
@@ -38,6 +39,7 @@ pub(crate) async fn show_till(
     let page = TillPage {
         texts: Texts::for_language(language),
         site_name: Branding::for_site(&app.selling).name,
+        is_test_mode: app.replica.context().has_test_payments(),
         assets: assets::url_prefix(),
         modules: assets::modules_to_preload("till/page.js"),
         sheets: [

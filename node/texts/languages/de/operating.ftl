@@ -225,7 +225,8 @@ repair-move-in-progress = Der Ausgleich geht weiter, sobald der laufende Umzug b
 repair-move-failed = Der letzte Umzug wurde abgebrochen und wird später wiederholt.
 
 test-mode = Testmodus.
-test-mode-text = Online-Zahlungen gehen an eine Sandbox und bewegen kein Geld. Verkaufen Sie online noch keine echten Tickets.
+test-mode-text = Jeder Verkauf ist ein Test und wird gelöscht.
+test-mode-sale = TEST: Verkauf wird gelöscht
 launch-welcome = Ihre Website läuft, verkauft aber noch nichts
 launch-lead = Diese Schritte führen zum ersten echten Verkauf. Bei einem einzelnen Knoten ändern Sie Einstellungen in der Konfigurationsdatei und starten ihn neu.
 launch-brand = Der Website einen Namen geben

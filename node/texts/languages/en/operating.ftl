@@ -225,7 +225,8 @@ repair-move-in-progress = Balancing continues when the current move has ended.
 repair-move-failed = The latest move was canceled and will be retried later.
 
 test-mode = Test mode.
-test-mode-text = Online payments go to a sandbox and move no money. Do not sell real tickets online yet.
+test-mode-text = Every sale is a test and will be deleted.
+test-mode-sale = TEST: this sale will be deleted
 launch-welcome = Your site is running, but has nothing on sale yet
 launch-lead = These steps lead to your first real sale. On a single node, edit the configuration file and restart to change a setting.
 launch-brand = Name your site

@@ -228,7 +228,8 @@ repair-move-in-progress = El reparto continuará cuando termine el traslado en c
 repair-move-failed = El último traslado se canceló y se reintentará más tarde.
 
 test-mode = Modo de prueba.
-test-mode-text = Los pagos en línea van a un entorno de pruebas y no mueven dinero. No venda todavía entradas reales en línea.
+test-mode-text = Todas las ventas son pruebas y se eliminarán.
+test-mode-sale = PRUEBA: esta venta se eliminará
 launch-welcome = Su sitio funciona, pero aún no tiene nada a la venta
 launch-lead = Estos pasos llevan a su primera venta real. Con un solo nodo, edite el archivo de configuración y reinícielo para cambiar un ajuste.
 launch-brand = Poner nombre al sitio

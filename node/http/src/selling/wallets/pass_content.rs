@@ -18,7 +18,7 @@ use marquee_wallets::{Pass, PassField, PassPerformance};
 use crate::App;
 use crate::api::display_text::{
     distinct_hall_name, format_door_time, format_line_item, format_venue, presentation_formats_text,
-    seat_label_parts,
+    seat_label_parts, test_sale_notice,
 };
 
 impl PassComposer for App {
@@ -89,6 +89,7 @@ impl PassComposer for App {
             notes.extend(format_door_time(texts, &showing).map(|doors| field("wallet-start", &doors)));
             notes.push(field("printed-terms", &texts.t("printed-admits")));
         }
+        notes.extend(test_sale_notice(self, texts, order).map(|notice| field("wallet-status", &notice)));
         notes.push(field("seller", &self.selling.legal_seller(&showing, Some(order)).name));
         Ok(Some(Pass {
             id: id.to_string(),
