@@ -3,7 +3,7 @@
 use std::time::SystemTime;
 
 use lettre::Message;
-use lettre::message::header::{ContentType, HeaderName, HeaderValue};
+use lettre::message::header::{ContentType, ContentTypeErr, HeaderName, HeaderValue};
 use lettre::message::{Attachment as Part, Mailbox, MultiPart, SinglePart};
 
 use super::mailer::SendError;
@@ -33,7 +33,7 @@ pub struct Email {
     pub text: String,
     /// The HTML body.
     pub html: String,
-    /// The attached files.
+    /// The attached files. One that the HTML body shows with `src="cid:NAME"` is embedded instead.
     pub attachments: Vec<Attachment>,
     /// The `Reply-To` address, if replies should not go to the sender. An invalid one is omitted.
     pub reply_to: Option<String>,
@@ -59,13 +59,6 @@ impl Email {
     pub(super) fn to_mime(&self, from: &Mailbox) -> Result<Message, SendError> {
         let unfit = |error: &dyn std::error::Error| SendError::Never { because: error.to_string() };
         let to = self.to.parse().map_err(|error: lettre::address::AddressError| unfit(&error))?;
-        let texts = MultiPart::alternative_plain_html(self.text.clone(), self.html.clone());
-        let mut content = MultiPart::mixed().multipart(texts);
-        for Attachment { name, media_type, content: file } in &self.attachments {
-            let media_type = ContentType::parse(media_type).map_err(|error| unfit(&error))?;
-            let part: SinglePart = Part::new(name.clone()).body(file.clone(), media_type);
-            content = content.singlepart(part);
-        }
         let mut message = Message::builder();
         // A mistyped reply address must not keep buyers from getting their tickets.
         if let Some(reply_to) = self.reply_to.as_ref().and_then(|email| email.parse::<lettre::Address>().ok())
@@ -87,8 +80,31 @@ impl Email {
             .message_id(Some(format!("<{}@{}>", self.id, from.email.domain())))
             .date(SystemTime::now())
             .raw_header(HeaderValue::new(AUTO_SUBMITTED, "auto-generated".to_owned()))
-            .multipart(content)
+            .multipart(self.body().map_err(|error| unfit(&error))?)
             .map_err(|error| unfit(&error))
+    }
+
+    fn body(&self) -> Result<MultiPart, ContentTypeErr> {
+        let mut images = Vec::new();
+        let mut files = Vec::new();
+        for Attachment { name, media_type, content } in &self.attachments {
+            let media_type = ContentType::parse(media_type)?;
+            if self.html.contains(&format!("src=\"cid:{name}\"")) {
+                images.push(Part::new_inline(name.clone()).body(content.clone(), media_type));
+            } else {
+                files.push(Part::new(name.clone()).body(content.clone(), media_type));
+            }
+        }
+        let html = SinglePart::html(self.html.clone());
+        let texts = MultiPart::alternative().singlepart(SinglePart::plain(self.text.clone()));
+        let texts = if images.is_empty() {
+            texts.singlepart(html)
+        } else {
+            texts.multipart(
+                images.into_iter().fold(MultiPart::related().singlepart(html), MultiPart::singlepart),
+            )
+        };
+        Ok(files.into_iter().fold(MultiPart::mixed().multipart(texts), MultiPart::singlepart))
     }
 }
 

@@ -3,8 +3,11 @@
 //! The `qrcode` crate scores the eight masks module by module, which takes longer than any other step of
 //! printing a ticket. This module applies the same penalty rules (ISO/IEC 18004) to a whole row at a time.
 
+use std::io::{self, Write as _};
 use std::sync::{LazyLock, OnceLock};
 
+use flate2::write::ZlibEncoder;
+use flate2::{Compression, Crc};
 use qrcode::canvas::{Canvas, MaskPattern};
 use qrcode::{Color, EcLevel, bits, ec};
 
@@ -29,6 +32,8 @@ type Line = u128;
 const SCORED_WIDTH_MAX: usize = Line::BITS as usize - 1;
 /// The light margin that the standard requires, in modules.
 const QUIET_ZONE: usize = 4;
+/// The end of a PNG header: one bit per pixel, grayscale, the standard compression and filters, and no interlacing.
+const PNG_BLACK_AND_WHITE: [u8; 5] = [1, 0, 0, 0, 0];
 
 /// For each of the 40 sizes of a code, the modules that each mask inverts, in the layout of [`pack_lines`].
 type MaskTable = [OnceLock<[Vec<Line>; 8]>; 40];
@@ -76,6 +81,37 @@ impl QrMatrix {
     #[must_use]
     pub fn to_svg_file(&self, pixels_min: usize) -> String {
         self.to_svg(" xmlns=\"http://www.w3.org/2000/svg\"", pixels_min)
+    }
+
+    /// Returns a PNG file with the quiet zone and eight pixels per module, for mail clients, which do not show SVG.
+    ///
+    /// # Errors
+    /// Fails if the image cannot be compressed.
+    pub fn to_png(&self) -> io::Result<Vec<u8>> {
+        let side = self.width + 2 * QUIET_ZONE;
+        let margin = std::iter::repeat_n(&[][..], QUIET_ZONE);
+        let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
+        for row in margin.clone().chain(self.modules.chunks(self.width)).chain(margin) {
+            // A scanline starts with its filter type. At one bit per pixel, each further byte is one module.
+            let mut scanline = vec![0xff; 1 + side];
+            scanline[0] = 0;
+            for (byte, color) in scanline[1 + QUIET_ZONE..].iter_mut().zip(row) {
+                *byte = color.select(0, 0xff);
+            }
+            pixels.write_all(&scanline.repeat(8))?;
+        }
+        let size = (8 * side as u32).to_be_bytes();
+        let header = [&size[..], &size, &PNG_BLACK_AND_WHITE].concat();
+        let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
+        for (kind, data) in [(b"IHDR", header), (b"IDAT", pixels.finish()?), (b"IEND", Vec::new())] {
+            let chunk = [&kind[..], &data].concat();
+            let mut checksum = Crc::new();
+            checksum.update(&chunk);
+            file.extend((data.len() as u32).to_be_bytes());
+            file.extend(chunk);
+            file.extend(checksum.sum().to_be_bytes());
+        }
+        Ok(file)
     }
 
     /// Returns the rows, with `#` for a dark module and `.` for a light one.
@@ -246,6 +282,17 @@ const fn equal_neighbors(dark: Line, all: Line) -> Line {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn png_decodes_to_the_modules_and_the_quiet_zone() {
+        let code = QrMatrix::encode("a ticket").unwrap();
+        let image = resvg::tiny_skia::Pixmap::decode_png(&code.to_png().unwrap()).unwrap();
+        let module = |x: u32, y: u32| if image.pixel(8 * x, 8 * y).unwrap().red() == 0 { '#' } else { '.' };
+        let rows: Vec<String> = (0..29).map(|y| (0..29).map(|x| module(x, y)).collect()).collect();
+        let mut expected = vec![".".repeat(29); 8];
+        expected.splice(4..4, code.to_text_rows().iter().map(|row| format!("....{row}....")));
+        assert_eq!(rows, expected);
+    }
 
     #[test]
     fn code_equals_that_of_the_qrcode_crate() {

@@ -73,6 +73,13 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     );
     let files: Vec<_> = catcher.messages()[0].attachments.iter().map(|file| file.name.clone()).collect();
     assert_eq!(files, ["tickets.pdf", "calendar.ics"]);
+    let html = catcher.messages()[0].html.clone();
+    assert_eq!(html.matches("src=\"data:image/png;base64,").count(), 2, "{html}");
+    for body in [&tickets, &html] {
+        let parts =
+            ["TEST: this sale will be deleted", "row A, seat 2", "attached as a PDF", "Order summary"];
+        assert!(parts.map(|part| body.find(part).unwrap()).is_sorted(), "{body}");
+    }
     // Open the link in a browser that has never seen the booking.
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&first_link(&tickets)).await;

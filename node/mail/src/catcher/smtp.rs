@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use data_encoding::BASE64;
 use mail_parser::{MessageParser, MimeHeaders};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -140,14 +141,26 @@ fn parse_message(message: &[u8], to: Vec<String>) -> CaughtMessage {
     let from = message.from().and_then(|senders| senders.first()).map(|sender| {
         format!("{} <{}>", sender.name().unwrap_or_default(), sender.address().unwrap_or_default())
     });
+    // Like a mail client, show embedded images in the body, and not as attachments.
+    let mut html = message.body_html(0).unwrap_or_default().into_owned();
+    let mut attachments = Vec::new();
+    for part in message.attachments() {
+        match part.content_id() {
+            Some(id) => {
+                let url = format!("data:image/png;base64,{}", BASE64.encode(part.contents()));
+                html = html.replace(&format!("cid:{id}"), &url);
+            }
+            None => attachments.push(file(part)),
+        }
+    }
     CaughtMessage {
         from: from.unwrap_or_default(),
         id: message.message_id().unwrap_or_default().to_owned(),
         to,
         subject: message.subject().unwrap_or_default().to_owned(),
         text: message.body_text(0).unwrap_or_default().into_owned(),
-        html: message.body_html(0).unwrap_or_default().into_owned(),
-        attachments: message.attachments().map(file).collect(),
+        html,
+        attachments,
         reply_to: reply_to.unwrap_or_default().to_owned(),
         unsubscribe: raw("List-Unsubscribe").trim_matches(['<', '>']).to_owned(),
         unsubscribe_post: raw("List-Unsubscribe-Post"),

@@ -33,6 +33,7 @@ use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
 use crate::messaging::email_branding::EmailBranding;
+use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
 use crate::messaging::receipt::EmailReceipt;
 use crate::messaging::split_refunds::{describe_other_refunds, is_stated_elsewhere};
@@ -69,6 +70,8 @@ pub(crate) struct EmailContent {
     pub(crate) paragraphs: Vec<String>,
     /// List items: a booking's start time, venue and seats, or bookings with their links.
     pub(crate) facts: Vec<EmailListItem>,
+    /// Set if the e-mail delivers tickets. It then starts with the facts and these codes, before the paragraphs.
+    pub(crate) tickets: Option<Vec<EmbeddedTicket>>,
     /// Label and URL of the primary action.
     pub(crate) action: Option<(String, String)>,
     /// Label and URL of the secondary action.
@@ -180,12 +183,13 @@ impl MessageComposer {
         &self,
         draft: &MessageDraft,
         mut content: EmailContent,
-        attachments: Vec<Attachment>,
+        mut attachments: Vec<Attachment>,
     ) -> Result<EmailWithSender, Problem> {
         let branding = content.branding.take().unwrap_or_else(|| EmailBranding::for_site(&self.0));
         let html = EmailHtml { email: &content, branding: &branding }.render();
         let sender_name = branding.brand.custom_name().map(str::to_owned);
         let settings = self.0.settings();
+        attachments.extend(content.tickets.iter().flatten().map(|ticket| ticket.image.clone()));
         let email = Email {
             to: draft.to.to_string(),
             id: draft.id.to_string(),
@@ -340,6 +344,12 @@ impl MessageComposer {
             | OrderNotice::ChargedBack
             | OrderNotice::Ticket { .. } => Vec::new(),
         };
+        let delivers_tickets =
+            matches!(notice, OrderNotice::Booked | OrderNotice::Exchanged | OrderNotice::Reissued);
+        if delivers_tickets && !attachments.is_empty() {
+            words.tickets =
+                Some(self.embedded_tickets(texts, &order, &showing, &buyer_credentials(&order))?);
+        }
         Ok(Some((words, attachments)))
     }
 
@@ -424,10 +434,8 @@ impl MessageComposer {
 
     /// Builds the attachments for the buyer: the valid tickets and a calendar entry.
     async fn buyer_attachments(&self, texts: Texts, order: &Order) -> Result<Vec<Attachment>, Problem> {
-        let account = order.buyer.account.map(|account| (account, Roles::default()));
-        let asker = CallerCredentials { account, token: Some(order.secret), ticket_token: None };
         let named = (order.id.to_string(), self.booking_url(order));
-        self.render_attachments(texts, order, None, &asker, named).await
+        self.render_attachments(texts, order, None, &buyer_credentials(order), named).await
     }
 
     /// Builds the PDF and calendar attachments for all tickets that `asker` holds, or for `only` one. Returns
@@ -578,6 +586,11 @@ impl MessageComposer {
     }
 }
 
+fn buyer_credentials(order: &Order) -> CallerCredentials {
+    let account = order.buyer.account.map(|account| (account, Roles::default()));
+    CallerCredentials { account, token: Some(order.secret), ticket_token: None }
+}
+
 impl EmailContent {
     pub(crate) fn with_title(texts: Texts, title: String) -> Self {
         Self {
@@ -586,6 +599,7 @@ impl EmailContent {
             headline: title,
             paragraphs: Vec::new(),
             facts: Vec::new(),
+            tickets: None,
             action: None,
             instead: None,
             receipt: None,
@@ -610,14 +624,15 @@ impl EmailContent {
             None => words.clone(),
         };
         let facts = self.facts.iter().map(fact).collect::<Vec<_>>().join("\n");
+        let mut body = self.paragraphs.clone();
+        body.insert(if self.tickets.is_some() { 0 } else { body.len() }, facts);
         let action = self.action.iter().chain(&self.instead).map(|(words, link)| format!("{words}:\n{link}"));
         let parts = branding
             .test_notice
             .iter()
             .cloned()
             .chain([self.headline.clone()])
-            .chain(self.paragraphs.iter().cloned())
-            .chain([facts])
+            .chain(body)
             .chain(action)
             .chain(self.receipt.iter().map(|receipt| receipt.plain_text()))
             .chain([branding.plain_text(), format!("-- \n{}", self.foot)])

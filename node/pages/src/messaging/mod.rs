@@ -2,6 +2,7 @@
 
 mod email_branding;
 pub mod emails;
+mod embedded_tickets;
 pub(crate) mod notifications;
 pub(crate) mod optional_emails;
 pub(crate) mod order_emails;

@@ -53,7 +53,13 @@ impl OrderEmailContext<'_> {
         let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
         let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
         let mut facts = vec![starts.text, place];
-        if matches!(notice, OrderNotice::Booked | OrderNotice::Ticket { what: TicketNotice::Accepted, .. }) {
+        if matches!(
+            notice,
+            OrderNotice::Booked
+                | OrderNotice::Exchanged
+                | OrderNotice::Reissued
+                | OrderNotice::Ticket { what: TicketNotice::Accepted, .. }
+        ) {
             facts.push(format_street_address(&showing.venue.facts));
             facts.extend(format_door_time(texts, showing));
         }

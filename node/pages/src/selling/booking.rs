@@ -475,6 +475,7 @@ pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
         PaymentStatus::ActionRequired { .. } => "payment-action-required",
         PaymentStatus::Captured { .. } if order.is_paid_at_counter() => till_payment_key(order),
         PaymentStatus::Captured { .. } if order.is_imported() => "payment-imported",
+        PaymentStatus::Captured { .. } if order.is_paid_by_transfer() => "payment-transferred",
         PaymentStatus::Captured { .. } => "payment-captured",
         PaymentStatus::Invoiced => "payment-invoiced",
         PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),

@@ -65,6 +65,7 @@ payment-free = Kostenlos
 payment-pending = In Bearbeitung
 payment-action-required = Bestätigung nötig
 payment-captured = Online bezahlt
+payment-transferred = Per Überweisung bezahlt
 payment-imported = Im bisherigen Ticketshop bezahlt
 payment-invoiced = Auf Rechnung
 payment-invoice-open = Rechnung noch offen

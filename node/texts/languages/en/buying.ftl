@@ -71,6 +71,7 @@ payment-free = Nothing to pay
 payment-pending = Processing
 payment-action-required = Action needed
 payment-captured = Paid online
+payment-transferred = Paid by bank transfer
 payment-imported = Paid in the previous ticket shop
 payment-invoiced = By invoice
 payment-invoice-open = Invoice not paid yet

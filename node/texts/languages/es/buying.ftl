@@ -65,6 +65,7 @@ payment-free = Nada que pagar
 payment-pending = En curso
 payment-action-required = Pendiente de confirmación
 payment-captured = Pagado en línea
+payment-transferred = Pagado por transferencia bancaria
 payment-imported = Pagado en la tienda de entradas anterior
 payment-invoiced = Con factura
 payment-invoice-open = Factura pendiente de pago
