@@ -674,6 +674,9 @@ routes! {
     GET    "/organizer/venues/{id}/reports"                       Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_REPORTS;
     GET    "/organizer/venues/{id}/reports.csv"                   Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_REPORTS_CSV;
     GET    "/organizer/venues/{id}/reports.xlsx"                  Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_REPORTS_XLSX;
+    GET    "/organizer/venues/{id}/reports/distributor"           Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DISTRIBUTOR;
+    GET    "/organizer/venues/{id}/reports/distributor.csv"       Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DISTRIBUTOR_CSV;
+    GET    "/organizer/venues/{id}/reports/distributor.xlsx"      Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_DISTRIBUTOR_XLSX;
     GET    "/organizer/accounting"                                Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_ACCOUNTING;
     GET    "/organizer/accounting/journal.csv"                    Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_JOURNAL_CSV;
     GET    "/organizer/accounting/journal.xlsx"                   Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_JOURNAL_XLSX;

@@ -17,6 +17,10 @@ use crate::test_node::TestResponse;
 
 /// Sets the ledger's rules: tax on top, an order fee of 2.00, a program for 5.00, donations and a required question.
 pub(crate) async fn set_rules(show: &SalesFixture, tax_percent: &str) {
+    set_rules_with_fee(show, tax_percent, FeeScope::Order).await;
+}
+
+pub(crate) async fn set_rules_with_fee(show: &SalesFixture, tax_percent: &str, scope: FeeScope) {
     let rules = SalesRules {
         tax: Some(Tax {
             rate: tax_percent.parse().unwrap(),
@@ -25,7 +29,7 @@ pub(crate) async fn set_rules(show: &SalesFixture, tax_percent: &str) {
         }),
         fees: vec![Fee {
             name: "Handling".to_owned(),
-            scope: FeeScope::Order,
+            scope,
             fixed: 200,
             percent: Percent(0),
             is_grossed_up: false,

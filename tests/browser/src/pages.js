@@ -80,6 +80,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-venue-new", path: () => "/organizer/venues/new" },
   { name: "organizer-venue", path: ({ venue }) => `/organizer/venues/${venue}` },
   { name: "organizer-reports", path: ({ venue }) => `/organizer/venues/${venue}/reports` },
+  { name: "organizer-distributor-report", path: ({ venue }) => `/organizer/venues/${venue}/reports/distributor?from=${new Date().toISOString().slice(0, 10)}` },
   { name: "organizer-accounting", path: () => "/organizer/accounting" },
   { name: "organizer-accounting-balances", path: () => "/organizer/accounting/balances" },
   { name: "organizer-account-mapping", path: () => "/organizer/account-mapping" },

@@ -159,7 +159,11 @@ pub fn for_each_order(
     })
 }
 
-fn try_for_each_order(
+/// Like [`for_each_order`], with a callback that reads the ledger too.
+///
+/// # Errors
+/// If a read fails.
+pub fn try_for_each_order(
     ledger: &Reader<'_>,
     performance: PerformanceId,
     mut callback: impl FnMut(&Order) -> Result<(), FatalError>,

@@ -79,6 +79,7 @@ mod csv_exports;
 mod customers;
 mod daily_summary;
 mod dashboard;
+mod distributor_report;
 mod documents;
 mod event;
 mod event_form;
@@ -172,6 +173,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
         .route(&routes::ORGANIZER_COMPS, comps::show_comp_form)
         .route(&routes::ORGANIZER_COMPS_POST, comps::submit_comps)
+        .route(&routes::ORGANIZER_DISTRIBUTOR, distributor_report::show_report)
+        .route(&routes::ORGANIZER_DISTRIBUTOR_CSV, distributor_report::export_report)
+        .route(&routes::ORGANIZER_DISTRIBUTOR_XLSX, distributor_report::export_report)
         .route(&routes::ORGANIZER_REPORTS, venue_reports::show_reports)
         .route(&routes::ORGANIZER_REPORTS_CSV, venue_reports::export_report)
         .route(&routes::ORGANIZER_REPORTS_XLSX, venue_reports::export_report)

@@ -12,6 +12,7 @@
 pub mod allotments;
 pub mod branches;
 pub mod clerk_offices;
+pub mod distributor_report;
 pub mod door;
 pub mod member_notices;
 pub mod members;

@@ -1,11 +1,57 @@
 //! Box office reports and order exports after a day at the till.
 
 use marquee_config::Settings;
+use marquee_ledger::pricing::FeeScope;
+use marquee_state::catalog::program_day;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::order_lines::set_rules_with_fee;
 use crate::organizer::organizer_browser;
 use crate::pages::body_text;
+
+#[tokio::test]
+async fn distributor_report_has_the_valid_tickets_of_seven_program_days() {
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    set_rules_with_fee(&show, "10", FeeScope::Ticket).await;
+    let purchase = json!({
+        "performance_id": show.performance, "seats": [show.seat_id(0).await], "donation": 300,
+        "email": "ada@example.com", "payment": {"method": "card_ok"}, "answers": {"diet": "Vegan"},
+    });
+    let booked =
+        show.post(&format!("/v1/events/{}/bookings", show.event), &[("prefer", "wait=30")], &purchase).await;
+    assert_eq!(booked.status, 201);
+    let trades = till_path(office, "/trades");
+    let booking = clerk.sell(office, show.performance, 2).await;
+    let returned =
+        json!({"booking_id": booking["id"], "ticket_ids": [booking["tickets"][0]["id"]], "reason": "Ill"});
+    clerk.post(&trades, json!({"return": returned, "tender": "cash"})).await;
+    clerk
+        .post(
+            &trades,
+            json!({"sale": best_seats_sale(show.performance, 2), "tender": "free", "note": "Press"}),
+        )
+        .await;
+
+    let details = show.house.app.selling.performance_details(show.performance).unwrap();
+    let day = program_day::at(&details.zone, details.performance.schedule.starts_at_ms);
+    let report = format!("/organizer/venues/{}/reports/distributor", details.venue.id);
+    let expected = [
+        format!("Fox Theater,Harbour Lights,{day},Adult,2,103.40,9.40,4.00,90.00,USD"),
+        format!("Fox Theater,Harbour Lights,{day},Adult (free),2,0.00,0.00,0.00,0.00,USD"),
+    ];
+    let mut browser = organizer_browser(&show.house);
+    for (offset, rows) in [(-7, 0), (-6, 2), (0, 2), (1, 0)] {
+        let from = day.saturating_add(jiff::Span::new().days(offset));
+        let export = browser.get(&format!("{report}.csv?from={from}&event={}", show.event)).await;
+        assert_eq!(export.status, 200);
+        assert_eq!(body_text(&export).lines().skip(1).collect::<Vec<_>>(), expected[..rows]);
+    }
+    let page = browser.get(&format!("{report}?from={day}")).await;
+    assert_eq!(body_text(&page).matches("$90.00").count(), 2, "one row and the total");
+    assert_eq!(browser.get(&format!("{report}?from=soon")).await.status, 400);
+    show.close().await;
+}
 
 #[tokio::test]
 async fn reports_and_exports_account_for_counter_sales() {

@@ -21,6 +21,7 @@ async fn organizers_can_access_only_their_own_pages() {
         format!("/organizer/venues/{venue}/balances"),
         format!("/organizer/venues/{venue}/reports"),
         format!("/organizer/venues/{venue}/reports.csv"),
+        format!("/organizer/venues/{venue}/reports/distributor.csv"),
         format!("/organizer/venues/{venue}/balances?performance={performance}"),
         format!("/organizer/events/{event}"),
         format!("/organizer/events/{event}/edit"),
