@@ -82,7 +82,7 @@ groups:
         expr: marquee_gateway_accounts_rejecting > 0
         for: 1m
         annotations:
-          summary: "The gateway keeps rejecting payments from {{ $labels.instance }} through no fault of the buyers"
+          summary: "The gateway keeps rejecting payments from {{ $labels.instance }} for reasons other than a decline"
           runbook: docs/runbook.md#paymentsrejected
       - alert: PaymentsWait
         expr: marquee_group_task_oldest_seconds > 3600 and marquee_group_is_home == 1

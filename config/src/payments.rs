@@ -95,6 +95,17 @@ impl Payments {
         self.publishable_key.as_ref().is_some_and(|key| key.starts_with("pk_test_"))
     }
 
+    /// Returns whether one of Stripe's keys is for test mode and the other is live, so that every payment in the card
+    /// form fails. Reads the API key.
+    #[must_use]
+    pub fn has_mixed_key_modes(&self) -> bool {
+        if self.gateway != GatewayKind::Stripe || self.publishable_key.is_none() {
+            return false;
+        }
+        let api_key = self.api_key.as_ref().and_then(|source| source.read().ok());
+        api_key.is_some_and(|key| Self::is_test_api_key(key.expose()) != self.has_test_publishable_key())
+    }
+
     pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
         let timeout = Duration::from_millis(100)..=Duration::from_secs(120);
         let has_secrets = self.api_key.is_some() && self.webhook_secret.is_some();
@@ -147,6 +158,12 @@ mod tests {
         {
             payments.api_key = Some(crate::SecretSource::Text(crate::Secret::new(key.to_owned())));
             assert_eq!(payments.is_test_mode(), is_test, "{key}");
+            for (publishable, is_mixed) in
+                [(None, false), (Some("pk_test_1"), !is_test), (Some("pk_live_1"), is_test)]
+            {
+                payments.publishable_key = publishable.map(str::to_owned);
+                assert_eq!(payments.has_mixed_key_modes(), is_mixed, "{key} {publishable:?}");
+            }
         }
     }
 

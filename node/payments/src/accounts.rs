@@ -139,22 +139,14 @@ impl GatewayError {
         matches!(self, Self::Refused { code, .. } if code == FEE_UNSUPPORTED)
     }
 
-    /// Returns whether a charge's rejection does not name the buyer's input as its cause.
+    /// Returns whether a charge was rejected for a reason other than a decline. An unknown token counts, because a
+    /// wrong publishable key causes it too.
     pub fn may_be_merchant_fault(&self) -> bool {
         self.is_account_unavailable()
             || self.is_permission_denied()
             || self.is_account_disabled()
-            || matches!(self, Self::Refused { message, .. } if message == PAYMENT_FAILED_MESSAGE)
-    }
-
-    /// Returns whether a charge's rejection has a cause that buyers do not control.
-    pub fn is_merchant_fault(&self) -> bool {
-        let is_invalid_request = matches!(self, Self::Refused { code, .. } if code == "charge_invalid_parameter" || code == "parameter_unknown");
-        self.is_account_unavailable()
-            || self.is_permission_denied()
-            || self.is_account_disabled()
             || self.is_fee_unsupported()
-            || (is_invalid_request && self.may_be_merchant_fault())
+            || matches!(self, Self::Refused { message, .. } if message == PAYMENT_FAILED_MESSAGE)
     }
 
     pub(super) fn no_connected_accounts() -> Self {

@@ -29,3 +29,16 @@ mod methods {
         }
     }
 }
+
+impl crate::GatewayError {
+    /// Returns whether a charge's rejection has a cause that buyers do not control.
+    #[doc(hidden)]
+    pub fn is_merchant_fault(&self) -> bool {
+        let is_invalid_request = matches!(self, Self::Refused { code, .. } if code == "charge_invalid_parameter" || code == "parameter_unknown");
+        self.is_account_unavailable()
+            || self.is_permission_denied()
+            || self.is_account_disabled()
+            || self.is_fee_unsupported()
+            || (is_invalid_request && self.may_be_merchant_fault())
+    }
+}

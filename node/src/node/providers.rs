@@ -78,6 +78,11 @@ impl ProviderBuilder {
         }
         if self.payments.as_ref() != Some(&payments) {
             let (gateways, guarded) = build_gateways(&payments)?;
+            if payments.has_mixed_key_modes() {
+                tracing::error!(
+                    "payments in the card form will fail: cluster.payments.api_key and publishable_key must both be live keys or both be test keys"
+                );
+            }
             let clients = &mut self.clients;
             clients.former_gateways.append(&mut clients.gateways);
             clients.former_gateways.retain(|name, _gateway| !gateways.contains_key(name));

@@ -249,7 +249,7 @@ fn write_health_metrics(app: &App, text: &mut Exposition) {
     text.gauge("groups_without_email", help, count("email-missing"));
     let help = "Sections of the cluster settings that this node cannot apply.";
     text.gauge("settings_unusable", help, count("settings-unusable"));
-    let help = "Gateway accounts whose latest charges on this node were all rejected through no fault of the buyers.";
+    let help = "Gateway accounts whose latest charges on this node were all rejected for reasons other than a decline.";
     text.gauge("gateway_accounts_rejecting", help, count("payments-rejected"));
     let blocked = blocked_sellers(&app.replica.catalog_cache().read(), app.now_ms()).len();
     text.gauge(

@@ -111,6 +111,8 @@ const REFUND_POLL_DELAYS: &[Duration] = &[
 ];
 /// The message for the buyer if Stripe provides no suitable one.
 pub(crate) const PAYMENT_FAILED_MESSAGE: &str = "The payment did not work.";
+/// The error code for an idempotency key that was first used with other parameters.
+const KEY_REUSED: &str = "idempotency_key_reused";
 /// The prefix of a confirmation token.
 const CONFIRMATION_TOKEN_PREFIX: &str = "ctoken_";
 /// The assumed search lag. It is normally under a minute, but longer in an outage:
@@ -330,17 +332,16 @@ impl PaymentGateway for Stripe {
             form.extend(fee.as_deref().map(|fee| ("application_fee_amount", fee)));
             form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
             let answer = self.post("/v1/payment_intents", Some(&request.key), &form).await?;
-            if answer.status != StatusCode::PAYMENT_REQUIRED {
-                return self.convert_or_cancel_intent(error_for_charge(&request, &answer)?.json()?).await;
-            }
             // A decline is an error response that includes the failed intent.
-            let error = answer.json::<ErrorBody>()?.error;
-            let Some(object) = &error.payment_intent else {
-                return Err(error.into_gateway_error(answer.status));
-            };
-            let mut intent = Intent::try_from((**object).clone())?;
-            intent.status = IntentStatus::Failed { code: error.code(), message: error.message() };
-            Ok(intent)
+            if answer.status == StatusCode::PAYMENT_REQUIRED {
+                let error = answer.json::<ErrorBody>()?.error;
+                if let Some(object) = &error.payment_intent {
+                    let mut intent = Intent::try_from((**object).clone())?;
+                    intent.status = IntentStatus::Failed { code: error.code(), message: error.message() };
+                    return Ok(intent);
+                }
+            }
+            self.convert_or_cancel_intent(error_for_charge(&request, &answer)?.json()?).await
         })
     }
 
@@ -625,20 +626,27 @@ fn error_for_status(answer: &HttpResponse) -> Result<&HttpResponse, GatewayError
     Err(answer.json::<ErrorBody>()?.error.into_gateway_error(answer.status))
 }
 
-/// Like [`error_for_status`], for the response to a charge. An error that only the operator can fix is logged,
+/// Like [`error_for_status`], for the response to a charge. A rejection other than a decline is logged,
 /// and its message is replaced because the buyer sees it.
 fn error_for_charge<'a>(
     request: &ChargeRequest,
     answer: &'a HttpResponse,
 ) -> Result<&'a HttpResponse, GatewayError> {
-    if answer.status == StatusCode::BAD_REQUEST {
-        let error = answer.json::<ErrorBody>()?.error;
-        if error.is_integration_error() {
-            let (order, code, reason) = (&request.order, error.code(), error.message());
-            tracing::error!(%order, %code, %reason, "Stripe rejected a payment request as invalid; check the Stripe account's settings");
-            let code = probe::account_fault(&reason).unwrap_or(code.as_str());
-            return Err(GatewayError::refused(code, PAYMENT_FAILED_MESSAGE));
-        }
+    if answer.status.is_success() {
+        return Ok(answer);
     }
-    error_for_status(answer)
+    let object = answer.json::<ErrorBody>()?.error;
+    let is_decline = object.is_decline();
+    let error = object.into_gateway_error(answer.status);
+    if let GatewayError::Refused { code, message } = &error
+        && !is_decline
+        && code != KEY_REUSED
+    {
+        // Stripe quotes an invalid e-mail address, which must stay out of the log.
+        let reason = message.split(' ').filter(|word| !word.contains('@')).collect::<Vec<_>>().join(" ");
+        tracing::error!(order = %request.order, %code, ?reason, "Stripe rejected a payment request; check the Stripe account's settings and keys");
+        let code = probe::account_fault(message).unwrap_or(code.as_str());
+        return Err(GatewayError::refused(code, PAYMENT_FAILED_MESSAGE));
+    }
+    Err(error)
 }

@@ -185,13 +185,9 @@ impl ErrorObject {
         is_unknown && self.param.as_ref().unwrap_or(&message).contains(name)
     }
 
-    /// Returns whether the request is invalid for a reason other than the buyer's input.
-    pub(super) fn is_integration_error(&self) -> bool {
-        let is_buyer_input = matches!(
-            self.param.as_deref(),
-            Some("payment_method" | "confirmation_token" | "receipt_email" | "customer_email")
-        );
-        self.kind == "invalid_request_error" && !is_buyer_input
+    /// Returns whether the payment method was declined. Stripe words only these errors for buyers.
+    pub(super) fn is_decline(&self) -> bool {
+        self.kind == "card_error"
     }
 
     /// Returns whether a refund exceeds the rest of its payment. Stripe sends no code for that.
@@ -210,9 +206,7 @@ impl ErrorObject {
             }
             // Another call with the same key is in progress, and its outcome applies to this one too.
             StatusCode::CONFLICT => GatewayError::unknown(self.message()),
-            _ if self.kind == "idempotency_error" => {
-                GatewayError::refused("idempotency_key_reused", self.message())
-            }
+            _ if self.kind == "idempotency_error" => GatewayError::refused(super::KEY_REUSED, self.message()),
             _ if self.is_excess_refund() => GatewayError::refused("amount_too_large", self.message()),
             _ => GatewayError::Refused { code: self.code(), message: self.message() },
         }

@@ -22,11 +22,11 @@ impl Outbox {
     ) {
         let signals = &self.0.replica.context().merchants;
         let Some(error) = error else { return signals.clear_rejections(account) };
-        if error.is_merchant_fault() {
-            signals.count_rejection(account);
+        if !error.may_be_merchant_fault() {
+            return;
         }
-        if error.may_be_merchant_fault()
-            && let Some(performance) = performance()
+        signals.count_rejection(account);
+        if let Some(performance) = performance()
             && let Some(seller) = seller_id(&self.0.replica.catalog_cache().read(), performance)
         {
             signals.suspect(account, seller);

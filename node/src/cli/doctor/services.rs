@@ -49,6 +49,12 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     }));
     let mut findings =
         vec![checked.unwrap_or_else(|reason| unreachable(format!("cannot reach the gateway: {reason}")))];
+    if payments.has_mixed_key_modes() {
+        findings.push(Finding::failed(
+            "one Stripe key is live and the other is a test key, so payments in the card form fail",
+            "set cluster.payments.api_key and cluster.payments.publishable_key to keys of the same mode",
+        ));
+    }
     if payments.gateway == GatewayKind::Sandbox {
         let detail = "the sandbox gateway accepts test cards and moves no money";
         findings.push(Finding::warning(detail, "configure Stripe in [cluster.payments] for real sales"));

@@ -139,7 +139,7 @@ finding-seller-blocked = Der Zahlungsanbieter lehnt die Zahlungen der Organisati
 finding-payments-rejected = Der Zahlungsanbieter hat { $amount ->
     [one] die letzte Zahlung
    *[other] die letzten { $amount } Zahlungen
-} von { $id } ({ $name }) ohne Verschulden der Käufer abgelehnt (Konto: { $subject }).
+} von { $id } ({ $name }) als ungültig zurückgewiesen (Konto: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) konnte die Zahlungsgebühren und Auszahlungen der Organisation { $subject } nicht importieren.
 finding-email-down = Kein SMTP-Server nimmt E-Mails von { $id } ({ $name }) an. Tickets und Anmeldelinks bleiben in der Warteschlange.
 finding-email-missing = Die in { $group } wartenden Tickets und anderen E-Mails werden nicht gesendet, weil der Leader { $id } ({ $name }) keinen SMTP-Server hat.

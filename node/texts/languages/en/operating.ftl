@@ -136,7 +136,7 @@ finding-seller-blocked = The gateway rejects the payments of organization { $sel
 finding-payments-rejected = The gateway has rejected the last { $amount ->
     [one] payment
    *[other] { $amount } payments
-} from { $id } ({ $name }) through no fault of the buyers (account: { $subject }).
+} from { $id } ({ $name }) for reasons other than a decline (account: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) failed to import the gateway fees and payouts of organization { $subject }.
 finding-email-down = No SMTP server accepts e-mail from { $id } ({ $name }). Tickets and sign-in links stay queued.
 finding-email-missing = The tickets and other e-mails queued in { $group } are not sent, because its leader { $id } ({ $name }) has no SMTP server.

@@ -139,7 +139,7 @@ finding-seller-blocked = La pasarela rechaza los pagos de la organización { $se
 finding-payments-rejected = La pasarela ha rechazado { $amount ->
     [one] el último pago
    *[other] los últimos { $amount } pagos
-} de { $id } ({ $name }) por causas ajenas a los compradores (cuenta: { $subject }).
+} de { $id } ({ $name }) por causas distintas de una denegación del banco (cuenta: { $subject }).
 finding-payout-import-failing = { $id } ({ $name }) no pudo importar las comisiones y liquidaciones de la organización { $subject }.
 finding-email-down = Ningún servidor SMTP acepta correos de { $id } ({ $name }). Las entradas y los enlaces de acceso siguen en cola.
 finding-email-missing = Las entradas y demás correos en cola en { $group } no se envían porque su líder { $id } ({ $name }) no tiene servidor SMTP.

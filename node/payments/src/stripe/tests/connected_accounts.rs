@@ -156,8 +156,9 @@ async fn only_an_account_at_risk_is_probed_before_its_first_rejection() {
 }
 
 #[tokio::test]
-async fn a_bad_token_is_not_the_merchants_fault() {
+async fn an_unknown_token_is_reported_and_its_reason_hidden_from_the_buyer() {
     let (mock, _requests) = recording(400, include_str!("../shapes/error_no_such_method.json")).await;
     let error = mock.stripe.charge(charge_request("ord_1", "pm_1")).await.unwrap_err();
-    assert!(!error.may_be_merchant_fault() && !error.is_merchant_fault());
+    assert!(error.may_be_merchant_fault() && !error.is_merchant_fault());
+    assert_eq!(error, GatewayError::refused("resource_missing", PAYMENT_FAILED_MESSAGE));
 }
