@@ -54,6 +54,12 @@ pub trait PaymentGateway: Send + Sync + 'static {
         }
     }
 
+    /// Returns a gateway whose charges show `description` in the dashboard and request no receipt, or `None` if there are
+    /// no descriptions. It can retry a charge that was first sent without a description, but the reverse is rejected.
+    fn with_description(&self, _description: &str) -> Option<Arc<dyn PaymentGateway>> {
+        None
+    }
+
     /// Returns the delays between polls of an unfinished payment or refund. The default suits a gateway whose
     /// calls are cheap.
     fn poll_schedule(&self, _subject: PollSubject) -> Backoff {

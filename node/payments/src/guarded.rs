@@ -363,6 +363,11 @@ impl PaymentGateway for GuardedGateway {
         Box::pin(self.call(Endpoint::Other, self.inner.register_domain(domain)))
     }
 
+    fn with_description(&self, description: &str) -> Option<Arc<dyn PaymentGateway>> {
+        let inner = self.inner.with_description(description)?;
+        Some(Arc::new(Self { inner, shared: Arc::clone(&self.shared) }))
+    }
+
     fn for_account(&self, scope: AccountScope) -> Option<Arc<dyn PaymentGateway>> {
         Some(Arc::new(Self { inner: self.inner.for_account(scope)?, shared: Arc::clone(&self.shared) }))
     }

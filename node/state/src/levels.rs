@@ -223,6 +223,9 @@ pub const STOREFRONTS: Level = Level(18);
 /// Deleting a moved venue reads a bounded number of rows per log entry.
 pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 
+/// Payments carry their booking number, and the directory stores how far each gateway account's events were read.
+pub const GATEWAY_TRACKING: Level = Level(20);
+
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
 pub const LEVEL_GOSSIP_KEY: &str = "level";

@@ -77,6 +77,7 @@ impl Stripe {
         if let Some(language) = language {
             form.push(("locale", stripe_locale(language)));
         }
+        form.extend(self.description.as_deref().map(|text| ("payment_intent_data[description]", text)));
         form.extend(excluded_method_fields());
         form.extend(fee.as_deref().map(|fee| ("payment_intent_data[application_fee_amount]", fee)));
         form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));

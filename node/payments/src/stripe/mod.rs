@@ -162,6 +162,8 @@ pub struct Stripe {
     is_live: bool,
     /// The connected account that calls act on; `None` for the operator's.
     scope: Option<AccountScope>,
+    /// The description of new payments.
+    description: Option<String>,
     /// In a rehearsal, the body of the latest rejection, whose message the adapter's errors hide from buyers.
     last_rejection: Option<Arc<Mutex<Bytes>>>,
 }
@@ -179,6 +181,7 @@ impl Stripe {
             connect_webhook_secret: None,
             is_live: !Payments::is_test_api_key(options.api_key.expose()),
             scope: None,
+            description: None,
             last_rejection: None,
         })
     }
@@ -245,6 +248,56 @@ impl Stripe {
         Ok(answer)
     }
 
+    async fn create_payment(
+        &self,
+        request: &ChargeRequest,
+        details: Option<&PurchaseDetails>,
+        text: &str,
+    ) -> Result<Intent, GatewayError> {
+        if request.method == HOSTED_PAGE_METHOD {
+            return self.create_checkout_session(request, details, text).await;
+        }
+        let parts = metadata::to_fields("metadata", text);
+        let amount = amount::to_stripe(&request.amount)?.to_string();
+        let currency = request.amount.currency.to_ascii_lowercase();
+        let fee = self.application_fee(&request.amount)?;
+        let description_or_receipt = match &self.description {
+            Some(description) => ("description", description.as_str()),
+            None => ("receipt_email", request.email.as_str()),
+        };
+        let mut form = vec![
+            ("amount", amount.as_str()),
+            ("currency", &currency),
+            ("confirm", "true"),
+            ("automatic_payment_methods[enabled]", "true"),
+            ("return_url", &request.return_url),
+            description_or_receipt,
+            ("metadata[order]", &request.order),
+        ];
+        if request.method.starts_with(CONFIRMATION_TOKEN_PREFIX) {
+            // With a confirmation token, Stripe by default expects Stripe.js to authenticate the
+            // customer. The customer has left the page that loads Stripe.js by now, so request a redirect
+            // instead.
+            form.extend([("confirmation_token", request.method.as_str()), ("use_stripe_sdk", "false")]);
+        } else {
+            form.push(("payment_method", &request.method));
+        }
+        form.extend(excluded_method_fields());
+        form.extend(fee.as_deref().map(|fee| ("application_fee_amount", fee)));
+        form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+        let answer = self.post("/v1/payment_intents", Some(&request.key), &form).await?;
+        // A decline is an error response that includes the failed intent.
+        if answer.status == StatusCode::PAYMENT_REQUIRED {
+            let error = answer.json::<ErrorBody>()?.error;
+            if let Some(object) = &error.payment_intent {
+                let mut intent = Intent::try_from((**object).clone())?;
+                intent.status = IntentStatus::Failed { code: error.code(), message: error.message() };
+                return Ok(intent);
+            }
+        }
+        self.convert_or_cancel_intent(error_for_charge(request, &answer)?.json()?).await
+    }
+
     /// Converts Stripe's payment intent to an [`Intent`]. If it requires a customer action that Marquee
     /// cannot present, it is canceled first. Otherwise it could still be paid after the seats were sold to
     /// someone else.
@@ -304,45 +357,20 @@ impl PaymentGateway for Stripe {
         text: String,
     ) -> GatewayFuture<'_, Intent> {
         Box::pin(async move {
-            if request.method == HOSTED_PAGE_METHOD {
-                return self.create_checkout_session(&request, details.as_ref(), &text).await;
+            let result = self.create_payment(&request, details.as_ref(), &text).await;
+            let is_key_reused =
+                matches!(&result, Err(GatewayError::Refused { code, .. }) if code == KEY_REUSED);
+            if !is_key_reused || self.description.is_none() {
+                return result;
             }
-            let parts = metadata::to_fields("metadata", &text);
-            let amount = amount::to_stripe(&request.amount)?.to_string();
-            let currency = request.amount.currency.to_ascii_lowercase();
-            let fee = self.application_fee(&request.amount)?;
-            let mut form = vec![
-                ("amount", amount.as_str()),
-                ("currency", &currency),
-                ("confirm", "true"),
-                ("automatic_payment_methods[enabled]", "true"),
-                ("return_url", &request.return_url),
-                ("receipt_email", &request.email),
-                ("metadata[order]", &request.order),
-            ];
-            if request.method.starts_with(CONFIRMATION_TOKEN_PREFIX) {
-                // With a confirmation token, Stripe by default expects Stripe.js to authenticate the
-                // customer. The customer has left the page that loads Stripe.js by now, so request a redirect
-                // instead.
-                form.extend([("confirmation_token", request.method.as_str()), ("use_stripe_sdk", "false")]);
-            } else {
-                form.push(("payment_method", &request.method));
-            }
-            form.extend(excluded_method_fields());
-            form.extend(fee.as_deref().map(|fee| ("application_fee_amount", fee)));
-            form.extend(parts.iter().map(|(key, value)| (key.as_str(), value.as_str())));
-            let answer = self.post("/v1/payment_intents", Some(&request.key), &form).await?;
-            // A decline is an error response that includes the failed intent.
-            if answer.status == StatusCode::PAYMENT_REQUIRED {
-                let error = answer.json::<ErrorBody>()?.error;
-                if let Some(object) = &error.payment_intent {
-                    let mut intent = Intent::try_from((**object).clone())?;
-                    intent.status = IntentStatus::Failed { code: error.code(), message: error.message() };
-                    return Ok(intent);
-                }
-            }
-            self.convert_or_cancel_intent(error_for_charge(&request, &answer)?.json()?).await
+            // An attempt before an upgrade had no description. Only the same parameters return its result.
+            let plain = Self { description: None, ..self.clone() };
+            plain.create_payment(&request, details.as_ref(), &text).await
         })
+    }
+
+    fn with_description(&self, description: &str) -> Option<Arc<dyn PaymentGateway>> {
+        Some(Arc::new(Self { description: Some(description.to_owned()), ..self.clone() }))
     }
 
     /// Polls count toward Stripe's rate limits, and webhooks report every result, so polls are rare.

@@ -9,6 +9,7 @@
 //! would take the money. Instead, the task searches for an earlier charge until the gateway's search lag has
 //! passed. If money arrives anyway, the ledger books or refunds it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::trace::BOOKING_TARGET;
@@ -21,6 +22,7 @@ use marquee_payments::{
     ChargeRequest, FailureOutcome, GatewayError, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus,
     PaymentGateway, PollSubject, PurchaseDetails,
 };
+use marquee_state::levels;
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
 
@@ -237,6 +239,8 @@ impl Outbox {
         match known {
             Some(intent) => gateway.intent(IntentId::clone(&intent.id)).await.map(Some),
             None if standing == ChargeState::Wanted => {
+                let described = self.with_booking_number(gateway, task.order);
+                let gateway = described.as_deref().unwrap_or(gateway);
                 let call =
                     gateway.charge_with_metadata(request.clone(), details.cloned(), task.metadata.clone());
                 let result = self.call_with_hold_extension(task.order, call).await;
@@ -269,6 +273,19 @@ impl Outbox {
             method: task.choice.method.clone(),
             email: task.email.to_owned(),
         }
+    }
+
+    /// Returns a client whose charges carry the order's booking number. Returns `None` during an upgrade, when a node of
+    /// the previous release may have to repeat the charge with the same parameters.
+    pub(super) fn with_booking_number(
+        &self,
+        gateway: &dyn PaymentGateway,
+        order: OrderId,
+    ) -> Option<Arc<dyn PaymentGateway>> {
+        if self.0.replica.feature_level() < levels::GATEWAY_TRACKING {
+            return None;
+        }
+        gateway.with_description(&BookingNumber::from(order).to_string())
     }
 
     /// Describes an order for the gateway's hosted page. Boxed, because most charge tasks have no details.

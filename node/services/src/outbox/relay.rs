@@ -106,6 +106,7 @@ impl Outbox {
             return Err(retry("the refund may repeat one that a rollback lost"));
         }
         let is_charge = matches!(call, RelayedCall::Charge(..));
+        let client = self.with_booking_number(&*client, id).unwrap_or(client);
         let response = call.execute(&*client, &id.to_string(), details).await;
         if is_charge && let Ok(result) = serde_json::from_slice::<Result<IgnoredAny, GatewayError>>(&response)
         {

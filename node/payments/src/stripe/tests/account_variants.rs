@@ -193,3 +193,26 @@ async fn listed_accounts_name_their_organizations() {
     assert_eq!([page.accounts[0].1.as_deref(), page.accounts[1].1.as_deref()], [Some("org_1"), None]);
     assert_eq!(page.next.as_deref(), Some("acct_2"));
 }
+
+#[tokio::test]
+async fn a_charge_that_began_without_a_description_is_repeated_without_one() {
+    let (mock, requests) = scripted(|body| {
+        if body.contains("7K2M9QX") {
+            (400, json!({"error": {"type": "idempotency_error"}}))
+        } else if body.contains("success_url") {
+            open_session()
+        } else {
+            (200, serde_json::from_str(include_str!("../shapes/intent_succeeded.json")).unwrap())
+        }
+    })
+    .await;
+    let guarded = crate::GuardedGateway::new(Arc::new(mock.stripe.clone()), crate::GuardOptions::default());
+    let described = guarded.with_description("7K2M9QX").unwrap();
+    for method in ["ctoken_1", HOSTED_PAGE_METHOD] {
+        let first = guarded.charge(charge_request("ord_1", method)).await.unwrap();
+        assert_eq!(described.charge(charge_request("ord_1", method)).await.unwrap(), first);
+        let sent = std::mem::take(&mut *requests.lock());
+        assert!(sent[1].contains("7K2M9QX") && !sent[1].contains("receipt_email"), "{sent:?}");
+        assert_eq!(sent[2], sent[0]);
+    }
+}
