@@ -21,6 +21,7 @@ enum Fault {
     WrongConnectSecret,
     FeeUnsupported,
     NoRefundPermission,
+    NoRedirect,
 }
 
 struct Run {
@@ -56,7 +57,17 @@ fn respond(fault: Option<Fault>, path: &str, headers: &HeaderMap, body: &str) ->
         {
             error("Stripe doesn't currently support application fees in PT.")
         }
-        "/v1/payment_intents" => object("pi_1", "succeeded"),
+        "/v1/test_helpers/confirmation_tokens" if body.contains("threeDSecure") => json!({"id": "ctoken_2"}),
+        "/v1/test_helpers/confirmation_tokens" => json!({"id": "ctoken_1"}),
+        "/v1/payment_intents" if body.contains("confirmation_token=ctoken_1") => object("pi_1", "succeeded"),
+        "/v1/payment_intents" if body.contains("confirmation_token=ctoken_2") => {
+            let mut intent = object("pi_2", "requires_action");
+            if !(is_seller && has(Fault::NoRedirect)) {
+                intent["next_action"] = json!({"redirect_to_url": {"url": "https://bank.example/"}});
+            }
+            intent
+        }
+        "/v1/payment_intents/pi_2/cancel" => object("pi_2", "canceled"),
         "/v1/refunds" if is_seller && has(Fault::NoRefundPermission) => {
             return (StatusCode::FORBIDDEN, error("The key lacks rak_charge_write."));
         }
@@ -108,7 +119,7 @@ async fn rehearse(key: &str, fault: Option<Fault>, options: &[&str]) -> Run {
 
 #[tokio::test]
 async fn every_step_passes_on_a_new_platform() {
-    let cases = [(vec![], 10), (vec!["--account", "acct_1"], 9), (vec!["--no-connect"], 4)];
+    let cases = [(vec![], 12), (vec!["--account", "acct_1"], 11), (vec!["--no-connect"], 5)];
     for (options, steps) in cases {
         let Run { exit_code, output, .. } = rehearse("rk_test_1", None, &options).await;
         let passed = output.lines().filter(|line| line.starts_with("ok ")).count();
@@ -135,6 +146,7 @@ async fn each_fault_fails_its_step_with_a_cause_and_a_remedy() {
         (Fault::WrongConnectSecret, "seller webhook", ["evt_1", "connect_webhook_secret"]),
         (Fault::FeeUnsupported, "seller charge", ["fees in PT", "Set the fee"]),
         (Fault::NoRefundPermission, "seller refund", ["rak_charge_write", "separate permissions"]),
+        (Fault::NoRedirect, "seller 3-D Secure", ["no redirect", "hosted page"]),
     ] {
         let Run { exit_code, output, .. } = rehearse("sk_test_1", Some(fault), &["--json"]).await;
         let steps = output.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());

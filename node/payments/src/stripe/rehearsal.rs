@@ -18,6 +18,7 @@ use crate::{
 };
 
 const TEST_CARD: &str = "pm_card_visa";
+const THREE_D_SECURE_CARD: &str = "pm_card_threeDSecure2Required";
 const EMAIL: &str = "rehearsal@example.com";
 const RETURN_URL: &str = "https://example.com/";
 const WEBHOOK_PATH: &str = "/v1/webhooks/stripe";
@@ -89,7 +90,11 @@ impl<'a> Rehearsal<'a> {
             minimum => minimum * 20,
         };
         Ok(Self {
-            stripe: Stripe { last_rejection: Some(Arc::default()), ..Stripe::new(options)? },
+            stripe: Stripe {
+                last_rejection: Some(Arc::default()),
+                description: Some("Marquee rehearsal".to_owned()),
+                ..Stripe::new(options)?
+            },
             amount: Money { minor, currency: currency.to_owned() },
             run: format!("rehearsal-{}", Timestamp::now().as_nanosecond()),
             wait,
@@ -97,13 +102,14 @@ impl<'a> Rehearsal<'a> {
         })
     }
 
-    /// Tests a charge, its webhook, its refund and the hosted page.
+    /// Tests a charge, its webhook, its refund, 3-D Secure and the hosted page.
     pub async fn test_payments(&self) {
         match self.charge().await {
             Ok(intent) => {
                 self.finish("charge", Ok(format!("{} succeeded.", intent.id)));
                 self.finish("webhook", self.await_webhook(&intent).await);
                 self.finish("refund", self.refund(&intent).await);
+                self.finish("3-D Secure", self.request_authentication().await);
                 self.finish("hosted page", self.open_hosted_page().await);
             }
             Err(failure) => self.finish("charge", Err(failure)),
@@ -179,10 +185,40 @@ impl<'a> Rehearsal<'a> {
         }
     }
 
-    async fn charge(&self) -> Result<Intent, String> {
+    /// Pays with a confirmation token, as the card form does.
+    async fn pay_with(&self, card: &str) -> Result<Intent, String> {
+        let token = self.create_token(card).await.map_err(|error| {
+            self.explain(&error, "Give the test key write access to confirmation tokens.")
+        })?;
         let advice = "Check that cards are enabled, and that the key has write access to PaymentIntents.";
-        let charged = self.stripe.charge(self.charge_request(TEST_CARD)).await;
-        let intent = charged.map_err(|error| self.explain(&error, advice))?;
+        self.stripe.charge(self.charge_request(&token)).await.map_err(|error| self.explain(&error, advice))
+    }
+
+    async fn create_token(&self, card: &str) -> Result<String, GatewayError> {
+        let form = [("payment_method", card)];
+        let response = self.stripe.post("/v1/test_helpers/confirmation_tokens", None, &form).await?;
+        let token: Value = error_for_status(&response)?.json()?;
+        token["id"].as_str().map(str::to_owned).ok_or_else(|| GatewayError::unknown("the token has no id"))
+    }
+
+    async fn request_authentication(&self) -> Result<String, String> {
+        let Intent { id, status, .. } = self.pay_with(THREE_D_SECURE_CARD).await?;
+        if !matches!(status, IntentStatus::RequiresAction { .. }) {
+            return Err(format!(
+                "Stripe returned no redirect to the bank for {id}, which is {status:?}. Remove \
+                 cluster.payments.publishable_key, so that buyers pay on the hosted page."
+            ));
+        }
+        let advice = "Check the request log in the dashboard.";
+        let intent = self.stripe.cancel_intent(id).await.map_err(|error| self.explain(&error, advice))?;
+        if intent.status == IntentStatus::Canceled {
+            return Ok(format!("{} redirected to the bank and was canceled.", intent.id));
+        }
+        Err(format!("Stripe did not cancel {}. {advice}", intent.id))
+    }
+
+    async fn charge(&self) -> Result<Intent, String> {
+        let intent = self.pay_with(TEST_CARD).await?;
         if intent.status == IntentStatus::Succeeded {
             return Ok(intent);
         }
