@@ -181,6 +181,13 @@ pub(crate) struct BookingPageQuery {
     payment_intent_client_secret: String,
 }
 
+/// Shown if a banking app returns the buyer to a browser without access to the booking. It is the same for every order id.
+#[derive(Template)]
+#[template(path = "payment_return.html")]
+struct PaymentReturnPage {
+    frame: PageLayout,
+}
+
 /// How the visitor reached the booking page.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NavigationSource {
@@ -212,7 +219,15 @@ pub(crate) async fn show_booking(
     }
     let (stored, role) = match load_visible_order(&page_context, id) {
         Ok(found) => found,
-        Err(problem) => return show_completion(&page_context, id)?.ok_or(problem),
+        Err(problem) => {
+            return match show_completion(&page_context, id)? {
+                Some(response) => Ok(response),
+                None if is_back && problem.status().is_client_error() => {
+                    page_context.render(&PaymentReturnPage { frame: page_context.layout(NavItem::Bookings) })
+                }
+                None => Err(problem),
+            };
+        }
     };
     if is_back {
         page_context.app.outbox.request_payment_poll(id);
