@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hickory_resolver::proto::rr::{RData, RecordType};
 use http::Uri;
+use jiff::Timestamp;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_state::organizations::{ExtendedEdit, HostCheck, HostClaim};
@@ -12,7 +13,7 @@ use serde::Serialize;
 use tokio::time::timeout;
 use utoipa::ToSchema;
 
-use super::host_names::platform_hosts;
+use super::host_names::{platform_hosts, seller_of_host};
 use super::owner_notices::OwnerNotice;
 use super::{Error, await_outcome};
 use crate::NodeServices;
@@ -79,7 +80,8 @@ pub async fn check_dns(
     Ok(is_complete)
 }
 
-/// Stores the result of a check if it changes the claim, and e-mails the owners if a grace period begins.
+/// Stores the result of a check if it changes the claim, and e-mails the owners if a grace period begins or a live
+/// name stops working.
 ///
 /// # Errors
 /// If the organizations' group does not respond.
@@ -100,9 +102,22 @@ pub async fn record_check(
             // A record that comes and goes causes at most one e-mail a day.
             let cause = format!("{} {}", claim.name, expires_ms / DAY_MS);
             OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
+        } else if claim.is_ready() && !updated.is_ready() {
+            let cause = format!("{} offline {}", claim.name, node.replica().clock_ms() / DAY_MS);
+            OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
         }
     }
     Ok(())
+}
+
+/// E-mails the owners of `host` that its certificate cannot be renewed. Calls from several nodes about the same
+/// certificate cause one e-mail.
+#[compile_once]
+pub async fn report_failing_renewal(node: &dyn NodeServices, host: &str, expires_at: Timestamp) {
+    if let Some(id) = seller_of_host(node.replica(), host) {
+        let cause = format!("{host} certificate {expires_at}");
+        OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
+    }
 }
 
 /// Returns a client for the resolver in `node.dns_resolver`.

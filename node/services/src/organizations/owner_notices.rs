@@ -42,7 +42,7 @@ pub enum OwnerNotice {
     PaymentsRejected = 6,
     /// The account to which buyers transfer money was entered, changed or removed.
     BankAccountChanged = 7,
-    /// The TXT record of the storefront's host name is gone, and the grace period has begun.
+    /// The storefront's host name has lost a DNS record or its certificate, or the certificate cannot be renewed.
     HostRecordMissing = 8,
 }
 

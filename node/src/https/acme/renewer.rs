@@ -14,6 +14,7 @@ use marquee_http::web::tls::{Certificate, TlsError};
 use marquee_outbound::format_error_chain;
 use marquee_replication::NodeId;
 use marquee_retry::{Backoff, jitter};
+use marquee_services::organizations::host_checks::report_failing_renewal;
 use marquee_state::keys::random_bytes;
 use marquee_state::secret_files::SecretFiles;
 use tokio::time::Instant;
@@ -43,6 +44,8 @@ pub(super) struct Renewer<'a> {
     names: BTreeSet<String>,
     names_changed_at: Instant,
     status: Status,
+    /// The expiry time of the last certificate whose owners were warned.
+    reported_expiry: Option<Timestamp>,
 }
 
 impl<'a> Renewer<'a> {
@@ -57,6 +60,7 @@ impl<'a> Renewer<'a> {
             names: BTreeSet::new(),
             names_changed_at: Instant::now(),
             status: Status::default(),
+            reported_expiry: None,
         };
         // `start` has reported a file that is unusable.
         if let Ok(pem) = client.files.read(&renewer.file)
@@ -73,6 +77,7 @@ impl<'a> Renewer<'a> {
         loop {
             self.run_round(worker).await;
             self.publish_status();
+            self.warn_owners().await;
             let is_idle = matches!(self.slot, Slot::Seller(_)) && !self.is_expiring();
             tokio::time::sleep(if is_idle { IDLE_SELLER_INTERVAL } else { ROUND_INTERVAL }).await;
         }
@@ -101,6 +106,19 @@ impl<'a> Renewer<'a> {
         };
         if is_due && has_turn && (self.names_changed_at.elapsed() >= delay || self.is_alone()) {
             self.renew(&peers, worker).await;
+        }
+    }
+
+    /// Warns a seller once renewals have failed into the second half of the renewal period.
+    async fn warn_owners(&mut self) {
+        let Slot::Seller(host) = &self.slot else { return };
+        let Some(validity) = self.certificate.as_ref().and_then(Certificate::validity) else { return };
+        if self.status.failures > 0
+            && self.reported_expiry != Some(validity.end)
+            && is_in_last_sixth(&validity, Timestamp::now())
+        {
+            report_failing_renewal(&self.client.app, host, validity.end).await;
+            self.reported_expiry = Some(validity.end);
         }
     }
 
@@ -329,6 +347,11 @@ fn is_in_last_third(validity: &Range<Timestamp>, now: Timestamp) -> bool {
     now.as_second() >= end - (end - start) / 3
 }
 
+fn is_in_last_sixth(validity: &Range<Timestamp>, now: Timestamp) -> bool {
+    let end = validity.end.as_second();
+    now.as_second() >= end - (end - validity.start.as_second()) / 6
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -338,5 +361,7 @@ mod tests {
         let day = |number: i64| Timestamp::from_second(number * 86_400).unwrap();
         let is_due = |today| is_in_last_third(&(day(100)..day(190)), day(today));
         assert_eq!([99, 100, 159, 160, 200].map(is_due), [false, false, false, true, true]);
+        let warns = |today| is_in_last_sixth(&(day(100)..day(190)), day(today));
+        assert_eq!([174, 175, 200].map(warns), [false, true, true]);
     }
 }

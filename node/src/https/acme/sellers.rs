@@ -1,7 +1,7 @@
 //! Runs one [`Renewer`] for each seller's host name.
 //!
 //! These renewers have their own ACME account and order permits, and report to no worker. A seller's broken DNS
-//! therefore affects neither the platform's certificates nor the node's status.
+//! therefore affects neither the platform's certificates nor the node's status. Its owners get an e-mail instead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
