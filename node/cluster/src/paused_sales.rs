@@ -75,6 +75,20 @@ pub async fn has_pause(replica: &Replica, selects: impl Fn(&SalesPause) -> bool)
     Ok(false)
 }
 
+/// Returns whether a venue's online sales are paused.
+///
+/// # Errors
+/// If the leader of the venue's group does not respond.
+pub async fn is_venue_paused(replica: &Replica, venue: u32) -> Result<bool, Failure> {
+    let group = replica.context().owning_group(Partition::Venue(venue), replica.id());
+    let pauses = if group == replica.id() && replica.is_leader() {
+        SalesPausesQuery.read(replica, &replica.snapshot()?)?
+    } else {
+        list_group_pauses(replica, group).await?
+    };
+    Ok(pauses.iter().any(|pause| pause.venue == venue))
+}
+
 async fn list_group_pauses(replica: &Replica, group: GroupId) -> Result<Vec<SalesPause>, Failure> {
     // This fails quickly for a group without a leader, and spares an older leader a query that it cannot read.
     if replica.fetch_group_status(group).await?.paused_venues == 0 {

@@ -133,6 +133,11 @@ pub trait PaymentGateway: Send + Sync + 'static {
         })
     }
 
+    /// Like [`events`](Self::events), but may omit those that concern neither a refund nor a dispute.
+    fn reversal_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
+        self.events(since, after)
+    }
+
     /// Lists the outcomes of payments, refunds and disputes in `time`, however long ago. A gateway that no longer has
     /// its events returns each object's current state, dated at the object's creation, and may add earlier disputes.
     /// Omits records that cannot be parsed.

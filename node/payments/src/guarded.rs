@@ -339,6 +339,10 @@ impl PaymentGateway for GuardedGateway {
         Box::pin(self.call(Endpoint::Other, self.inner.events(since, after)))
     }
 
+    fn reversal_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
+        Box::pin(self.call(Endpoint::Other, self.inner.reversal_events(since, after)))
+    }
+
     fn balance_transactions(
         &self,
         time: Range<Timestamp>,

@@ -9,7 +9,7 @@ use marquee_config::ListenAddress;
 use marquee_http::web::server;
 use marquee_http::{App, monitor};
 use marquee_replication::transport::{BanNotice, RejectionReason};
-use marquee_services::outbox::{run_gateway_jobs, run_wallet_registration};
+use marquee_services::outbox::{run_event_polling, run_gateway_jobs, run_wallet_registration};
 use tokio::net::TcpListener;
 use tokio_util::task::TaskTracker;
 
@@ -100,6 +100,10 @@ fn spawn_gateway_jobs(app: &App, tasks: &TaskTracker) {
     let (worker, node) = (app.replica.context().workers.register(None, "gateway-jobs"), app.clone());
     let running = async move { worker.run(|| run_gateway_jobs(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(running));
+    let worker = app.replica.context().workers.register(None, "gateway-events");
+    let node = app.clone();
+    let polling = async move { worker.run(|| run_event_polling(&node)).await };
+    tasks.spawn(app.stopping.clone().run_until_cancelled_owned(polling));
 }
 
 /// Resolves when the other nodes reject this one.

@@ -158,7 +158,7 @@ pub fn plan_removal(
 /// Returns whether one of the directory's named records has the progress of work at the payment gateway.
 fn is_gateway_record(name: &str) -> Result<bool, FatalError> {
     match name.split('/').next().unwrap_or(name) {
-        "gateway-jobs" | "gateway-comparison" | "payout-import" => Ok(true),
+        "gateway-jobs" | "gateway-events" | "gateway-comparison" | "payout-import" => Ok(true),
         SETTINGS_RECORD | PAYMENT_MODE_RECORD | PENDING_ERASURES_RECORD | "repair" | "erased" | "site" => {
             Ok(false)
         }

@@ -118,6 +118,17 @@ const CONFIRMATION_TOKEN_PREFIX: &str = "ctoken_";
 /// The assumed search lag. It is normally under a minute, but longer in an outage:
 /// <https://docs.stripe.com/search#data-freshness>.
 const SEARCH_LAG: Duration = Duration::from_secs(60 * 60);
+/// The events that report the status of a refund or dispute.
+const REVERSAL_EVENTS: &[&str] = &[
+    "refund.created",
+    "refund.updated",
+    "refund.failed",
+    "charge.dispute.created",
+    "charge.dispute.updated",
+    "charge.dispute.funds_withdrawn",
+    "charge.dispute.funds_reinstated",
+    "charge.dispute.closed",
+];
 /// Stripe's maximum page size.
 const PAGE_SIZE_MAX: &str = "100";
 /// Stripe's maximum length of a metadata value.
@@ -315,21 +326,34 @@ impl Stripe {
         Ok(intent)
     }
 
-    /// Returns one page of unparsed events, and the cursor of the next page.
+    /// Returns one page of the events of these types, or of all types if there are none.
     async fn list_events(
         &self,
         since: Timestamp,
         after: Option<EventId>,
-    ) -> Result<(Vec<serde_json::Value>, Option<EventId>), GatewayError> {
+        types: &[&str],
+    ) -> Result<EventPage, GatewayError> {
         let query = Serializer::new(String::new())
             .append_pair("created[gte]", &since.as_second().to_string())
             .append_pair("limit", PAGE_SIZE_MAX)
             .extend_pairs(after.iter().map(|last| ("starting_after", last.as_str())))
+            .extend_pairs(types.iter().map(|kind| ("types[]", *kind)))
             .finish();
         let answer = self.get(&format!("/v1/events?{query}")).await?;
         let EventList { data, has_more } = error_for_status(&answer)?.json()?;
         let last = data.last().and_then(|event| Some(EventId::new(event.get("id")?.as_str()?)));
-        Ok((data, last.filter(|_last| has_more)))
+        let next = last.filter(|_last| has_more);
+        let mut page = EventPage { next, ..EventPage::default() };
+        for event in data {
+            match webhook::parse_event(event.to_string().as_bytes()) {
+                Ok(parsed) => page.events.extend(parsed),
+                Err(error) => {
+                    let id = event["id"].as_str().unwrap_or("an event without an id");
+                    page.unreadable.push(format!("{id}: {error}"));
+                }
+            }
+        }
+        Ok(page)
     }
 }
 
@@ -521,20 +545,11 @@ impl PaymentGateway for Stripe {
 
     /// Lists the events since `since`. Stripe keeps events for only 30 days.
     fn events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
-        Box::pin(async move {
-            let (data, next) = self.list_events(since, after).await?;
-            let mut page = EventPage { next, ..EventPage::default() };
-            for event in data {
-                match webhook::parse_event(event.to_string().as_bytes()) {
-                    Ok(parsed) => page.events.extend(parsed),
-                    Err(error) => {
-                        let id = event["id"].as_str().unwrap_or("an event without an id");
-                        page.unreadable.push(format!("{id}: {error}"));
-                    }
-                }
-            }
-            Ok(page)
-        })
+        Box::pin(self.list_events(since, after, &[]))
+    }
+
+    fn reversal_events(&self, since: Timestamp, after: Option<EventId>) -> GatewayFuture<'_, EventPage> {
+        Box::pin(self.list_events(since, after, REVERSAL_EVENTS))
     }
 
     fn balance_transactions(

@@ -45,6 +45,10 @@ pub enum ExtendedConditionKind {
     PayoutImportFailing,
     /// The leader of the group is building its sales index, so the status may lack disputes.
     SalesIndexing,
+    /// Polling found a refund or dispute on the gateway account in the subject whose webhook had not arrived.
+    WebhooksMissed,
+    /// Polling keeps failing to read or record the events of the gateway account in the subject.
+    GatewayEventsUnread,
 }
 
 impl ExtendedConditionKind {
@@ -57,6 +61,8 @@ impl ExtendedConditionKind {
             Self::RepairBlocked => ("repair-blocked", "finding-repair-blocked"),
             Self::EmailMissing => ("email-missing", "finding-email-missing"),
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
+            Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),
+            Self::GatewayEventsUnread => ("gateway-events-unread", "finding-gateway-events-unread"),
             Self::PayoutImportFailing => ("payout-import-failing", "finding-payout-import-failing"),
             Self::SalesIndexing => ("sales-indexing", "finding-sales-indexing"),
             Self::SettingsDiffer => ("settings-differ", "finding-settings-differ"),

@@ -225,7 +225,7 @@ pub(super) const fn to_dispute_state(status: DisputeStatus) -> Option<GatewayRef
     }
 }
 
-fn changes_debts(refund: &Refund) -> bool {
+pub(super) fn changes_debts(refund: &Refund) -> bool {
     has_failed(refund) || is_paid_from_dashboard(refund)
 }
 

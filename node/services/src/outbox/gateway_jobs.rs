@@ -29,7 +29,7 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const TURN_DURATION: Duration = Duration::from_secs(10);
 /// With [`CALL_INTERVAL`], this allows 12 calls a second. The rest of the gateway's rate limit is for payments.
 const CONCURRENT_JOBS_MAX: usize = 3;
-const CALL_INTERVAL: Duration = Duration::from_millis(250);
+pub(super) const CALL_INTERVAL: Duration = Duration::from_millis(250);
 const ATTEMPTS_MAX: u32 = 5;
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 const FIRST_IMPORT_DELAY: Duration = Duration::from_secs(600);

@@ -20,6 +20,7 @@
 //! | `refund_clearance` | delays a refund that may repeat one that a rollback lost |
 //! | `polling` | waits between polls of a payment or refund |
 //! | `gateway_webhooks` | handles the gateway's webhooks |
+//! | `missed_events` | polls for refunds and disputes whose webhooks did not arrive |
 //! | `external_reversals` | records the refunds and disputes that the gateway reports |
 //! | `merchants` | selects the gateway account of each call, and onboards connected accounts |
 //! | `relay` | makes gateway calls for confined box offices |
@@ -56,6 +57,7 @@ mod lost_exchanges;
 mod lost_payments;
 mod merchant_probe;
 mod merchants;
+mod missed_events;
 mod notifications;
 mod organizer_webhooks;
 mod paid_order_check;
@@ -102,6 +104,7 @@ use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, R
 use marquee_payments::{PaymentForm, PaymentGateway, TraceHeaders};
 use marquee_retry::{Backoff, Delays, jitter};
 pub use merchants::Onboarding;
+pub use missed_events::run_event_polling;
 use notifications::NotificationTask;
 pub use payout_import::PayoutImportStatus;
 pub(crate) use pending_erasures::store_pending_erasure;

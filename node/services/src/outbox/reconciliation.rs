@@ -276,17 +276,7 @@ impl Outbox {
         let Some(told) = kind.or_else(|| own_refund.map(|_refund| DiscrepancyKind::Refunded)) else {
             return Ok(None);
         };
-        let named = event.order.as_deref().and_then(|order| order.parse().ok());
-        let order = match named {
-            Some(order) => order,
-            None => match self.order_for_intent(merchant, &event.intent).await {
-                Ok(Some(order)) => order,
-                // The gateway account may also serve another shop.
-                Ok(None) => return Ok(None),
-                Err(error) if is_unknown_to_gateway(&error) => return Ok(None),
-                Err(_silent) => return Err(LookupError),
-            },
-        };
+        let Some(order) = self.order_of_event(merchant, &event).await? else { return Ok(None) };
         let read = async || {
             self.fetch_order(order).await.map_err(|error| {
                 tracing::debug!(%order, %error, "failed to read an order for reconciliation");
@@ -343,6 +333,22 @@ impl Outbox {
         }
         let is_mended = mends && read().await?.is_some_and(|stored| is_event_recorded(&stored, &event));
         Ok(Some((difference(told, is_mended), None)))
+    }
+
+    /// Returns `None` for an event of another shop on the same gateway account.
+    pub(super) async fn order_of_event(
+        &self,
+        merchant: Merchant<'_>,
+        event: &GatewayEvent,
+    ) -> Result<Option<OrderId>, LookupError> {
+        if let Some(order) = event.order.as_deref().and_then(|order| order.parse().ok()) {
+            return Ok(Some(order));
+        }
+        match self.order_for_intent(merchant, &event.intent).await {
+            Ok(order) => Ok(order),
+            Err(error) if is_unknown_to_gateway(&error) => Ok(None),
+            Err(_unavailable) => Err(LookupError),
+        }
     }
 
     /// Describes a payment for the operator, without the data of an erased buyer.
@@ -409,7 +415,7 @@ const fn discrepancy_kind(kind: &EventKind) -> Option<DiscrepancyKind> {
 }
 
 /// Returns whether the order already reflects the event or a later state.
-fn is_event_recorded(order: &Order, event: &GatewayEvent) -> bool {
+pub(super) fn is_event_recorded(order: &Order, event: &GatewayEvent) -> bool {
     let entry = |sought: &str| {
         order.refunds.iter().find_map(|refund| {
             let RefundStatus::AtGateway { name, act } = &refund.status else { return None };

@@ -25,6 +25,7 @@ require_connected_account = true
 #api_key = { file = "/etc/marquee/stripe.key" }
 #publishable_key = "pk_test_example"
 #webhook_secret = { file = "/etc/marquee/stripe-webhook.key" }
+#connect_webhook_secret = { file = "/etc/marquee/stripe-connect-webhook.key" }
 
 # Without this section, the node sends no e-mail.
 #[cluster.mail]

@@ -541,3 +541,22 @@ async fn unlinked_account_is_compared_or_reported_as_inaccessible() {
     assert_eq!((listing.unreadable.len(), follow(&first).await.unreadable.len()), (0, 1));
     stage.close().await;
 }
+
+#[tokio::test]
+async fn polling_records_a_missed_dispute_once_and_only_after_sales_reopen() {
+    let (stage, order) = restore_with_dispute(DisputeStatus::Open, 100).await;
+    let poll = async || {
+        let mut result = missed_events::PollResult::default();
+        stage.outbox.record_missed_events(OPERATOR, Timestamp::UNIX_EPOCH, &mut result).await.unwrap();
+        (result.has_missed, result.is_incomplete)
+    };
+    assert_eq!(poll().await, (false, true));
+    assert!(!stage.order(order).has_gateway_entry("dp_0"));
+
+    stage.submit(Command::ReopenSales).await;
+    assert_eq!(poll().await, (true, false));
+    assert!(stage.order(order).has_gateway_entry("dp_0"));
+    assert!(!stage.order(order).has_gateway_entry("re_lost"));
+    assert_eq!(poll().await, (false, false));
+    stage.close().await;
+}

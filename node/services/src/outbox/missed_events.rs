@@ -1,0 +1,259 @@
+//! Polls each gateway account for refunds and disputes whose webhooks did not arrive.
+//!
+//! A missed event goes through the webhook's handler. Unlike reconciliation, polling recovers nothing that a rollback
+//! lost, and leaves a paused venue to the operator. An account's cursor advances only once all of its events are
+//! recorded, so an event that has to wait is read again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use marquee_cluster::load::WorkClass;
+use marquee_cluster::paused_sales::is_venue_paused;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::OrderId;
+use marquee_payments::{EventKind, GatewayError, GatewayEvent};
+use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_state::levels;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::Outbox;
+use super::external_reversals::{changes_debts, to_dispute_state};
+use super::gateway_jobs::{CALL_INTERVAL, Checkpoint};
+use super::merchants::Merchant;
+use super::reconciliation::is_event_recorded;
+use crate::NodeServices;
+use crate::cluster::{ExtendedCondition, ExtendedConditionKind};
+
+const ROUND_INTERVAL: Duration = Duration::from_secs(2);
+/// Further accounts wait for the next round, and the most overdue go first.
+const ACCOUNTS_PER_ROUND: usize = 16;
+const POLL_INTERVAL: Duration = Duration::from_secs(3_600);
+/// Each incomplete poll in a row adds this much to the delay before the next one.
+const RETRY_STEP: Duration = Duration::from_secs(60);
+/// The number of incomplete polls in a row that the status reports. They take 45 minutes.
+const FAILURES_REPORTED: u32 = 10;
+/// Bounds the wait for a group without a leader, which the webhook's handler would retry forever.
+const EVENT_TIMEOUT: Duration = Duration::from_secs(60);
+/// Polls overlap, because the clocks differ and the gateway may list an event late.
+const OVERLAP_MS: u64 = 15 * 60_000;
+/// How long the status reports a missed event.
+const NOTICE_MS: u64 = 86_400_000;
+
+/// The stored progress of one account. Times are in Unix milliseconds.
+#[derive(Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Cursor {
+    /// The ledger has all earlier events. At 0, the next poll reads all that the gateway retains.
+    since_ms: u64,
+    /// The last time that a poll recorded an event.
+    missed_ms: Option<u64>,
+}
+
+/// The leader's timer and findings for one account.
+struct AccountState {
+    due: Instant,
+    failures: u32,
+    missed_ms: Option<u64>,
+}
+
+/// The states by connected account, with `None` for the operator's.
+type Accounts = BTreeMap<Option<String>, AccountState>;
+
+/// The result of reading one account's events.
+#[derive(Debug, Default)]
+pub(super) struct PollResult {
+    has_events: bool,
+    pub(super) has_missed: bool,
+    pub(super) is_incomplete: bool,
+}
+
+enum EventOutcome {
+    /// The ledger has the event, or would have ignored its webhook too.
+    Unchanged,
+    Recorded,
+    /// The webhook's handler asked for a retry.
+    Failed,
+    VenuePaused,
+}
+
+/// Polls every account when this node becomes the directory's leader, and then hourly. Pauses during a rush.
+#[compile_once]
+pub async fn run_event_polling(node: &dyn NodeServices) {
+    let context = node.replica().context();
+    let mut accounts = Accounts::new();
+    loop {
+        let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| {
+            directory.is_leader() && directory.feature_level() >= levels::GATEWAY_TRACKING
+        });
+        if !is_responsible {
+            accounts.clear();
+        } else if !context.load.is_shedding(WorkClass::Background) && !context.rush.is_rush(Instant::now()) {
+            poll_due_accounts(node, &mut accounts).await;
+        }
+        report(node, &accounts);
+        sleep(ROUND_INTERVAL).await;
+    }
+}
+
+async fn poll_due_accounts(node: &dyn NodeServices, accounts: &mut Accounts) {
+    let gateway = node.selling().gateway_name();
+    let now = Instant::now();
+    let mut current = BTreeSet::from([None]);
+    for (_seller, payout) in node.outbox().payout_accounts(gateway) {
+        if payout.is_ready {
+            current.insert(Some(payout.account));
+        }
+    }
+    accounts.retain(|account, _state| current.contains(account));
+    for account in current {
+        accounts.entry(account).or_insert(AccountState { due: now, failures: 0, missed_ms: None });
+    }
+    let mut due: Vec<_> = accounts.iter_mut().filter(|(_account, state)| state.due <= now).collect();
+    due.sort_by_key(|(_account, state)| state.due);
+    due.truncate(ACCOUNTS_PER_ROUND);
+    for (account, state) in due {
+        let merchant = Merchant { gateway, account: account.as_deref() };
+        let is_complete = node.outbox().poll_account(merchant, state).await.unwrap_or_else(|failure| {
+            tracing::warn!(?account, %failure, "failed to read or store the cursor of gateway events; will retry");
+            false
+        });
+        state.failures = if is_complete { 0 } else { state.failures + 1 };
+        let delay = if is_complete { POLL_INTERVAL } else { POLL_INTERVAL.min(RETRY_STEP * state.failures) };
+        state.due = Instant::now() + delay;
+    }
+}
+
+fn report(node: &dyn NodeServices, accounts: &Accounts) {
+    let now_ms = node.replica().clock_ms();
+    let mut missed = Vec::new();
+    let mut unread = Vec::new();
+    for (account, state) in accounts {
+        let subject = account.as_deref().unwrap_or("operator");
+        let condition = |kind| ExtendedCondition::new(kind, now_ms).with_subject(subject);
+        if state.missed_ms.is_some_and(|at_ms| now_ms < at_ms + NOTICE_MS) {
+            missed.push(condition(ExtendedConditionKind::WebhooksMissed));
+        }
+        if state.failures >= FAILURES_REPORTED {
+            unread.push(condition(ExtendedConditionKind::GatewayEventsUnread));
+        }
+    }
+    node.health().report(ExtendedConditionKind::WebhooksMissed, missed);
+    node.health().report(ExtendedConditionKind::GatewayEventsUnread, unread);
+}
+
+impl Outbox {
+    /// Returns whether the ledger now has all of the account's events.
+    async fn poll_account(&self, merchant: Merchant<'_>, state: &mut AccountState) -> Result<bool, Failure> {
+        let replica = &self.0.replica;
+        let name = format!("gateway-events/{}/{}", merchant.gateway, merchant.account.unwrap_or("operator"));
+        let mut cursor = Checkpoint::<Cursor>::load(replica, name).await?;
+        let before = cursor.value;
+        let started_ms = replica.clock_ms();
+        // A cursor in the future comes from a wrong clock, and would hide events.
+        let since_ms = if before.since_ms > started_ms { 0 } else { before.since_ms };
+        let since = Timestamp::from_millisecond(since_ms as i64).unwrap_or(Timestamp::UNIX_EPOCH);
+        let mut result = PollResult::default();
+        // A seller who has revoked the operator's access is reported by the payment checks.
+        if let Err(error) = self.record_missed_events(merchant, since, &mut result).await
+            && !error.is_account_unavailable()
+        {
+            tracing::warn!(account = ?merchant.account, %error, "failed to list gateway events; will retry");
+            result.is_incomplete = true;
+        }
+        if result.has_missed {
+            cursor.value.missed_ms = Some(started_ms);
+        }
+        // An idle account costs no log entry.
+        if result.has_events && !result.is_incomplete {
+            cursor.value.since_ms = started_ms.saturating_sub(OVERLAP_MS);
+        }
+        state.missed_ms = cursor.value.missed_ms;
+        if cursor.value != before {
+            cursor.save(replica).await?;
+        }
+        Ok(!result.is_incomplete)
+    }
+
+    /// Reads all pages since `since`. After an error, `result` still shows whether an event was recorded.
+    pub(super) async fn record_missed_events(
+        &self,
+        merchant: Merchant<'_>,
+        since: Timestamp,
+        result: &mut PollResult,
+    ) -> Result<(), GatewayError> {
+        let client = self.require_client(merchant)?;
+        let mut waiting_venues = BTreeSet::new();
+        let mut has_events = false;
+        let mut after = None;
+        loop {
+            let page = client.reversal_events(since, after).await?;
+            sleep(CALL_INTERVAL).await;
+            for event in &page.unreadable {
+                tracing::error!(account = ?merchant.account, %event, "skipping an unreadable gateway event; check it at the gateway");
+            }
+            for event in page.events {
+                has_events |= !matches!(event.kind, EventKind::Intent(_));
+                if !depends_on_webhook(&event.kind) {
+                    continue;
+                }
+                sleep(CALL_INTERVAL).await;
+                let order = match self.order_of_event(merchant, &event).await {
+                    Ok(None) => continue,
+                    Ok(Some(order)) if !waiting_venues.contains(&order.partition()) => order,
+                    Ok(Some(_)) | Err(_) => {
+                        result.is_incomplete = true;
+                        continue;
+                    }
+                };
+                match timeout(EVENT_TIMEOUT, Box::pin(self.record_if_missed(merchant, order, &event))).await {
+                    Ok(Ok(EventOutcome::Unchanged)) => {}
+                    Ok(Ok(EventOutcome::Recorded)) => result.has_missed = true,
+                    Ok(Ok(EventOutcome::Failed)) => result.is_incomplete = true,
+                    Ok(Ok(EventOutcome::VenuePaused) | Err(_)) | Err(_) => {
+                        tracing::info!(%order, "gateway events are waiting for a paused or offline venue; will retry");
+                        waiting_venues.insert(order.partition());
+                        result.is_incomplete = true;
+                    }
+                }
+            }
+            after = page.next;
+            if after.is_none() {
+                result.has_events = has_events;
+                return Ok(());
+            }
+        }
+    }
+
+    async fn record_if_missed(
+        &self,
+        merchant: Merchant<'_>,
+        id: OrderId,
+        event: &GatewayEvent,
+    ) -> Result<EventOutcome, Failure> {
+        if is_venue_paused(&self.0.replica, id.partition()).await? {
+            return Ok(EventOutcome::VenuePaused);
+        }
+        if self.fetch_order(id).await?.is_none_or(|order| is_event_recorded(&order, event)) {
+            return Ok(EventOutcome::Unchanged);
+        }
+        if !self.handle_gateway_event(merchant, event.clone()).await {
+            return Ok(EventOutcome::Failed);
+        }
+        if self.fetch_order(id).await?.is_some_and(|order| is_event_recorded(&order, event)) {
+            tracing::warn!(order = %id, event = %event.id, "recorded a gateway event whose webhook had not arrived; check the webhook endpoint");
+            return Ok(EventOutcome::Recorded);
+        }
+        Ok(EventOutcome::Unchanged)
+    }
+}
+
+/// Outbox tasks poll payments and Marquee's own refunds, but only until these succeed.
+fn depends_on_webhook(kind: &EventKind) -> bool {
+    match kind {
+        EventKind::Intent(_) => false,
+        EventKind::Refund(refund) => changes_debts(refund),
+        EventKind::Dispute(dispute) => to_dispute_state(dispute.status).is_some(),
+    }
+}
