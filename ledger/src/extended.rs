@@ -20,6 +20,7 @@ use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
 use crate::order_rows::OrderRows;
+use crate::placement::OrderPlacement;
 use crate::pricing::QuantityLimits;
 use crate::promo_codes::CodeEdit;
 use crate::refusal::Refusal;
@@ -68,7 +69,10 @@ pub enum ExtendedCommand {
     /// Changes some of an order's answers to the checkout questions. Idempotent.
     #[stored(since = 17)]
     CorrectAnswers(Box<AnswerCorrection>),
-    /// Places an order and records its campaign. An exchange keeps the campaign of the order that it replaces.
+    /// Places an online order.
+    #[stored(since = 20)]
+    Order(Box<OrderPlacement>),
+    /// The encoding of an [`Order`](Self::Order) with a campaign below feature level 20.
     #[stored(since = 18, fields = 2)]
     WithCampaign {
         /// An [online order](Command::is_online_order).
@@ -185,6 +189,7 @@ impl ExtendedCommand {
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
             Self::WithCampaign { command, .. } => command.partition(),
+            Self::Order(placement) => Some(placement.seats.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::Invoice(request) => Some(request.document.order.partition()),
             Self::PauseSales { venue, .. }
@@ -200,6 +205,7 @@ impl ExtendedCommand {
         match self {
             Self::Invoice(request) => request.fallback(),
             Self::WithCampaign { command, .. } => Some(Command::clone(command)),
+            Self::Order(placement) => Some(OrderPlacement::clone(placement).into_base_command()),
             Self::CloseSellerPeriod(closing) => {
                 closing.guest.is_none().then(|| Command::ClosePeriod(Box::new(closing.period.clone())))
             }
@@ -233,6 +239,7 @@ impl ExtendedCommand {
     pub fn erasure_to_repeat(&self) -> Option<Self> {
         match self {
             Self::WithCreator { .. }
+            | Self::Order(_)
             | Self::WithCampaign { .. }
             | Self::Invoice(_)
             | Self::CloseSellerPeriod(_)

@@ -117,6 +117,9 @@ pub const IMPORTED_ORDERS: Level = Level(18);
 /// From this feature level on, an order records the campaign that its buyer came from.
 pub const CAMPAIGNS: Level = Level(18);
 
+/// From this feature level on, an order can have an extension record, and a reservation can have a payment link.
+pub const ORDER_EXTENSIONS: Level = Level(20);
+
 /// From this feature level on, each step that deletes a moved venue resumes at a stored cursor, and the keys of other
 /// venues count toward its limit.
 pub const BOUNDED_CLEANUP: Level = Level(19);

@@ -16,6 +16,7 @@ use crate::imported_orders::records::OrderOrigin;
 use crate::lost_payments::{PurchaseHistory, TaskHistories};
 use crate::office::till_tax::{RefundTax, TaxShares};
 use crate::order::RefundId;
+use crate::order_extension::OrderExtension;
 use crate::promo_codes::ReturnedUses;
 use crate::read::Reader;
 
@@ -46,6 +47,9 @@ pub struct OrderRows {
     #[stored(since = 18)]
     #[serde(default)]
     pub(crate) origin: Option<OrderOrigin>,
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub(crate) extension: OrderExtension,
 }
 
 impl Reader<'_> {
@@ -60,6 +64,7 @@ impl Reader<'_> {
         answer_changes.iter_mut().for_each(|change| change.reason.clear());
         Ok(OrderRows {
             answer_changes,
+            extension: self.order_extension(id)?.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),
             returned_uses: returned.tickets,
             origin: self.read_office_record(office, id.0)?,

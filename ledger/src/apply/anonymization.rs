@@ -402,6 +402,9 @@ impl LedgerEntry<'_> {
             }
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &row)?;
         }
+        let mut extension = self.load_extension(order.id)?;
+        extension.erase(clear);
+        self.save_extension(order.id, &extension)?;
         let mut changes = self.load_answer_changes(order)?;
         for change in &mut changes {
             clear(&mut change.reason, true);

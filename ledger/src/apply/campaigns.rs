@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{ExtendedCommandResult, LedgerEntry};
+use super::LedgerEntry;
 use crate::campaigns::{Campaign, CampaignOrder};
-use crate::command::{Command, Outcome};
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
+use crate::ids::OrderId;
 use crate::levels;
 use crate::migration::TrackedTable;
 use crate::office::rows::OfficeRows;
@@ -14,24 +13,11 @@ use crate::order::{Order, OrderStatus};
 use crate::sales_totals::{OrderSales, UtcOffsets};
 
 impl LedgerEntry<'_> {
-    pub(super) fn order_with_campaign(
-        &mut self,
-        command: &Command,
-        campaign: &Campaign,
-    ) -> ExtendedCommandResult {
-        if !command.is_online_order() {
-            return Ok(Err(ExtendedRefusal::UnexpectedCampaign));
-        }
-        let outcome = self.dispatch_command(command)?;
-        // All checks passed; no rejection past this point.
-        if let Outcome::Ordered { order, .. } = &outcome {
-            let order = self.load_linked_order(*order)?;
-            if order.replacement().is_none() {
-                self.record_campaign(&order, campaign)?;
-                self.update_campaign_sales(&order)?;
-            }
-        }
-        Ok(Ok(ExtendedOutcome::Base(outcome)))
+    /// Stores the campaign of an order that was just placed, and counts its figures.
+    pub(super) fn attribute_order(&mut self, id: OrderId, campaign: &Campaign) -> Result<(), FatalError> {
+        let order = self.load_linked_order(id)?;
+        self.record_campaign(&order, campaign)?;
+        self.update_campaign_sales(&order)
     }
 
     /// Stores an order's campaign, unless it has one. Saving the order adds the figures.

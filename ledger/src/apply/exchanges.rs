@@ -11,17 +11,18 @@ use super::ticket_limits::key_difference;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
-use crate::command::{CancellingParty, HoldRequest, OrderRequest, PaymentChoice, PricedSeat, Secret};
+use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
 use crate::commerce::PurchaseChange;
 use crate::error::FatalError;
 use crate::exchange::source::{ExchangeSource, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement};
 use crate::history::Actor;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{PerformanceId, TicketId};
+use crate::ids::{HoldId, PerformanceId, TicketId};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Till};
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
+use crate::placement::OrderPlacement;
 use crate::pricing::{Pricing, PricingRefusal, SaleKind};
 use crate::purchase::MAX_ORDERS;
 use crate::refusal::Refusal;
@@ -84,7 +85,8 @@ impl LedgerEntry<'_> {
     /// Orders the hold of an exchange for the old order's buyer. The request's buyer and answers are ignored.
     pub(super) fn order_exchange(
         &mut self,
-        request: &OrderRequest,
+        request: &OrderPlacement,
+        id: HoldId,
         hold: Hold,
         replacement: &Replacement,
     ) -> CommandResult {
@@ -117,7 +119,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point. The caller may be staff, who cannot consent for the buyer.
         let payment = PaymentChoice { marketing: None, ..request.payment.clone() };
-        Ok(self.make_order(request.hold, hold, &uncounted, &old.buyer, &payment, old.details)?)
+        Ok(self.make_order(id, hold, &uncounted, &old.buyer, &payment, old.details)?)
     }
 
     /// Returns why the captured payment of an exchange must be refunded, if it must. `is_late` is set once the order's
@@ -217,6 +219,8 @@ impl LedgerEntry<'_> {
         if let Some(row) = self.load_campaign(&old)? {
             self.record_campaign(order, &row.campaign)?;
         }
+        let extension = self.load_extension(old.id)?.for_exchange();
+        self.save_extension(order.id, &extension)?;
         self.track_copy_of_buyer(&old, order)
     }
 

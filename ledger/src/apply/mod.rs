@@ -128,7 +128,7 @@ use crate::cache::LedgerCache;
 use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey};
 use crate::error::FatalError;
-use crate::extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedResult};
+use crate::extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use crate::history::Actor;
 use crate::ids::PerformanceId;
 use crate::journal::{ChainLink, Journal, KeyLookup, hash_command};
@@ -136,6 +136,7 @@ use crate::levels;
 use crate::limits::{self, Limits};
 use crate::log_position::LogPosition;
 use crate::migration::{ChangeTracker, MigrationAction, MigrationState};
+use crate::placement::OrderPlacement;
 use crate::pricing::PricingRefusal;
 use crate::record;
 use crate::refusal::Refusal;
@@ -517,18 +518,16 @@ impl LedgerEntry<'_> {
             Command::Revive { performance, seats } => self.revive_seats(*performance, seats),
             Command::Promo(command) => self.apply_promo_command(command),
             Command::Hold(request) => self.place_hold(request, None),
-            Command::WithPass { pass, hold, purchase } => match purchase.as_deref() {
-                None => self.place_hold(hold, Some(&**pass)),
-                Some((buyer, payment)) => self.hold_and_order(hold, buyer, payment, Some(&**pass)),
-            },
+            Command::WithPass { pass, hold, purchase: None } => self.place_hold(hold, Some(&**pass)),
             Command::Room(performance, command) => self.apply_room_command(*performance, command),
             Command::Waitlist(performance, command) => self.apply_waitlist_command(*performance, command),
             Command::ReleaseHold { hold, secret } => self.release_hold(*hold, *secret),
             Command::ExtendHold { hold, secret } => self.extend_hold(*hold, *secret),
             Command::Reprice(request) => self.reprice_hold(request, None),
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
-            Command::PlaceOrder(request) => self.place_order(request),
-            Command::Buy { hold, buyer, payment } => self.hold_and_order(hold, buyer, payment, None),
+            Command::PlaceOrder(_) | Command::Buy { .. } | Command::WithPass { purchase: Some(_), .. } => {
+                self.place_order(&OrderPlacement::from_base_command(command).ok_or(Refusal::UnknownHold)?)
+            }
             Command::IssueComps(request) => self.issue_comps(request),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
             Command::CancelTickets { order, tickets, ground, reason, by } => {
@@ -599,8 +598,13 @@ impl LedgerEntry<'_> {
                 self.record_sellers(*venue, *venue_owner, events).map(from_base)
             }
             ExtendedCommand::WithCampaign { command, campaign } => {
-                self.order_with_campaign(command, campaign)
+                let Some(mut placement) = OrderPlacement::from_base_command(command) else {
+                    return Ok(Err(ExtendedRefusal::UnexpectedCampaign));
+                };
+                placement.campaign = Some(campaign.clone());
+                self.place_order(&placement).map(from_base)
             }
+            ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
             ExtendedCommand::Invoice(request) => self.request_invoice(request),

@@ -5,7 +5,7 @@ use super::state_updates::{booked_by, held_by, without_prices};
 use super::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::checkout::OrderDetails;
-use crate::command::{HoldRequest, OrderRequest, Outcome, PaymentChoice};
+use crate::command::{HoldRequest, Outcome, PaymentChoice, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
@@ -14,6 +14,7 @@ use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
 use crate::money::Money;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
+use crate::placement::{OrderPlacement, OrderSeats};
 use crate::pricing::Pricing;
 use crate::quote::quote;
 use crate::refusal::Refusal;
@@ -22,8 +23,15 @@ use crate::terms::{PerformanceStatus, RefundPolicy, Terms};
 use crate::waiting_room::RoomPass;
 
 impl LedgerEntry<'_> {
-    pub(super) fn place_order(&mut self, request: &OrderRequest) -> CommandResult {
-        let hold = self.load_unexpired_hold(request.hold, request.secret)?;
+    pub(super) fn place_order(&mut self, placement: &OrderPlacement) -> CommandResult {
+        match &placement.seats {
+            OrderSeats::Held { hold, secret } => self.order_hold(placement, *hold, *secret),
+            OrderSeats::New { request, pass } => self.hold_and_order(placement, request, pass.as_ref()),
+        }
+    }
+
+    fn order_hold(&mut self, request: &OrderPlacement, id: HoldId, secret: Secret) -> CommandResult {
+        let hold = self.load_unexpired_hold(id, secret)?;
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
@@ -43,7 +51,7 @@ impl LedgerEntry<'_> {
         }
         self.upgrade_counts(hold.performance)?;
         if let Some(replacement) = hold.exchange.clone() {
-            return self.order_exchange(request, hold, &replacement);
+            return self.order_exchange(request, id, hold, &replacement);
         }
         let more =
             self.check_buyer_limit(hold.performance, &request.buyer, &hold.customers, hold.places.len())?;
@@ -56,16 +64,17 @@ impl LedgerEntry<'_> {
         let details =
             self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
         // All checks passed; no rejection past this point.
-        Ok(self.make_order(request.hold, hold, &more, &request.buyer, &request.payment, details)?)
+        let outcome = self.make_order(id, hold, &more, &request.buyer, &request.payment, details)?;
+        self.store_optional_data(outcome, request)
     }
 
-    pub(super) fn hold_and_order(
+    fn hold_and_order(
         &mut self,
+        placement: &OrderPlacement,
         request: &HoldRequest,
-        buyer: &Buyer,
-        payment: &PaymentChoice,
         pass: Option<&RoomPass>,
     ) -> CommandResult {
+        let OrderPlacement { buyer, payment, .. } = placement;
         check_buyer(buyer)?;
         check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
@@ -79,7 +88,21 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
         self.record_pass_hold(owner_holds, id)?;
-        Ok(self.make_order(id, hold, &more, buyer, payment, details)?)
+        let outcome = self.make_order(id, hold, &more, buyer, payment, details)?;
+        self.store_optional_data(outcome, placement)
+    }
+
+    /// Stores the parts of a placement that are kept beside its new order, and passes the outcome on.
+    fn store_optional_data(&mut self, outcome: Outcome, placement: &OrderPlacement) -> CommandResult {
+        if let Outcome::Ordered { order, .. } = &outcome {
+            if let Some(campaign) = &placement.campaign {
+                self.attribute_order(*order, campaign)?;
+            }
+            if !placement.extension.is_empty() {
+                self.save_extension(*order, &placement.extension)?;
+            }
+        }
+        Ok(outcome)
     }
 
     pub(super) fn make_order(

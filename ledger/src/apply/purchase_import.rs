@@ -61,6 +61,9 @@ impl LedgerEntry<'_> {
     pub(super) fn import_order_rows(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
         self.import_returned_uses(order, rows)?;
         self.import_answer_changes(order, &rows.answer_changes)?;
+        if self.load_extension(order.id)?.is_empty() {
+            self.save_extension(order.id, &rows.extension)?;
+        }
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;
             self.update_campaign_sales(order)?;

@@ -9,10 +9,12 @@ use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, Ti
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HoldId, OrderId, PerformanceId, pack};
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
 use crate::inventory::{Inventory, NO_OWNER, SeatOwner};
+use crate::office::rows::OfficeRows;
 use crate::office::till::Reservation;
 use crate::order::Order;
+use crate::order_extension::OrderExtension;
 use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, PerformanceRecord, customer_key, id_key};
@@ -91,6 +93,25 @@ impl LedgerEntry<'_> {
 
     pub(super) fn insert_order(&mut self, order: &Order) -> Result<(), FatalError> {
         self.tables.orders.insert(&id_key(order.id.0), &record::encode(order))
+    }
+
+    pub(super) fn load_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
+        Ok(self.tables.offices.one(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
+    }
+
+    pub(super) fn save_extension(
+        &mut self,
+        id: OrderId,
+        extension: &OrderExtension,
+    ) -> Result<(), FatalError> {
+        let office = OfficeId::for_venue(id.partition()).0;
+        if self.load_extension(id)? == *extension {
+            Ok(())
+        } else if extension.is_empty() {
+            self.tables.offices.delete_record::<OrderExtension>(office, id.0)
+        } else {
+            self.tables.offices.put_record(office, id.0, extension)
+        }
     }
 
     pub(super) fn save_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {

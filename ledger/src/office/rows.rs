@@ -35,6 +35,7 @@ use crate::lost_payments::TaskHistories;
 use crate::migration::{TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
+use crate::order_extension::OrderExtension;
 use crate::person::{CountedByMailbox, FormerLimit};
 use crate::promo_codes::{CodeUsage, DeclinedHold, EventCodes, HeldBackSeats, PromoCode, ReturnedUses};
 use crate::record;
@@ -120,6 +121,7 @@ kinds! {
     79 KeepWithOrder Purchase; // own office, first order
     140 Remove OrderSales; // own office, order
     210 KeepWithOrder CampaignOrder; // own office, order
+    211 KeepWithOrder OrderExtension; // own office, order
     145 Remove TaskHistories; // own office, order
     200 Keep ImportRecord; // `seller_scope`, import
     201 KeepWithOrder UndoableOrder; // `ImportKey::orders_scope`, order

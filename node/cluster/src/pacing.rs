@@ -132,7 +132,10 @@ impl Pacer {
         }
         if let LogCommand::Extended(
             _,
-            ExtendedCommand::Ledger(marquee_ledger::ExtendedCommand::WithCampaign { .. }),
+            ExtendedCommand::Ledger(
+                marquee_ledger::ExtendedCommand::Order(_)
+                | marquee_ledger::ExtendedCommand::WithCampaign { .. },
+            ),
         ) = command
         {
             self.has_sold.store(true, Ordering::Relaxed);

@@ -261,6 +261,58 @@ pub(crate) mod selling {
         pub use crate::selling::orders::OrderWithReceipt as Proved;
     }
 
+    mod placement {
+        use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, PlacedHold};
+        use marquee_ledger::order::Buyer;
+        use marquee_ledger::placement::{OrderPlacement, OrderSeats};
+        use marquee_ledger::waiting_room::RoomPass;
+        use marquee_ledger::{OrderId, RequestKey};
+
+        use crate::selling::unpaid_limit::ClientNetwork;
+        use crate::selling::{SalesError, SalesService};
+
+        impl SalesService {
+            pub async fn place_order(
+                &self,
+                key: Option<RequestKey>,
+                request: OrderRequest,
+            ) -> Result<OrderId, SalesError> {
+                self.submit_order(None, key, request.into()).await
+            }
+            pub async fn buy(
+                &self,
+                from: Option<ClientNetwork>,
+                key: Option<RequestKey>,
+                hold: HoldRequest,
+                buyer: Buyer,
+                payment: PaymentChoice,
+            ) -> Result<OrderId, SalesError> {
+                self.buy_with_pass(from, key, hold, buyer, payment, None).await
+            }
+            pub async fn buy_with_pass(
+                &self,
+                from: Option<ClientNetwork>,
+                key: Option<RequestKey>,
+                hold: HoldRequest,
+                buyer: Buyer,
+                payment: PaymentChoice,
+                pass: Option<RoomPass>,
+            ) -> Result<OrderId, SalesError> {
+                let seats = OrderSeats::New { request: Box::new(hold), pass };
+                self.submit_order(from, key, OrderPlacement::new(seats, buyer, payment)).await
+            }
+            pub async fn place_hold_with_pass(
+                &self,
+                from: Option<ClientNetwork>,
+                key: Option<RequestKey>,
+                request: HoldRequest,
+                pass: Option<RoomPass>,
+            ) -> Result<PlacedHold, SalesError> {
+                self.hold_seats(from, key, request, pass).await
+            }
+        }
+    }
+
     pub mod rights {
         pub use crate::selling::permissions::*;
         pub use crate::selling::permissions::{

@@ -12,8 +12,9 @@ use std::collections::HashSet;
 use futures_util::FutureExt as _;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::{Command, HoldPreview, Outcome, PerformanceId, Refusal, Request, RequestKey};
+use marquee_ledger::{
+    Command, ExtendedCommand, HoldPreview, Outcome, PerformanceId, Refusal, Request, RequestKey,
+};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 
@@ -43,12 +44,12 @@ impl SalesService {
         &self,
         key: Option<RequestKey>,
         command: Command,
-        campaign: Option<&Campaign>,
+        extended: Option<Box<ExtendedCommand>>,
     ) -> Result<Outcome, SalesError> {
         if self.needs_preview(&command).unwrap_or(false) {
-            return self.submit_after_preview(Request { key, command }, campaign).boxed().await;
+            return self.submit_after_preview(Request { key, command }, extended).boxed().await;
         }
-        self.submit_with_campaign(key, command, campaign).await
+        self.submit_sale(key, command, extended).await
     }
 
     /// Returns whether no earlier request with `key` has taken effect or still can, so that a request for seats of
@@ -78,7 +79,7 @@ impl SalesService {
     async fn submit_after_preview(
         &self,
         request: Request,
-        campaign: Option<&Campaign>,
+        extended: Option<Box<ExtendedCommand>>,
     ) -> Result<Outcome, SalesError> {
         let claim = request.key.and_then(|key| self.0.previews.claim(key.id));
         // An earlier attempt that is still being previewed may yet reach the log, so its retry must go there too.
@@ -86,7 +87,7 @@ impl SalesService {
         if !is_concurrent_retry && let Some(refusal) = self.certain_refusal(&request).await {
             return Err(refusal.into());
         }
-        self.submit_with_campaign(request.key, request.command, campaign).await
+        self.submit_sale(request.key, request.command, extended).await
     }
 
     async fn certain_refusal(&self, request: &Request) -> Option<Refusal> {

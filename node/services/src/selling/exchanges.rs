@@ -1,4 +1,4 @@
-//! Exchanges of tickets, and the purchases that they create. [`SalesService::place_order`] completes an exchange.
+//! Exchanges of tickets, and the purchases that they create. Ordering its hold completes an exchange.
 
 use marquee_cluster::queries::order_records::has_purchase_record;
 use marquee_cluster::replica::Failure;

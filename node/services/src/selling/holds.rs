@@ -2,10 +2,11 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::campaigns::Campaign;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey};
+use marquee_ledger::{
+    AccountId, Command, ExtendedCommand, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey,
+};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -23,7 +24,7 @@ impl SalesService {
         key: Option<RequestKey>,
         request: HoldRequest,
     ) -> Result<PlacedHold, SalesError> {
-        self.place_hold_with_pass(from, key, request, None).await
+        self.hold_seats(from, key, request, None).await
     }
 
     /// Like [`place_hold`](Self::place_hold), with the verified pass of a waiting room.
@@ -31,7 +32,7 @@ impl SalesService {
     /// # Errors
     /// If the network is over its limit, or the ledger rejects the command or does not respond.
     #[compile_once]
-    pub async fn place_hold_with_pass(
+    pub(crate) async fn hold_seats(
         &self,
         from: Option<ClientNetwork>,
         key: Option<RequestKey>,
@@ -190,9 +191,9 @@ impl SalesService {
         asked: Option<&CountedRequest>,
         key: Option<RequestKey>,
         command: Command,
-        campaign: Option<&Campaign>,
+        extended: Option<Box<ExtendedCommand>>,
     ) -> Result<Outcome, SalesError> {
-        let answered = self.submit_hold(key, command, campaign).await;
+        let answered = self.submit_hold(key, command, extended).await;
         if answered.is_ok() {
             self.0.replica.context().rooms.record_hold();
         }

@@ -5,17 +5,15 @@ use std::time::Duration;
 use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::command::{
-    BuyerChange, Cancellation, CancellingParty, HoldRequest, OrderRequest, PaymentChoice,
-};
+use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, PaymentStatus};
+use marquee_ledger::placement::OrderPlacement;
 use marquee_ledger::rules::{Action, Party, Prohibition};
-use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{
-    AccountId, BookingNumber, Command, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey, TicketId,
+    AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Order, OrderId,
+    Outcome, PerformanceId, Refusal, RequestKey, TicketId,
 };
 use marquee_state::levels;
 use tokio::time::Instant;
@@ -36,125 +34,88 @@ pub struct OrderWithReceipt {
 }
 
 impl SalesService {
-    /// Places an order for a hold's seats. The payment is in progress when this returns.
-    ///
-    /// # Errors
-    /// If the ledger rejects the command or does not respond.
-    pub async fn place_order(
-        &self,
-        key: Option<RequestKey>,
-        request: OrderRequest,
-    ) -> Result<OrderId, SalesError> {
-        self.place_order_with_campaign(key, request, None).await
-    }
-
+    /// Places an order. The payment is in progress when this returns. Seats that are not held yet count toward the
+    /// unpaid-seat limit of the client's network; `from` is `None` for exempt clients.
     #[compile_once]
-    pub(super) async fn place_order_with_campaign(
+    pub(crate) async fn submit_order(
         &self,
+        from: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        mut request: OrderRequest,
-        campaign: Option<&Campaign>,
+        mut placement: OrderPlacement,
     ) -> Result<OrderId, SalesError> {
-        self.choose_account_for_hold(&mut request.payment, request.hold)?;
-        let (hold, secret) = (request.hold, request.secret);
-        self.check_hold_not_suspended(hold)?;
-        let is_transfer = request.payment.method == BANK_TRANSFER_GATEWAY;
-        let needs_invoice = is_transfer || has_billing_address(&request.payment);
-        if is_transfer {
-            Box::pin(self.choose_bank_transfer(&mut request.payment, &request.buyer)).await?;
+        let hold = placement.seats.hold();
+        let requested = placement.seats.request().map(|request| request.performance);
+        if let Some(hold) = hold {
+            self.choose_account_for_hold(&mut placement.payment, hold)?;
+            self.check_hold_not_suspended(hold)?;
+        } else if let Some(performance) = requested {
+            self.check_on_sale(key, performance).await?;
+            self.choose_account(&mut placement.payment, Some(performance));
         }
-        self.complete_checkout(&mut request.payment, || {
-            Ok(self.find_hold(hold)?.map(|found| found.performance))
-        })?;
-        let explain = self.limit_to_free_orders(&mut request.payment, || {
-            Ok(self.find_hold(hold)?.map(|found| found.performance))
-        })?;
+        let is_transfer = placement.payment.method == BANK_TRANSFER_GATEWAY;
+        let needs_invoice = is_transfer || has_billing_address(&placement.payment);
+        if is_transfer {
+            Box::pin(self.choose_bank_transfer(&mut placement.payment, &placement.buyer)).await?;
+        }
+        let find_performance = || match hold {
+            Some(hold) => Ok(self.find_hold(hold)?.map(|found| found.performance)),
+            None => Ok(requested),
+        };
+        self.complete_checkout(&mut placement.payment, find_performance)?;
+        let explain = self.limit_to_free_orders(&mut placement.payment, find_performance)?;
+        let counted = match placement.seats.request() {
+            Some(request) => self.count_unpaid_seats(from, key, request)?,
+            None => None,
+        };
+
+        let secret = placement.seats.secret();
         let pending = self.0.replica.context().traces.begin_order(secret);
-        let outcome = match self.submit_with_campaign(key, Command::PlaceOrder(request), campaign).await {
+        let extended = placement.extended_command(self.0.replica.feature_level()).map(Box::new);
+        let command = placement.into_base_command();
+        let result = match hold {
+            Some(_) => self.submit_sale(key, command, extended).await,
+            None => self.submit_counted(counted.as_ref(), key, command, extended).await,
+        };
+        let outcome = match (result, hold) {
             // A retry with a different idempotency key learns whether the first attempt created an order.
-            Err(SalesError::Refused(Refusal::UnknownHold)) => {
+            (Err(SalesError::Refused(Refusal::UnknownHold)), Some(hold)) => {
                 return Err(self.missing_hold_refusal(hold, Some(secret), None)?.into());
             }
-            answered => answered.map_err(explain)?,
+            (result, _) => result.map_err(explain)?,
         };
         let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         pending.finish(order);
-        if let Some(performance) = self.0.unpaid.performance_of(hold.0) {
+
+        if let Some(hold) = hold
+            && let Some(performance) = self.0.unpaid.performance_of(hold.0)
+        {
             self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
             self.stop_counting_if_paid(order)?;
-        }
-        if needs_invoice {
-            Box::pin(self.invoice_new_order(order)).await;
-        }
-        Ok(order)
-    }
-
-    /// Holds seats and places the order in one step. The seats count toward the unpaid-seat limit of the
-    /// client's network; `from` is `None` for exempt clients.
-    ///
-    /// # Errors
-    /// If the network is over its limit, or the ledger rejects the command or does not respond.
-    pub async fn buy(
-        &self,
-        from: Option<ClientNetwork>,
-        key: Option<RequestKey>,
-        hold: HoldRequest,
-        buyer: Buyer,
-        payment: PaymentChoice,
-    ) -> Result<OrderId, SalesError> {
-        self.buy_with_pass(from, key, hold, buyer, payment, None).await
-    }
-
-    /// Like [`buy`](Self::buy), with the verified pass of a waiting room.
-    ///
-    /// # Errors
-    /// If the network is over its limit, or the ledger rejects the command or does not respond.
-    pub async fn buy_with_pass(
-        &self,
-        from: Option<ClientNetwork>,
-        key: Option<RequestKey>,
-        hold: HoldRequest,
-        buyer: Buyer,
-        payment: PaymentChoice,
-        pass: Option<RoomPass>,
-    ) -> Result<OrderId, SalesError> {
-        self.buy_with_campaign(from, key, hold, (buyer, payment), pass, None).await
-    }
-
-    #[compile_once]
-    pub(super) async fn buy_with_campaign(
-        &self,
-        from: Option<ClientNetwork>,
-        key: Option<RequestKey>,
-        hold: HoldRequest,
-        (buyer, mut payment): (Buyer, PaymentChoice),
-        pass: Option<RoomPass>,
-        campaign: Option<&Campaign>,
-    ) -> Result<OrderId, SalesError> {
-        self.check_on_sale(key, hold.performance).await?;
-        self.choose_account(&mut payment, Some(hold.performance));
-        let is_transfer = payment.method == BANK_TRANSFER_GATEWAY;
-        let needs_invoice = is_transfer || has_billing_address(&payment);
-        if is_transfer {
-            Box::pin(self.choose_bank_transfer(&mut payment, &buyer)).await?;
-        }
-        self.complete_checkout(&mut payment, || Ok(Some(hold.performance)))?;
-        let explain = self.limit_to_free_orders(&mut payment, || Ok(Some(hold.performance)))?;
-        let (asked, performance) = (self.count_unpaid_seats(from, key, &hold)?, hold.performance);
-        let pending = self.0.replica.context().traces.begin_order(hold.secret);
-        let command = Command::Buy { hold, buyer, payment }.with_pass(pass);
-        let outcome = self.submit_counted(asked.as_ref(), key, command, campaign).await.map_err(explain)?;
-        let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
-        pending.finish(order);
-        if let Some(asked) = &asked {
-            let (until_ms, now_ms) = (self.payment_deadline_ms(performance), self.0.replica.now_ms());
-            self.0.unpaid.record_grant(asked, order.0, until_ms, now_ms);
+        } else if let (Some(counted), Some(performance)) = (&counted, requested) {
+            let until_ms = self.payment_deadline_ms(performance);
+            self.0.unpaid.record_grant(counted, order.0, until_ms, self.0.replica.now_ms());
             self.stop_counting_if_paid(order)?;
         }
         if needs_invoice {
             Box::pin(self.invoice_new_order(order)).await;
         }
         Ok(order)
+    }
+
+    /// Submits a command, or its [extended form](OrderPlacement::extended_command) if it has one.
+    pub(super) async fn submit_sale(
+        &self,
+        key: Option<RequestKey>,
+        command: Command,
+        extended: Option<Box<ExtendedCommand>>,
+    ) -> Result<Outcome, SalesError> {
+        let Some(extended) = extended else { return self.submit(key, command).await };
+        // Boxed, so that other orders do not carry this future.
+        match Box::pin(self.0.replica.submit_extended(key, *extended)).await?.result {
+            Ok(ExtendedOutcome::Base(outcome)) => Ok(outcome),
+            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+            other => Err(unexpected_outcome(&other)),
+        }
     }
 
     /// Returns the earliest time at which an order placed now could expire unpaid.

@@ -7,8 +7,9 @@ use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret, Selection};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{Buyer, PaymentStatus};
-use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{Hold, HoldId, OrderId, RequestKey};
+use marquee_ledger::order_extension::OrderExtension;
+use marquee_ledger::placement::{OrderPlacement, OrderSeats};
+use marquee_ledger::{Hold, HoldId, OrderId, PerformanceId, RequestKey};
 use marquee_state::accounts::Claims;
 
 use super::{Contact, admit_hold, hold_secret, seat_problem};
@@ -36,6 +37,8 @@ pub struct OrderInput {
     pub checkout: Option<Box<Checkout>>,
     /// The campaign that the buyer came from. An exchange keeps that of the old order.
     pub campaign: Option<Box<Campaign>>,
+    /// Further data to store with the order.
+    pub extension: OrderExtension,
     return_url: String,
 }
 
@@ -46,7 +49,12 @@ impl OrderInput {
         Self { return_url, ..Self::default() }
     }
 
-    fn validate(self, context: &RequestContext) -> Result<(Contact, PaymentChoice), Problem> {
+    /// Returns the contact, and a placement whose buyer the caller must set from it.
+    fn validate(
+        self,
+        context: &RequestContext,
+        seats: OrderSeats,
+    ) -> Result<(Contact, OrderPlacement), Problem> {
         let gateway = context.selling().gateway_name();
         if self.gateway.is_some_and(|expected| expected != gateway) {
             return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
@@ -70,7 +78,10 @@ impl OrderInput {
             connected: None,
             checkout: self.checkout,
         };
-        Ok((self.contact, payment))
+        let mut placement = OrderPlacement::new(seats, Buyer::default(), payment);
+        placement.campaign = self.campaign;
+        placement.extension = self.extension;
+        Ok((self.contact, placement))
     }
 }
 
@@ -84,7 +95,7 @@ pub async fn book_hold(
     key: Option<RequestKey>,
     hold: HoldId,
     token: Option<Secret>,
-    mut input: OrderInput,
+    input: OrderInput,
 ) -> Result<OrderId, Problem> {
     // An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
     let is_incomplete = input.method.is_none() || (input.contact.email.is_none() && context.claims.is_none());
@@ -93,24 +104,21 @@ pub async fn book_hold(
     if input.method.is_none() && !skips_buyer {
         return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
     }
-    let campaign = input.campaign.take();
-    let (contact, payment) = input.validate(context)?;
-    let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
-    let request = OrderRequest { hold, secret: hold_secret(context, hold, token)?, buyer, payment };
-    let quotas = Quotas::for_payment(context.node(), &request.payment, &request.buyer);
-    quotas
-        .enforce(
-            key,
-            Box::pin(order_within_quotas(
-                context.node(),
-                context.buyer_network(),
-                context.claims.as_ref(),
-                key,
-                request,
-                campaign.as_deref(),
-            )),
-        )
-        .await
+    // Invalid input is reported before a missing token.
+    let (contact, mut placement) = input.validate(context, OrderSeats::Held { hold, secret: Secret(0) })?;
+    if !skips_buyer {
+        placement.buyer = contact.into_caller(context).await?;
+    }
+    placement.seats = OrderSeats::Held { hold, secret: hold_secret(context, hold, token)? };
+    let quotas = Quotas::for_payment(context.node(), &placement.payment, &placement.buyer);
+    let order = Box::pin(order_within_quotas(
+        context.node(),
+        context.buyer_network(),
+        context.claims.as_ref(),
+        key,
+        placement,
+    ));
+    quotas.enforce(key, order).await
 }
 
 /// Holds seats and places the order in one step.
@@ -123,47 +131,37 @@ pub async fn buy(
     key: Option<RequestKey>,
     hold: HoldRequest,
     pass: Option<&str>,
-    mut input: OrderInput,
+    input: OrderInput,
 ) -> Result<OrderId, Problem> {
-    let campaign = input.campaign.take();
-    let (contact, payment) = input.validate(context)?;
-    let buyer = contact.into_caller(context).await?;
-    let pass = admit_hold(context, pass, hold.performance, key).await?;
-    let quotas = Quotas::for_payment(context.node(), &payment, &buyer);
-    quotas
-        .enforce(
-            key,
-            Box::pin(buy_within_quotas(context, key, hold, (buyer, payment), pass, campaign.as_deref())),
-        )
-        .await
+    let performance = hold.performance;
+    let (contact, mut placement) =
+        input.validate(context, OrderSeats::New { request: Box::new(hold), pass: None })?;
+    placement.buyer = contact.into_caller(context).await?;
+    if let OrderSeats::New { pass: verified, .. } = &mut placement.seats {
+        *verified = admit_hold(context, pass, performance, key).await?;
+    }
+    let quotas = Quotas::for_payment(context.node(), &placement.payment, &placement.buyer);
+    quotas.enforce(key, Box::pin(buy_within_quotas(context, key, performance, placement))).await
 }
 
 async fn buy_within_quotas(
     context: &RequestContext,
     key: Option<RequestKey>,
-    hold: HoldRequest,
-    (buyer, payment): (Buyer, PaymentChoice),
-    pass: Option<RoomPass>,
-    campaign: Option<&Campaign>,
+    performance: PerformanceId,
+    placement: OrderPlacement,
 ) -> Result<OrderId, Problem> {
     let node = context.node();
-    let performance = hold.performance;
     let network = context.seat_limit_network(performance);
     let to_problem = |error| seat_problem(node.selling(), performance, error);
-    let quotas = purchase_quotas(context, &hold, &buyer).await?;
+    let quotas = purchase_quotas(context, &placement).await?;
     let counted = match quotas.count(key).await {
         Ok(counted) => counted,
         Err(over_quota) => {
-            let paid =
-                Box::pin(buy_unless_free(node, network, key, hold, (buyer, payment), pass, campaign)).await;
+            let paid = Box::pin(buy_unless_free(node, network, key, placement)).await;
             return paid.map_err(to_problem)?.ok_or(over_quota);
         }
     };
-    let bought = node
-        .selling()
-        .buy_with_campaign(network, key, hold, (buyer, payment), pass, campaign)
-        .await
-        .map_err(to_problem);
+    let bought = node.selling().submit_order(network, key, placement).await.map_err(to_problem);
     if counted.is_some() && booked_no_free_seats(node, &bought) {
         quotas.uncount(counted).await;
     }
@@ -182,7 +180,7 @@ pub async fn place_order_within_quotas(
     key: Option<RequestKey>,
     request: OrderRequest,
 ) -> Result<OrderId, Problem> {
-    order_within_quotas(node, network, None, key, request, None).await
+    order_within_quotas(node, network, None, key, request.into()).await
 }
 
 async fn order_within_quotas(
@@ -190,12 +188,11 @@ async fn order_within_quotas(
     network: Option<ClientNetwork>,
     claims: Option<&Claims>,
     key: Option<RequestKey>,
-    mut request: OrderRequest,
-    campaign: Option<&Campaign>,
+    mut request: OrderPlacement,
 ) -> Result<OrderId, Problem> {
-    if let Some(network) = network {
+    if let (Some(network), Some(id)) = (network, request.seats.hold()) {
         // The ledger handles a missing hold: it replays a retry and rejects anything else.
-        let hold = node.selling().find_hold(request.hold)?.filter(|hold| hold.secret == request.secret);
+        let hold = node.selling().find_hold(id)?.filter(|hold| hold.secret == request.seats.secret());
         // The order is tied to the total that is checked here, so a concurrent change cannot make it free.
         let mut total = hold.as_ref().map(Hold::total);
         if node.selling().has_order_lines() {
@@ -207,37 +204,34 @@ async fn order_within_quotas(
             // Boxed, so that paid orders do not carry this large future.
             return Box::pin(async move {
                 // A free hold has the same total at any size, so it must not grow after it has been counted.
-                let _guard = node.selling().size_lock(request.hold).read().await;
-                let hold = node.selling().find_hold(request.hold)?.unwrap_or(hold);
+                let _guard = node.selling().size_lock(id).read().await;
+                let hold = node.selling().find_hold(id)?.unwrap_or(hold);
                 let (performance, seats) =
                     (hold.performance, u32::try_from(hold.places.len()).unwrap_or(u32::MAX));
                 let quotas = Quotas::for_free_booking(node, network, performance, seats, &request.buyer)
                     .await
                     .exempt_team(claims, performance);
-                let order = async {
-                    node.selling()
-                        .place_order_with_campaign(key, request, campaign)
-                        .await
-                        .map_err(Problem::from)
-                };
+                let order =
+                    async { node.selling().submit_order(None, key, request).await.map_err(Problem::from) };
                 quotas.enforce(key, order).await
             })
             .await;
         }
     }
-    node.selling().place_order_with_campaign(key, request, campaign).await.map_err(Problem::from)
+    node.selling().submit_order(None, key, request).await.map_err(Problem::from)
 }
 
 /// Returns the quotas for holding and booking in one step. They are empty if the request cannot be free.
 async fn purchase_quotas<'a>(
     context: &'a RequestContext,
-    hold: &HoldRequest,
-    buyer: &Buyer,
+    placement: &OrderPlacement,
 ) -> Result<Quotas<'a>, Problem> {
     let node = context.node();
-    let Some(network) = context.buyer_network() else { return Ok(Quotas::none(node)) };
+    let (Some(network), Some(hold)) = (context.buyer_network(), placement.seats.request()) else {
+        return Ok(Quotas::none(node));
+    };
     let Some(seats) = node.selling().seat_count_if_free(hold)? else { return Ok(Quotas::none(node)) };
-    let quotas = Quotas::for_free_booking(node, network, hold.performance, seats, buyer).await;
+    let quotas = Quotas::for_free_booking(node, network, hold.performance, seats, &placement.buyer).await;
     Ok(quotas.exempt_team(context.claims.as_ref(), hold.performance))
 }
 
@@ -248,11 +242,9 @@ async fn buy_unless_free(
     node: &dyn NodeServices,
     network: Option<ClientNetwork>,
     key: Option<RequestKey>,
-    hold: HoldRequest,
-    (buyer, payment): (Buyer, PaymentChoice),
-    pass: Option<RoomPass>,
-    campaign: Option<&Campaign>,
+    mut placement: OrderPlacement,
 ) -> Result<Option<OrderId>, SalesError> {
+    let OrderSeats::New { request: hold, pass } = placement.seats else { return Ok(None) };
     let may_cost_money = hold.options.is_some()
         || node.selling().may_be_discounted_to_zero(&hold)
         || matches!(&hold.selection, Selection::BestAvailable(best) if best.category.is_none());
@@ -261,10 +253,10 @@ async fn buy_unless_free(
     }
     // The order uses the request's idempotency key, so the hold needs another one.
     let (secret, hold_key) = (hold.secret, key.map(|key| RequestKey { id: !key.id, ..key }));
-    let held = node.selling().place_hold_with_pass(network, hold_key, hold, pass).await?;
+    let held = node.selling().hold_seats(network, hold_key, *hold, pass).await?;
     let result = if held.total.amount > 0 {
-        let request = OrderRequest { hold: held.hold, secret, buyer, payment };
-        node.selling().place_order_with_campaign(key, request, campaign).await.map(Some)
+        placement.seats = OrderSeats::Held { hold: held.hold, secret };
+        node.selling().submit_order(None, key, placement).await.map(Some)
     } else {
         Ok(None)
     };

@@ -26,8 +26,7 @@ pub async fn place_hold(
 ) -> Result<PlacedHold, Problem> {
     let (selling, performance) = (context.selling(), request.performance);
     let pass = admit_hold(context, pass, performance, key).await?;
-    let held =
-        selling.place_hold_with_pass(context.seat_limit_network(performance), key, request, pass).await;
+    let held = selling.hold_seats(context.seat_limit_network(performance), key, request, pass).await;
     held.map_err(|error| seat_problem(selling, performance, error))
 }
 

@@ -1,0 +1,58 @@
+//! The fields of an order that the exhaustive [`Order`](crate::Order) lacks.
+//!
+//! Erasure, exchange and adoption each destructure the record here, so a new field does not compile until all three
+//! handle it.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::error::FatalError;
+use crate::ids::{OfficeId, OrderId};
+use crate::read::Reader;
+
+/// An order's further fields. An order for which all have their default values has no row.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 1)]
+#[non_exhaustive]
+pub struct OrderExtension {
+    /// For a phone order, the name of the clerk who sent its payment link.
+    pub taken_by: Option<String>,
+}
+
+impl OrderExtension {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
+    /// the text describes the buyer, and is also emptied whenever the buyer is erased.
+    pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool) {
+        let Self { taken_by } = self;
+        if let Some(name) = taken_by {
+            clear(name, false);
+        }
+    }
+
+    /// Returns the fields that the new order of an exchange inherits.
+    pub(crate) fn for_exchange(self) -> Self {
+        let Self { taken_by } = self;
+        Self { taken_by }
+    }
+
+    /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
+    /// include the buyer's personal data.
+    pub(crate) fn for_adoption(self) -> Self {
+        let Self { taken_by } = self;
+        Self { taken_by }
+    }
+}
+
+impl Reader<'_> {
+    /// Returns an order's further fields, or their defaults.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn order_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
+        Ok(self.read_office_record(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
+    }
+}

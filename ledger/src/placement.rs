@@ -1,0 +1,150 @@
+//! The input of an online order, from the services to the ledger's rules.
+
+use marquee_schema::{Level, Stored};
+use serde::Deserialize;
+
+use crate::campaigns::Campaign;
+use crate::command::{Command, HoldRequest, OrderRequest, PaymentChoice, Secret};
+use crate::extended::ExtendedCommand;
+use crate::ids::HoldId;
+use crate::levels;
+use crate::order::Buyer;
+use crate::order_extension::OrderExtension;
+use crate::waiting_room::RoomPass;
+
+/// Everything that is needed to place an order.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 5)]
+#[non_exhaustive]
+pub struct OrderPlacement {
+    /// The seats to order.
+    pub seats: OrderSeats,
+    /// Ignored for an exchange, which keeps the old order's buyer.
+    pub buyer: Buyer,
+    /// The payment method, and the total that the buyer expects.
+    pub payment: PaymentChoice,
+    /// The campaign that the buyer came from. Ignored for an exchange.
+    pub campaign: Option<Box<Campaign>>,
+    /// Further data to store with the order. Ignored for an exchange.
+    pub extension: OrderExtension,
+}
+
+/// The source of an order's seats.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum OrderSeats {
+    /// The seats of an existing hold.
+    #[stored(since = 20, fields = 2)]
+    Held {
+        /// Unique id of the hold.
+        hold: HoldId,
+        /// The hold's secret, which the order inherits.
+        secret: Secret,
+    },
+    /// Seats that are held and ordered in one step.
+    #[stored(since = 20, fields = 2)]
+    New {
+        /// The seats to hold.
+        request: Box<HoldRequest>,
+        /// The verified pass of a waiting room.
+        pass: Option<RoomPass>,
+    },
+}
+
+impl OrderPlacement {
+    /// Creates a placement without optional data.
+    #[must_use]
+    pub fn new(seats: OrderSeats, buyer: Buyer, payment: PaymentChoice) -> Self {
+        Self { seats, buyer, payment, campaign: None, extension: OrderExtension::default() }
+    }
+
+    /// Returns the command for a group at `level`, or `None` if [`into_base_command`](Self::into_base_command) carries
+    /// everything that the group can store.
+    #[must_use]
+    pub fn extended_command(&self, level: Level) -> Option<ExtendedCommand> {
+        let Self { seats: _seats, buyer: _buyer, payment: _payment, campaign, extension } = self;
+        if level < levels::ORDER_EXTENSIONS {
+            let campaign = campaign.clone()?;
+            return Some(ExtendedCommand::WithCampaign {
+                command: Box::new(self.clone().into_base_command()),
+                campaign,
+            });
+        }
+        (campaign.is_some() || !extension.is_empty()).then(|| ExtendedCommand::Order(Box::new(self.clone())))
+    }
+
+    /// Encodes the seats, the buyer and the payment as a [`Command`].
+    #[must_use]
+    pub fn into_base_command(self) -> Command {
+        let Self { seats, buyer, payment, .. } = self;
+        match seats {
+            OrderSeats::Held { hold, secret } => {
+                Command::PlaceOrder(OrderRequest { hold, secret, buyer, payment })
+            }
+            OrderSeats::New { request, pass } => {
+                Command::Buy { hold: *request, buyer, payment }.with_pass(pass)
+            }
+        }
+    }
+
+    /// Decodes a command. Returns `None` unless it is an [online order](Command::is_online_order).
+    pub(crate) fn from_base_command(command: &Command) -> Option<Self> {
+        if let Command::PlaceOrder(request) = command {
+            Some(request.clone().into())
+        } else if let Command::Buy { hold, buyer, payment } = command {
+            let seats = OrderSeats::New { request: Box::new(hold.clone()), pass: None };
+            Some(Self::new(seats, buyer.clone(), payment.clone()))
+        } else if let Command::WithPass { pass, hold, purchase } = command {
+            let (buyer, payment) = purchase.as_deref()?.clone();
+            Some(Self::new(
+                OrderSeats::New { request: Box::new(hold.clone()), pass: Some(**pass) },
+                buyer,
+                payment,
+            ))
+        } else {
+            None
+        }
+    }
+}
+
+impl From<OrderRequest> for OrderPlacement {
+    fn from(OrderRequest { hold, secret, buyer, payment }: OrderRequest) -> Self {
+        Self::new(OrderSeats::Held { hold, secret }, buyer, payment)
+    }
+}
+
+impl OrderSeats {
+    /// Returns the id of the hold, if it exists before the order.
+    #[must_use]
+    pub const fn hold(&self) -> Option<HoldId> {
+        match self {
+            Self::Held { hold, .. } => Some(*hold),
+            Self::New { .. } => None,
+        }
+    }
+
+    /// Returns the request for seats that are not held yet.
+    #[must_use]
+    pub fn request(&self) -> Option<&HoldRequest> {
+        match self {
+            Self::Held { .. } => None,
+            Self::New { request, .. } => Some(request),
+        }
+    }
+
+    /// Returns the secret that the order will have.
+    #[must_use]
+    pub fn secret(&self) -> Secret {
+        match self {
+            Self::Held { secret, .. } => *secret,
+            Self::New { request, .. } => request.secret,
+        }
+    }
+
+    pub(crate) fn partition(&self) -> u32 {
+        match self {
+            Self::Held { hold, .. } => hold.partition(),
+            Self::New { request, .. } => request.performance.partition(),
+        }
+    }
+}
