@@ -216,6 +216,8 @@ pub const BOUNDED_WORK: Level = marquee_ledger::levels::BOUNDED_WORK;
 
 /// Performances inherit their terms from organizations, venues, events and price lists.
 pub const PRICE_LISTS: Level = Level(17);
+/// The weekdays of a price list can be program days.
+pub const PROGRAM_DAY_LISTS: Level = Level(20);
 
 /// Organizations have storefronts, which can have their own host names.
 pub const STOREFRONTS: Level = Level(18);

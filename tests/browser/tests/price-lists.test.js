@@ -24,7 +24,6 @@ test("a price list is created, attached, and changed after a preview", async () 
   await page.waitForURL(/price-lists\/new/);
   await page.locator("#field-name").fill("Evening");
   await page.locator("#field-price-0").fill("12");
-  await page.getByLabel("Apply automatically").uncheck();
   await page.locator("summary", { hasText: "Add a checkout question" }).click();
   await page.locator("#field-questions-0-label").fill("Meal");
   await page.getByLabel("Possible answers 1").fill("Fish, with rice");

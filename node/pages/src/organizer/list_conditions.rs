@@ -8,8 +8,9 @@ use marquee_formats::forms::series::WEEKDAYS;
 use marquee_ledger::VenueId;
 use marquee_services::catalog::planner::DAY_MINUTES;
 use marquee_services::catalog::terms::{ListChoice, TermsLayer, price_lists};
+use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::entity::Format;
+use marquee_state::catalog::entity::{Format, VenueKind};
 
 use super::access::OrganizerContext;
 use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
@@ -43,21 +44,38 @@ pub(super) fn parse_choice(fields: &FormValues, errors: &mut FieldErrors) -> Opt
         .ok()
 }
 
+/// Returns whether forms offer a format for this kind of event.
+pub(super) fn suits_event(format: Format, kind: EventKind) -> bool {
+    kind == EventKind::Movie || (kind == EventKind::Opera && format == Format::Subtitled)
+}
+
+/// Builds the fields of the conditions that `list` has or that are of use at the `venues`.
 pub(super) fn field_group(
     localizer: &Localizer,
     catalog: &CatalogIndex,
     venues: &BTreeSet<VenueId>,
+    list: &TermsLayer,
 ) -> FieldGroup {
     let checks = |name: &str, label: &str, options: Vec<FieldOption>| Field {
         options,
         ..Field::with_kind("checks", name, localizer.t(label))
     };
     let weekdays = WEEKDAYS.iter().map(|(word, day)| FieldOption::new(*word, localizer.format_weekday(*day)));
+    let is_shown_at = |format: Format, id: VenueId| {
+        catalog.venue(id).is_some_and(|venue| venue.facts.kind == VenueKind::Cinema)
+            || catalog
+                .current_events_at(id, localizer.now_ms())
+                .any(|event| suits_event(format, event.facts.kind))
+    };
     let formats = Format::ALL
         .iter()
+        .copied()
+        .filter(|format| {
+            list.conditions.formats.contains(format) || venues.iter().any(|id| is_shown_at(*format, *id))
+        })
         .map(|format| FieldOption::new(format.word(), localizer.texts().word("format", format.word())));
     let conditions = [
-        checks("weekdays", "org-weekdays", weekdays.collect()),
+        checks("weekdays", "org-weekdays", weekdays.collect()).with_hint(localizer.t("lists-weekdays-hint")),
         Field::with_kind("time", "time_from", localizer.t("lists-time-from"))
             .with_hint(localizer.t("lists-time-hint")),
         Field::with_kind("time", "time_until", localizer.t("lists-time-until")),
@@ -69,7 +87,8 @@ pub(super) fn field_group(
     let mut options: Vec<_> =
         venues.iter().map(|id| FieldOption::new(id.to_string(), venue_name(catalog, *id))).collect();
     options.sort_unstable_by(|first, second| first.label.cmp(&second.label));
-    if !options.is_empty() {
+    fields.retain(|field| field.name != "formats" || !field.options.is_empty());
+    if options.len() > 1 || !list.conditions.venues.is_empty() {
         fields.push(checks("venues", "lists-venues", options));
     }
     FieldGroup::new(localizer.t("lists-when"), fields)

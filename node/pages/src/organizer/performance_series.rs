@@ -82,9 +82,7 @@ pub(super) async fn show_series_form(
         return organizer.page_context.render(&build_page(&organizer, &event, None, &FormState::default()));
     };
     let mut state = hall.blank_form();
-    for (name, value) in [("doors_before", "60"), ("sale_ends_before", "0")] {
-        state.fields.push(name, value);
-    }
+    state.fields.push("sale_ends_before", "0");
     let terms = EnteredTerms::read(
         &organizer,
         hall.new_request(&organizer, id)?,

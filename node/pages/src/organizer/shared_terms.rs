@@ -15,6 +15,7 @@ use marquee_services::catalog::terms::{
 };
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::super::web::visit::{PageContext, PostedForm, redirect_to};
@@ -131,8 +132,7 @@ impl LayerForm {
             initial.name = organizer.localizer.with("lists-copy-name", "name", &initial.name);
             initial.version = 0;
             action = format!("{action}?copy={source}");
-        } else {
-            initial.is_automatic = true;
+            initial.is_automatic = false;
         }
         if is_new && !is_within_reach(&organizer, scope, &initial) {
             initial.conditions.venues.clone_from(&venues);
@@ -206,6 +206,8 @@ impl LayerForm {
         let (mut layer, mut faults) = (TermsLayer::new(terms), FieldFaults::default());
         if self.is_list() {
             list_conditions::parse_into(&mut layer, &state.fields, &mut state.faulty);
+            layer.conditions.uses_program_day = self.initial.conditions.uses_program_day
+                || self.context.replica().feature_level() >= levels::PROGRAM_DAY_LISTS;
         }
         layer.price_list = list_conditions::parse_choice(&state.fields, &mut state.faulty)
             .unwrap_or(self.initial.price_list);
@@ -246,7 +248,7 @@ impl LayerForm {
             let name =
                 Field::text("name", localizer.t("rules-name")).with_hint(localizer.t("lists-name-hint"));
             groups.insert(0, FieldGroup::new(String::new(), vec![name.required().full_width()]));
-            groups.push(list_conditions::field_group(localizer, &catalog, &self.venues));
+            groups.push(list_conditions::field_group(localizer, &catalog, &self.venues, &self.initial));
             (
                 Breadcrumb::new(routes::ORGANIZER_PRICE_LISTS.path, localizer.t("staff-price-lists")),
                 "lists-lead",

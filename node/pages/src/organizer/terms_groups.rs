@@ -9,6 +9,7 @@ use marquee_state::catalog::entity::{Aid, Format};
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, PriceCell, PriceGrid, PriceGridRow};
 use super::form_state::FormState;
+use super::list_conditions::suits_event;
 use super::localizer::Localizer;
 use super::rules_form;
 use super::terms_form::{
@@ -142,11 +143,10 @@ impl EnteredTerms {
 
     /// Builds the checkboxes for the formats that suit the kind of event or are already set, if there are any.
     pub(super) fn formats_field(&self, localizer: &Localizer, kind: EventKind) -> Option<Field> {
-        let formats = Format::ALL.iter().copied().filter(|format| {
-            kind == EventKind::Movie
-                || (kind == EventKind::Opera && *format == Format::Subtitled)
-                || self.request.formats.contains(format)
-        });
+        let formats = Format::ALL
+            .iter()
+            .copied()
+            .filter(|format| suits_event(*format, kind) || self.request.formats.contains(format));
         let options: Vec<_> = formats
             .map(|format| FieldOption::new(format.word(), localizer.texts().word("format", format.word())))
             .collect();

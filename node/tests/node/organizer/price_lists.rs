@@ -31,7 +31,13 @@ async fn edit_and_confirm(browser: &mut Browser<'_>, path: &str, entered: &[(&st
 
 /// Creates a list with a price of $10 and attaches the performance. Returns the list's id.
 async fn attach_to_new_list(fixture: &SalesFixture, browser: &mut Browser<'_>) -> String {
-    let entered = [("name", "Standard"), ("price-0", "10"), ("type-1", "Child"), ("price-1", "6")];
+    let entered = [
+        ("name", "Standard"),
+        ("automatic", "true"),
+        ("price-0", "10"),
+        ("type-1", "Child"),
+        ("price-1", "6"),
+    ];
     expect_redirect(&edit(browser, NEW_LIST, &entered).await);
     edit_and_confirm(browser, &rules_path(fixture), &[("reset", "true")]).await;
     between(body_text(&browser.get(LISTS).await), "new?copy=", "\"").unwrap().to_owned()
@@ -66,7 +72,7 @@ async fn list_is_created_changed_duplicated_and_deleted() {
     assert_eq!(fixture.book(&hold, "card_ok").await.json()["total"]["amount"], 1_000);
 
     let copy = format!("{NEW_LIST}?copy={id}");
-    let warned = edit(&mut browser, &copy, &[("price-0", "8")]).await;
+    let warned = edit(&mut browser, &copy, &[("price-0", "8"), ("automatic", "true")]).await;
     assert!(warned.status == 422 && body_text(&warned).contains("never applies automatically"));
     let digest = between(body_text(&warned), "name=\"confirmed_warnings\" value=\"", "\"").unwrap();
     expect_redirect(&submit(&mut browser, &warned, &copy, &[("confirmed_warnings", digest)]).await);

@@ -170,6 +170,7 @@ lists-precedence = Passen mehrere Listen zu einem Termin, gilt die mit den meist
 lists-prices-vary = Für einzelne Veranstaltungsorte, Veranstaltungen und Termine können andere Preise, Steuern und Gebühren gelten.
 lists-delete = Löschen
 lists-delete-title = Preisliste „{ $name }“ löschen?
+lists-weekdays-hint = Eine Vorstellung vor 6:00 Uhr zählt zum Vorabend.
 lists-confirm = Speichern und anwenden
 lists-sales-stay = Reservierte und verkaufte Tickets behalten ihre Preise.
 lists-none-affected = Kein bestehender Termin ändert sich.

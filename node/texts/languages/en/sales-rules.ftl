@@ -170,6 +170,7 @@ lists-precedence = If several lists match a performance, the one with the most c
 lists-prices-vary = Other prices, taxes and fees can apply to individual venues, events and performances.
 lists-delete = Delete
 lists-delete-title = Delete the price list “{ $name }”?
+lists-weekdays-hint = A show that starts before 6:00 AM counts toward the evening before.
 lists-confirm = Save and apply
 lists-sales-stay = Held and sold tickets keep their prices.
 lists-none-affected = No existing performance will change.

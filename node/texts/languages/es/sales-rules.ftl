@@ -170,6 +170,7 @@ lists-precedence = Si varias listas coinciden con una función, se aplica la que
 lists-prices-vary = Algunos recintos, eventos y funciones pueden tener otros precios, impuestos y cargos.
 lists-delete = Eliminar
 lists-delete-title = ¿Eliminar la lista de precios «{ $name }»?
+lists-weekdays-hint = Una función que empieza antes de las 6:00 cuenta para la noche anterior.
 lists-confirm = Guardar y aplicar
 lists-sales-stay = Las entradas reservadas y vendidas conservan sus precios.
 lists-none-affected = No cambiará ninguna función existente.

@@ -80,9 +80,13 @@ struct ListConditionsForm {
     /// Formats, all of which a performance must have.
     #[serde(default)]
     formats: Vec<String>,
+    /// Whether a weekday lasts from 6:00 to 6:00, so that a late show counts toward the evening before. Defaults to
+    /// the list's current value, or to `false` for a new list.
+    #[serde(default)]
+    program_day: Option<bool>,
 }
 
-/// A range of local times. A range across midnight belongs to the weekday on which it begins.
+/// A range of local times. Without `program_day`, a range across midnight belongs to the weekday on which it begins.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TimeRangeForm {
@@ -108,6 +112,7 @@ impl PriceListBody {
                     .minutes
                     .map(|(from, until)| TimeRangeForm { from: clock(from), until: clock(until) }),
                 formats: conditions.formats.iter().map(ToString::to_string).collect(),
+                program_day: Some(conditions.uses_program_day),
             },
             terms: PartialTermsForm::from_terms(&list.terms),
             version: list.version,
@@ -134,6 +139,11 @@ impl PriceListForm {
             );
             list.is_automatic = self.automatic.unwrap_or(self.conditions.is_some());
             list.conditions = conditions;
+            let program_day = self.conditions.as_ref().and_then(|form| form.program_day);
+            list.conditions.uses_program_day = program_day.unwrap_or_else(|| {
+                read_layer(context, organization, TermsScope::List(id))
+                    .is_ok_and(|stored| stored.conditions.uses_program_day)
+            });
             list.name = self.name;
             Some(LayerChange::new(organization, TermsScope::List(id), version, Some(list)))
         })

@@ -14,6 +14,7 @@ use serde::Deserialize;
 use super::{PartialTerms, TermsField};
 use crate::catalog::cache::stored_size;
 use crate::catalog::entity::Format;
+use crate::catalog::program_day;
 use crate::catalog::rules::validate_rules;
 use crate::catalog::validation::{FieldFaults, validate_concessions, validate_prices, validate_refund_share};
 
@@ -24,6 +25,7 @@ pub const LAYER_BYTES_MAX: u64 = 32 << 10;
 /// The maximum stored size of an organization's own terms, venue terms and price lists together.
 pub const ORGANIZATION_TERMS_BYTES_MAX: u64 = 256 << 10;
 const DAY_MINUTES: u16 = 24 * 60;
+const PROGRAM_DAY_START_MINUTE: u16 = program_day::START_HOUR as u16 * 60;
 
 /// Identifies one of an organization's layers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
@@ -87,11 +89,15 @@ pub struct ListConditions {
     pub venues: BTreeSet<VenueId>,
     /// It starts on one of these local weekdays, from 0 for Monday to 6.
     pub weekdays: BTreeSet<u8>,
-    /// It starts at or after the first and before the second local time, in minutes after midnight. A range across
-    /// midnight belongs to the weekday on which it begins.
+    /// It starts at or after the first and before the second local time, in minutes after midnight.
     pub minutes: Option<(u16, u16)>,
     /// It has all of these formats.
     pub formats: BTreeSet<Format>,
+    /// Whether `weekdays` are [program days](program_day). Otherwise they are calendar days, and a time range across
+    /// midnight belongs to the weekday on which it begins.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub uses_program_day: bool,
 }
 
 /// The reason why an organization cannot store a layer.
@@ -166,8 +172,8 @@ impl TermsLayer {
                 && other.precedence() > self.precedence()
         });
         let rivals: Vec<&ListConditions> = stronger.map(|other| &other.conditions).collect();
-        // The winner can change only at midnight and at the ends of time ranges.
-        let mut minutes = BTreeSet::from([0_u16]);
+        // The winner can change only at the start of a day and at the ends of time ranges.
+        let mut minutes = BTreeSet::from([0, PROGRAM_DAY_START_MINUTE]);
         for (from, until) in rivals.iter().filter_map(|rival| rival.minutes).chain(own.minutes) {
             minutes.extend([from, until]);
         }
@@ -264,7 +270,8 @@ impl ListConditions {
 
     fn matches_at(&self, today: u8, minute: u16, formats: &BTreeSet<Format>) -> bool {
         let from = self.minutes.map_or(0, |range| range.0);
-        let weekday = if minute < from { (today + 6) % 7 } else { today };
+        let day_start = if self.uses_program_day { PROGRAM_DAY_START_MINUTE } else { from };
+        let weekday = if minute < day_start { (today + 6) % 7 } else { today };
         minutes_between(from, minute) < self.length_minutes()
             && (self.weekdays.is_empty() || self.weekdays.contains(&weekday))
             && self.formats.is_subset(formats)

@@ -104,6 +104,23 @@ fn list(id: u128, conditions: ListConditions, terms: PartialTerms) -> (TermsScop
 }
 
 #[test]
+fn late_show_gets_the_list_of_its_program_day_only_if_the_list_opts_in() {
+    let (fixture, _venue, hall, event, _performance) = oakland_fixture();
+    let calendar_day = ListConditions { weekdays: [1].into(), ..ListConditions::default() };
+    let program_day = ListConditions { uses_program_day: true, ..calendar_day.clone() };
+    // Tuesday begins in Oakland after eight hours.
+    for (conditions, expected) in [(calendar_day, 8..32), (program_day, 14..38)] {
+        let (scope, layer) = list(1, conditions, priced("USD", 500));
+        for hours in 0..48 {
+            let request = fixture.request(event, hall, hours);
+            let catalog = fixture.copy.read();
+            let resolver = Resolver::new(&catalog, &SalesDefaults::default()).assuming(scope, Some(&layer));
+            assert_eq!(resolver.price_list(&request).is_some(), expected.contains(&hours), "{hours}");
+        }
+    }
+}
+
+#[test]
 fn most_specific_list_applies_by_local_time_also_across_midnight() {
     let (fixture, _venue, hall, event, _performance) = oakland_fixture();
     let tuesday = ListConditions { weekdays: [1].into(), ..ListConditions::default() };
