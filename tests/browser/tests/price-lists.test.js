@@ -23,6 +23,10 @@ test("a price list is created, attached, and changed after a preview", async () 
   await page.getByTestId("price-list-new").click();
   await page.waitForURL(/price-lists\/new/);
   await page.locator("#field-name").fill("Evening");
+  await page.getByTestId("add-concessions").click();
+  await page.getByLabel("Ticket types 2").fill("Child");
+  await page.locator("#field-price-0").click();
+  await page.getByLabel("All categories, Child").fill("7");
   await page.locator("#field-price-0").fill("12");
   await page.locator("summary", { hasText: "Add a checkout question" }).click();
   await page.locator("#field-questions-0-label").fill("Meal");
@@ -35,7 +39,7 @@ test("a price list is created, attached, and changed after a preview", async () 
 
   await page.goto(`/organizer/performances/${stage.performance}/rules`);
   await page.locator("#field-price_list").selectOption({ label: "Evening" });
-  await page.getByLabel("Inherit everything").check();
+  await page.getByLabel("Remove this performance’s exceptions").check();
   await save();
   await page.locator("#preview:focus").waitFor();
   await save();
@@ -51,6 +55,6 @@ test("a price list is created, attached, and changed after a preview", async () 
   await page.getByTestId("terms-confirm").click();
   await page.getByTestId("rules-saved").waitFor();
   const { prices, questions } = await api(node.url)("GET", `/v1/performances/${stage.performance}`);
-  assert.deepEqual([prices[0].amount, questions[0].choices], [1400, ["Fish, with rice", "Vegan"]]);
+  assert.deepEqual([prices[0].amount, prices[1].amount, questions[0].choices], [1400, 700, ["Fish, with rice", "Vegan"]]);
   assert.deepEqual(wrong, []);
 });

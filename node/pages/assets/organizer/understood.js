@@ -55,6 +55,8 @@ function copyInheritance(form, page) {
     else field.removeAttribute("placeholder");
   }
   for (const source of form.querySelectorAll(".source[id]")) source.textContent = page.getElementById(source.id)?.textContent ?? "";
+  // On the pages for prices and sales rules, the groups vary with the input, so their hints cannot be matched by position.
+  if (!input(form, "inherited_types")) return;
   const selector = ".form-group > p, summary > .source";
   const hints = page.querySelectorAll(selector);
   form.querySelectorAll(selector).forEach((hint, nth) => (hint.textContent = hints[nth]?.textContent ?? ""));
@@ -68,7 +70,8 @@ function ticketTypes(parent) {
 
 /** @param {HTMLFormElement} form */
 function question(form) {
-  const body = new URLSearchParams({ table: "yes" });
+  // Without `preview`, a node of an earlier release would save a price list.
+  const body = new URLSearchParams({ table: "yes", preview: "yes" });
   new FormData(form).forEach((value, name) => body.append(name, String(value)));
   return body;
 }
@@ -90,18 +93,22 @@ async function answer(address, body) {
  * @param {Document} page
  */
 function fitTable(form, page) {
-  if (TABLE_FIELDS.every((name) => input(form, name).value === input(page, name).value)) return true;
+  const names = TABLE_FIELDS.filter((name) => input(form, name));
+  if (names.every((name) => input(form, name).value === input(page, name).value)) return true;
   // Half a word would take a column's prices away.
   const focused = document.activeElement;
   if (focused.matches(TICKET_TYPES)) return false;
-  for (const name of TABLE_FIELDS) input(form, name).value = input(page, name).value;
+  for (const name of names) input(form, name).value = input(page, name).value;
   if (ticketTypes(form) !== ticketTypes(page)) {
     for (const spare of page.querySelectorAll("[data-spare]")) spare.remove();
     form.querySelector("#field-concessions .repeated").replaceWith(page.querySelector("#field-concessions .repeated"));
   }
-  form.querySelector(".price-grid").replaceWith(page.querySelector(".price-grid").cloneNode(true));
+  for (const table of form.querySelectorAll(".price-grid")) {
+    table.replaceWith(page.querySelector(`#${table.parentElement.id} .price-grid`)?.cloneNode(true) ?? "");
+  }
   form.querySelector("#field-needs_code")?.remove();
-  form.querySelector("#field-accessibility").after(page.querySelector("#field-needs_code")?.cloneNode(true) ?? "");
+  const neighbor = form.querySelector("#field-accessibility") ?? input(form, "currency").closest(".field");
+  neighbor.after(page.querySelector("#field-needs_code")?.cloneNode(true) ?? "");
   if (!focused.isConnected) {
     const cell = input(form, focused.getAttribute("name")) ?? input(form, "price-0-0");
     cell?.focus();

@@ -1,27 +1,27 @@
 //! The form that describes one change to many performances. A blank field leaves its value unchanged.
 
-use marquee_formats::forms::amount::parse_amount;
+use marquee_formats::forms::PartialTermsForm;
 use marquee_formats::forms::terms::REFUND_HOURS_MAX;
 use marquee_http::Problem;
-use marquee_ledger::{Currency, PerformanceId};
+use marquee_ledger::PerformanceId;
 use marquee_services::catalog::REASON_CHARS_MAX;
-use marquee_services::catalog::terms::ListChoice;
+use marquee_services::catalog::terms::{ListChoice, TermsField};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::OfferedPrice;
+use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::sanitize::strip_invisible;
 
 use super::access::OrganizerContext;
 use super::bulk_change::{Change, KillCopy, TermsChange, check_upcoming, price_categories, read_kills};
 use super::bulk_price_list::ListChange;
-use super::form::{
-    Field, FieldGroup, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow, first_pointer_segment,
-};
+use super::form::{Field, FieldGroup, FieldOption, FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::localizer::Localizer;
+use super::price_table::{CellNames, PriceTable};
 use super::sales_rules::{RulesCopy, copied_rules_field};
-use super::terms_form::price_field_name;
 use super::terms_groups::price_list_field;
+use super::terms_policies::{number_field, parse_numbers};
 
 /// Maximum number of killed seats that can be copied.
 const COPIED_SEATS_MAX: usize = 10_000;
@@ -85,25 +85,26 @@ fn grid_side(fields: &FormValues, name: &str) -> Vec<String> {
     fields.get_all(name).into_iter().take(GRID_SIDE_MAX).collect()
 }
 
-fn price_grid(localizer: &Localizer, selected: &[PerformanceDetails], fields: &FormValues) -> PriceGrid {
-    let columns: Vec<String> =
-        grid_side(fields, "concession").iter().map(|key| localizer.concession_label(key)).collect();
-    let mut rows = Vec::new();
-    for (row, key) in grid_side(fields, "category").into_iter().enumerate() {
-        let known = selected.iter().flat_map(price_categories).find(|known| known.key == key);
-        let Some(known) = known else { continue };
-        let cells = columns.iter().enumerate().map(|(column, concession)| PriceCell {
-            name: price_field_name(row, column),
-            label: format!("{}, {concession}", known.name),
-            ..PriceCell::default()
-        });
-        rows.push(PriceGridRow {
-            label: known.name.clone(),
-            color: known.color.clone(),
-            cells: cells.collect(),
-        });
-    }
-    PriceGrid { columns, rows }
+/// Calls `read` with the price table that [`add_price_grid`] has stored in the form.
+fn with_price_table<T>(
+    organizer: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    fields: &FormValues,
+    read: impl FnOnce(&PriceTable<'_>) -> T,
+) -> T {
+    let category = |key: String| {
+        let known = selected.iter().flat_map(price_categories).find(|known| known.key == key).cloned();
+        known.unwrap_or_else(|| PriceCategory { name: key.clone(), key, color: "none".to_owned() })
+    };
+    let categories: Vec<_> = grid_side(fields, "category").into_iter().map(category).collect();
+    read(&PriceTable {
+        localizer: &organizer.localizer,
+        replica: organizer.writer.replica(),
+        categories: &categories,
+        ticket_types: &grid_side(fields, "concession"),
+        currency: fields.get("currency").parse().ok(),
+        names: CellNames::ByPosition,
+    })
 }
 
 /// Builds the visible fields. `sources` are the performances whose kills or rules can be copied.
@@ -121,8 +122,8 @@ pub(super) fn field_group(
     let (hint, fields) = match ChangeKind::from_fields(fields) {
         ChangeKind::Prices => {
             let label = format!("{} ({})", localizer.t("org-prices"), fields.get("currency"));
-            let grid = Some(price_grid(localizer, selected, fields));
-            let prices = Field { grid, ..Field::with_kind("prices", "prices", label) };
+            let prices =
+                with_price_table(organizer, selected, fields, |table| table.field(label, fields, None));
             (localizer.t("org-note-prices"), vec![prices.with_hint(localizer.t("bulk-blank-hint"))])
         }
         ChangeKind::List => {
@@ -136,11 +137,9 @@ pub(super) fn field_group(
         ChangeKind::Policy => (
             format!("{} {}", localizer.t("bulk-blank-hint"), localizer.t("org-note-refunds")),
             vec![
-                Field::number("refund_hours", localizer.t("org-refund-hours"))
-                    .with_hint(localizer.t("org-refund-hours-hint")),
-                Field::number("fee_percent", localizer.t("org-fee")).with_hint(localizer.t("org-fee-hint")),
-                Field::number("ticket_limit", localizer.t("org-ticket-limit"))
-                    .with_hint(localizer.t("org-ticket-limit-hint")),
+                number_field(localizer, "refund_hours", TermsField::RefundDeadline),
+                number_field(localizer, "fee_percent", TermsField::RefundShare),
+                number_field(localizer, "ticket_limit", TermsField::TicketLimit),
             ],
         ),
         ChangeKind::Rules => {
@@ -170,7 +169,7 @@ pub(super) async fn parse_change(
     filled: &mut FormState,
 ) -> Result<Option<Change>, Problem> {
     let change = match ChangeKind::from_fields(&filled.fields) {
-        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, filled))),
+        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, selected, filled))),
         ChangeKind::List => parse_list(filled).map(Change::List),
         ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, filled))),
         ChangeKind::Rules => parse_rules(organizer, filled)?.map(Change::Rules),
@@ -190,35 +189,24 @@ fn parse_list(state: &mut FormState) -> Option<ListChange> {
     Some(ListChange { choice, keeps_overrides: state.fields.contains("keep_overrides") })
 }
 
-fn parse_prices(organizer: &OrganizerContext, filled: &mut FormState) -> TermsChange {
+fn parse_prices(
+    organizer: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    filled: &mut FormState,
+) -> TermsChange {
     let FormState { fields, faulty, .. } = filled;
-    let currency: Option<Currency> = fields.get("currency").parse().ok();
-    let (categories, concessions) = (grid_side(fields, "category"), grid_side(fields, "concession"));
-    let (mut prices, mut faults) = (Vec::new(), FieldFaults::default());
-    for (name, text) in fields.iter().filter(|(_name, text)| !text.trim().is_empty()) {
-        let cell = name.strip_prefix("price-").and_then(|cell| cell.split_once('-'));
-        let keys = cell.and_then(|(row, column)| {
-            Some((
-                categories.get(row.parse::<usize>().ok()?)?,
-                concessions.get(column.parse::<usize>().ok()?)?,
-            ))
-        });
-        let (Some((category, concession)), Some(currency)) = (keys, currency) else { continue };
-        match parse_amount(text.trim(), currency) {
-            Ok(amount) => {
-                let payable =
-                    organizer.page_context.app.replica.context().check_price(amount, currency.code());
-                faults.ok_or_record(&format!("/{name}"), payable);
-                prices.push(OfferedPrice {
-                    category: category.clone(),
-                    concession: concession.clone(),
-                    amount,
-                });
-            }
-            Err(error) => faulty.add(name, error.to_string()),
+    let (currency, entered) =
+        with_price_table(organizer, selected, fields, |table| (table.currency, table.parse(fields, faulty)));
+    let mut prices = Vec::new();
+    for (name, price) in entered {
+        if let (Some(_currency), Some(category), Some(concession), Some(amount)) =
+            (currency, price.category, price.concession, price.amount)
+        {
+            prices.push(OfferedPrice { category, concession, amount });
+        } else {
+            faulty.add(name, organizer.localizer.t("lists-fault-amount"));
         }
     }
-    faulty.add_faults(faults, first_pointer_segment);
     if prices.is_empty() && faulty.is_empty() {
         faulty.add("prices", "there must be at least one price");
     }
@@ -227,14 +215,13 @@ fn parse_prices(organizer: &OrganizerContext, filled: &mut FormState) -> TermsCh
 
 fn parse_policy(localizer: &Localizer, filled: &mut FormState) -> TermsChange {
     let FormState { fields, faulty, .. } = filled;
-    let refund_hours = fields.parse_number::<u32>("refund_hours", faulty);
-    let fee_percent = fields.parse_number::<u16>("fee_percent", faulty);
-    let ticket_limit = fields.parse_number::<u16>("ticket_limit", faulty);
+    let mut form = PartialTermsForm::default();
+    parse_numbers(fields, "refund_hours", &mut form, faulty);
+    let refund_hours = form.refund_until_hours_before;
+    let fee_percent = form.refund_share_percent.map(|share| 100 - share);
+    let ticket_limit = form.ticket_limit;
     if refund_hours.is_some_and(|hours| hours > REFUND_HOURS_MAX) {
         faulty.add("refund_hours", format!("must be at most {REFUND_HOURS_MAX}"));
-    }
-    if fee_percent.is_some_and(|fee| fee > 100) {
-        faulty.add("fee_percent", "must be between 0 and 100");
     }
     if refund_hours.is_none() && fee_percent.is_none() && ticket_limit.is_none() && faulty.is_empty() {
         faulty.add("refund_hours", localizer.t("bulk-fault-blank"));

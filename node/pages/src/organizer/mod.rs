@@ -21,7 +21,7 @@
 //! | [`publishing`] | drafts and their publication; promoted events |
 //! | [`promo_codes`] | an event's promo and presale codes |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
-//! | [`terms_editor`], [`terms_prices`], [`terms_policies`], [`rules_form`] | the editor for prices and sales rules |
+//! | [`terms_editor`], [`price_table`], [`terms_prices`], [`terms_policies`], [`rules_form`] | the editor for prices and sales rules |
 //! | [`sales_rules`], [`shared_terms`] | its pages for a performance, and for an organization, venue, event or price list |
 //! | [`price_lists`], [`list_conditions`], [`terms_report`] | price lists, and the performances that a change affects |
 //! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
@@ -116,6 +116,7 @@ mod performance_form;
 mod performance_series;
 mod performance_table;
 mod price_lists;
+mod price_table;
 mod promo_codes;
 mod publishing;
 mod refunds;

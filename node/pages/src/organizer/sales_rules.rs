@@ -77,7 +77,12 @@ pub(super) async fn submit_rules(
 ) -> Result<Response, Problem> {
     let form = RulesForm::load(page_context, id).await?;
     let (organizer, mut state) = (&form.organizer, FormState::from_submission(&posted));
-    let Some((editor, basis, offer)) = form.parse(&mut state) else { return form.reject(state) };
+    let parsed = form.parse(&mut state);
+    if state.fields.contains("table") {
+        let editor = parsed.map_or_else(|| form.stored_editor(form.shown_basis(&state)), |parsed| parsed.0);
+        return organizer.page_context.render(&form.page(&editor, &state.without_errors()));
+    }
+    let Some((editor, basis, offer)) = parsed else { return form.reject(state) };
     let is_confirmed = state.confirm_warnings(form.warnings(&editor, basis));
     let wants_preview = state.fields.contains("preview")
         || state.fields.contains("reset")
@@ -273,6 +278,7 @@ impl RulesForm {
         let (request, writer) = (self.base_request(basis), &self.organizer.writer);
         Box::new(TermsEditor {
             localizer: self.organizer.localizer,
+            replica: writer.replica().clone(),
             zone: request.zone.clone(),
             categories: request.categories.clone(),
             starts_at_ms: Some(request.starts_at_ms),
@@ -302,11 +308,13 @@ impl RulesForm {
     fn parse(&self, state: &mut FormState) -> Option<(Box<TermsEditor>, Basis, PerformanceOffer)> {
         let shown = self.shown_basis(state);
         let list = parse_choice(&state.fields, &mut state.faulty).or(shown.list);
+        let stored = self.stored_editor(shown);
         let (basis, (own, names)) = if state.fields.contains("reset") {
+            stored.read_ticket_types(&mut state.fields, &mut state.faulty);
             let basis = Basis { list: Some(list.unwrap_or_default()), is_reset: true };
             (basis, (PartialTerms::default(), FieldNames::default()))
         } else {
-            (Basis { list, ..shown }, self.stored_editor(shown).parse(state)?)
+            (Basis { list, ..shown }, stored.parse(state)?)
         };
         let (editor, mut faults) = (self.editor(basis, own), FieldFaults::default());
         let offer = editor.resolved.to_offer(self.details.performance.schedule, &mut faults);

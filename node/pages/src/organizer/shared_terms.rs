@@ -54,7 +54,13 @@ pub(super) async fn submit_terms(
         return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
             .detail("you have switched to another organization; open the page again"));
     }
-    let Some((change, names)) = form.parse(&mut state) else { return form.reject(state) };
+    let parsed = form.parse(&mut state);
+    if state.fields.contains("table") {
+        let layer = parsed.and_then(|(change, _names)| change.layer);
+        let editor = form.editor(layer.as_deref().unwrap_or(&form.initial));
+        return organizer.page_context.render(&form.page(&editor, &state.without_errors()));
+    }
+    let Some((change, names)) = parsed else { return form.reject(state) };
     let field_of = |pointer: &str| names.for_pointer(pointer);
     let stored = read_layer(context, organization, form.scope).unwrap_or_default();
     let warnings = change.warnings(context, organizer.localizer.texts(), &stored);
@@ -179,6 +185,7 @@ impl LayerForm {
         });
         TermsEditor {
             localizer: self.organizer.localizer,
+            replica: context.replica().clone(),
             zone: layer_zone(context, organization, self.scope),
             categories,
             starts_at_ms: None,
@@ -248,7 +255,7 @@ impl LayerForm {
             let name =
                 Field::text("name", localizer.t("rules-name")).with_hint(localizer.t("lists-name-hint"));
             groups.insert(0, FieldGroup::new(String::new(), vec![name.required().full_width()]));
-            groups.push(list_conditions::field_group(localizer, &catalog, &self.venues, &self.initial));
+            groups.insert(2, list_conditions::field_group(localizer, &catalog, &self.venues, &self.initial));
             (
                 Breadcrumb::new(routes::ORGANIZER_PRICE_LISTS.path, localizer.t("staff-price-lists")),
                 "lists-lead",

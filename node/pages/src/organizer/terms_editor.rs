@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use jiff::tz::TimeZone;
+use marquee_cluster::replica::Replica;
 use marquee_formats::forms::amount::normalize_currency_code;
 use marquee_ledger::Currency;
 use marquee_ledger::iban::contains_mistyped_iban;
@@ -39,6 +40,7 @@ pub(super) struct TermsPage {
     pub(super) lead: String,
     problem: Option<ProblemView>,
     pub(super) form: FormView,
+    has_price_table: bool,
     /// Empty if the form has errors.
     buyer_prices: Vec<String>,
     stock_counts: Vec<String>,
@@ -61,6 +63,7 @@ pub(super) struct TermsPage {
 /// Valid terms together with those that they inherit.
 pub(super) struct TermsEditor {
     pub(super) localizer: Localizer,
+    pub(super) replica: Replica,
     pub(super) zone: TimeZone,
     pub(super) categories: Vec<PriceCategory>,
     /// `None` for terms that several performances share.
@@ -75,10 +78,9 @@ pub(super) struct TermsEditor {
     pub(super) stock: Option<Stock>,
 }
 
-/// The form fields of the submitted ticket types and prices, in their order.
+/// The form fields of the submitted prices, in their order.
 #[derive(Default)]
 pub(super) struct FieldNames {
-    pub(super) ticket_types: Vec<String>,
     pub(super) prices: Vec<String>,
 }
 
@@ -90,7 +92,7 @@ impl FieldNames {
         let nth = |names: &[String]| names.get(second.parse::<usize>().ok()?).cloned();
         match first {
             "prices" => nth(&self.prices).unwrap_or_else(|| first.to_owned()),
-            "concessions" => nth(&self.ticket_types).unwrap_or_else(|| "type-0".to_owned()),
+            "concessions" => first.to_owned(),
             "conditions" if second == "time" => "time_until".to_owned(),
             "conditions" => second.to_owned(),
             _ => rules_form::field_for_pointer(pointer),
@@ -129,6 +131,7 @@ impl TermsEditor {
     pub(super) fn parse(&self, state: &mut FormState) -> Option<(PartialTerms, FieldNames)> {
         let FormState { fields, faulty: errors, .. } = state;
         rules_form::remove_unnamed_rows(fields);
+        self.read_ticket_types(fields, errors);
         let typed = fields.get_non_empty("currency").map(|text| normalize_currency_code(&text));
         let code = typed.or_else(|| self.currency().map(|currency| currency.to_string()));
         // Without a currency, amounts are parsed only to find out whether there are any.
@@ -204,8 +207,8 @@ impl TermsEditor {
                 if section.field == TermsField::Tax {
                     group.hint = self.venue_tax_hint();
                 }
-                if row == 0 {
-                    let name = format!("own-{}", section.field.name());
+                let name = format!("own-{}", section.field.name());
+                if row == 0 && (fields.contains(&name) || self.own.fields().contains(&section.field)) {
                     let label = localizer.with("rules-own", "rule", &localizer.t(section.title));
                     group.fields.push(Field::checkbox(&name, label).with_hint(localizer.t("rules-own-hint")));
                 }
@@ -234,7 +237,7 @@ impl TermsEditor {
     ) -> TermsPage {
         let localizer = &self.localizer;
         let mut form = FormView::new(localizer, action, groups, state);
-        self.label_ticket_types(&mut form.groups);
+        let has_price_table = self.fill_ticket_types(&mut form, &state.fields);
         for (name, value) in state.fields.iter() {
             if name == "version" || name.starts_with("shown-") {
                 form = form.with_hidden_field(name, value);
@@ -251,6 +254,7 @@ impl TermsEditor {
             lead: String::new(),
             problem: state.problem_view(),
             form,
+            has_price_table,
             buyer_prices: if is_rejected(state) { Vec::new() } else { self.describe_prices() },
             stock_counts: self.describe_stock(),
             notices: skipped.collect(),

@@ -6,12 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_formats::forms::amount::{format_for_input, normalize_currency_code, parse_amount};
+use marquee_formats::forms::amount::normalize_currency_code;
 use marquee_formats::forms::{PartialTermsForm, TermsForm};
 use marquee_ledger::Currency;
 use marquee_services::catalog::terms::{
-    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsPrice, TermsRequest, TermsSource,
-    WarningContext, inherited_currency, lost_charge_warnings, terms_warnings,
+    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource, WarningContext,
+    inherited_currency, lost_charge_warnings, terms_warnings,
 };
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::Schedule;
@@ -22,13 +22,12 @@ use super::access::OrganizerContext;
 use super::form::{FieldErrors, FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::localizer::Localizer;
-use super::rules_form;
+use super::price_table::{
+    COMMON_TYPES, CellNames, NOT_SOLD, PriceTable, join_keys, name_by_position, position_of, price_text,
+};
+use super::{rules_form, terms_policies};
 
 pub(super) const HOUR_MS: u64 = 3_600_000;
-/// The price of a ticket that is not sold, even if a price is inherited.
-pub(super) const NOT_SOLD: &str = "-";
-/// The accepted spellings of [`NOT_SOLD`].
-pub(super) const DASHES: [&str; 3] = [NOT_SOLD, "–", "—"];
 pub(super) const INHERITED_TYPES: &str = "inherited_types";
 pub(super) const INHERITED_CODES: &str = "inherited_codes";
 pub(super) const TAX_RATE: &str = "tax-rate_percent";
@@ -122,20 +121,16 @@ impl EnteredTerms {
         let mut overrides = form.to_terms(currency, &request.zone, &mut faults);
         errors.add_faults(faults, field_for_pointer);
 
-        let mut cells = Vec::new();
-        for (row, category) in request.categories.iter().enumerate() {
-            for (column, key) in columns.iter().enumerate() {
-                let name = price_field_name(row, column);
-                let Some(text) = fields.get_non_empty(&name) else { continue };
-                // A malformed amount counts as zero, so that it is not also reported as missing.
-                let amount = parse_price(organizer, &text, currency).unwrap_or_else(|detail| {
-                    errors.add(&name, detail);
-                    Some(0)
-                });
-                overrides.prices.push(TermsPrice::new(Some(&category.key), Some(key), amount));
-                cells.push(name);
-            }
-        }
+        let table = PriceTable {
+            localizer: &organizer.localizer,
+            replica: organizer.writer.replica(),
+            categories: &request.categories,
+            ticket_types: &columns,
+            currency,
+            names: CellNames::ByPosition,
+        };
+        let (cells, prices): (Vec<_>, Vec<_>) = table.parse(fields, errors).into_iter().unzip();
+        overrides.prices = prices;
         let request = request.with_overrides(overrides);
         let resolved = organizer.writer.resolve_terms(&request);
         Box::new(Self { request, inherited, resolved, columns, currency, schedule, cells })
@@ -231,7 +226,7 @@ pub(super) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest
         let text = price_text(price, resolved.terms.currency);
         for (row, category) in request.categories.iter().enumerate() {
             if price.category.as_ref().is_none_or(|key| *key == category.key) {
-                fields.push(price_field_name(row, column), text.as_str());
+                fields.push(name_by_position(row, column), text.as_str());
             }
         }
     }
@@ -277,18 +272,6 @@ pub(super) fn text_values(terms: &PartialTerms) -> FormValues {
     fields
 }
 
-/// Returns the value of a price's input.
-pub(super) fn price_text(price: &TermsPrice, currency: Option<Currency>) -> String {
-    price
-        .amount
-        .zip(currency)
-        .map_or_else(|| NOT_SOLD.to_owned(), |(amount, currency)| format_for_input(amount, currency))
-}
-
-pub(super) fn price_field_name(category: usize, concession: usize) -> String {
-    format!("price-{category}-{concession}")
-}
-
 /// Maps a JSON pointer into a performance to a field name.
 pub(super) fn field_for_pointer(pointer: &str) -> String {
     match first_pointer_segment(pointer).as_str() {
@@ -299,21 +282,6 @@ pub(super) fn field_for_pointer(pointer: &str) -> String {
         name => name,
     }
     .to_owned()
-}
-
-/// Returns `None` for a ticket that is not sold. A missing currency is reported at its own field.
-pub(super) fn parse_price(
-    organizer: &OrganizerContext,
-    text: &str,
-    currency: Option<Currency>,
-) -> Result<Option<i64>, String> {
-    if DASHES.contains(&text) {
-        return Ok(None);
-    }
-    let Some(currency) = currency else { return Ok(Some(0)) };
-    let amount = parse_amount(text, currency).map_err(|error| error.to_string())?;
-    organizer.writer.replica().context().check_price(amount, currency.code())?;
-    Ok(Some(amount))
 }
 
 fn clear_overrides(fields: &mut FormValues) {
@@ -338,17 +306,8 @@ fn drop_replaced_overrides(overrides: &mut PartialTerms, fields: &FormValues) {
 }
 
 fn parse_policy(fields: &FormValues, errors: &mut FieldErrors) -> PartialTermsForm {
-    let fee = fields.parse_number::<u16>("fee_percent", errors);
-    if fee.is_some_and(|fee| fee > 100) {
-        errors.add("fee_percent", "must be between 0 and 100");
-    }
     let mut form = PartialTermsForm::default();
-    form.refund_until_hours_before = fields.parse_number("refund_hours", errors);
-    form.refund_share_percent = fee.map(|fee| 100_u16.saturating_sub(fee));
-    form.ticket_limit = fields.parse_number("ticket_limit", errors);
-    form.hold_minutes = fields.parse_number("hold_minutes", errors);
-    form.extension_minutes = fields.parse_number("extension_minutes", errors);
-    form.payment_minutes = fields.parse_number("payment_minutes", errors);
+    terms_policies::parse_numbers(fields, "refund_hours", &mut form, errors);
     if !fields.contains(INHERITED_TYPES) {
         form.refund_until_hours_before.get_or_insert(0);
         form.refund_share_percent.get_or_insert(100);
@@ -362,7 +321,7 @@ fn parse_own_types(fields: &mut FormValues) -> Option<Vec<String>> {
         fields.map_values("concessions", |text| text.replace(['，', '、'], ","));
     }
     let (mut keys, mut seen) = (fields.get_list("concessions"), BTreeSet::new());
-    for key in super::terms_prices::COMMON_TYPES {
+    for key in COMMON_TYPES {
         let label = fields.get(&format!("label-{key}"));
         for typed in &mut keys {
             if *typed == label {
@@ -422,8 +381,8 @@ fn reshape_price_grid(
     for (column, key) in columns.iter().enumerate().filter(|_column| is_same_hall) {
         let Some(old) = position_of(key, columns_before) else { continue };
         for row in 0..request.categories.len() {
-            let text = fields.get_non_empty(&price_field_name(row, old)).or_else(|| blank.clone());
-            kept.extend(text.map(|text| (price_field_name(row, column), text)));
+            let text = fields.get_non_empty(&name_by_position(row, old)).or_else(|| blank.clone());
+            kept.extend(text.map(|text| (name_by_position(row, column), text)));
         }
     }
     let needs_review = before != grid && (!is_same_hall || has_own_types || kept.len() < entered);
@@ -437,19 +396,6 @@ fn reshape_price_grid(
 fn price_grid_id(request: &TermsRequest, columns: &[String]) -> String {
     let hall = request.hall.zip(request.seat_map_version).map(|(hall, version)| format!("{hall}@{version}"));
     format!("{}/{}", hall.unwrap_or_default(), join_keys(columns))
-}
-
-fn join_keys(keys: &[String]) -> String {
-    keys.iter().map(|key| escape_key(key)).collect::<Vec<_>>().join(",")
-}
-
-fn position_of(key: &str, joined: &str) -> Option<usize> {
-    let key = escape_key(key);
-    joined.split(',').position(|listed| listed == key)
-}
-
-fn escape_key(key: &str) -> String {
-    key.replace('%', "%25").replace(',', "%2C")
 }
 
 /// Returns an empty string if the currency is unknown.

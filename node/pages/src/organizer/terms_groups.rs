@@ -1,22 +1,19 @@
 //! The fields for a performance's terms, each with its inherited value and that value's source.
 
-use marquee_formats::forms::amount::format_for_input;
 use marquee_ledger::OrganizationId;
 use marquee_services::catalog::terms::{ResolvedTerms, TermsField, TermsSource, price_lists};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::{Aid, Format};
 
 use super::access::OrganizerContext;
-use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, PriceCell, PriceGrid, PriceGridRow};
+use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
 use super::list_conditions::suits_event;
 use super::localizer::Localizer;
+use super::price_table::{COMMON_TYPES, CellNames, PriceTable, ticket_types_field};
 use super::rules_form;
-use super::terms_form::{
-    EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE, TEXT_FIELDS, parse_price, price_field_name,
-    text_values,
-};
-use super::terms_prices::COMMON_TYPES;
+use super::terms_form::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE, TEXT_FIELDS, text_values};
+use super::terms_policies::number_field;
 
 /// Suggested currencies. Any ISO 4217 code can be entered.
 const SUGGESTED_CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MAD MXN MYR NOK \
@@ -51,18 +48,19 @@ impl EnteredTerms {
         }
         let has_lists = list.options.iter().any(|option| !["auto", "none"].contains(&option.value.as_str()));
         let mut fields: Vec<Field> = has_lists.then_some(list).into_iter().collect();
-        let suggestions = COMMON_TYPES.map(|key| FieldOption::new(localizer.concession_label(key), ""));
         fields.push(
-            Field::text("concessions", localizer.t("org-concessions"))
-                .repeated()
-                .required()
-                .with_suggestions(suggestions.into())
-                .with_hint(localizer.t("org-concessions-hint"))
-                .with_source(self.source_of(localizer, TermsField::Concessions)),
+            ticket_types_field(localizer).with_source(self.source_of(localizer, TermsField::Concessions)),
         );
-        let prices = Field::with_kind("prices", "prices", localizer.t("form-ticket-prices"))
-            .with_hint(localizer.t("org-prices-hint"));
-        fields.push(Field { grid: Some(self.price_grid(organizer, values)), ..prices });
+        let table = PriceTable {
+            localizer,
+            replica: organizer.writer.replica(),
+            categories: &self.request.categories,
+            ticket_types: &self.columns,
+            currency: self.currency,
+            names: CellNames::ByPosition,
+        };
+        let prices = table.field(localizer.t("form-ticket-prices"), values, Some(&self.resolved));
+        fields.push(prices.with_hint(localizer.t("org-prices-hint")));
         let tax = self.inherited.terms.sales_rules(self.inherited.venue_tax).tax;
         for mut field in
             rules_form::tax_group(localizer).fields.into_iter().filter(|field| field.name != "tax-rounding")
@@ -80,18 +78,15 @@ impl EnteredTerms {
 
     /// Builds the collapsed groups that end each form.
     pub(super) fn collapsed_groups(&self, localizer: &Localizer) -> [FieldGroup; 3] {
-        let number =
-            |name: &str, label: &str| self.inheriting(localizer, Field::number(name, localizer.t(label)));
-        let refund = vec![
-            number("refund_hours", "org-refund-hours").with_hint(localizer.t("org-refund-hours-hint")),
-            number("fee_percent", "org-fee").with_hint(localizer.t("org-fee-hint")),
-        ];
-        let limits = vec![
-            number("ticket_limit", "org-ticket-limit").with_hint(localizer.t("org-ticket-limit-hint")),
-            number("hold_minutes", "org-hold-minutes").with_hint(localizer.t("org-hold-minutes-hint")),
-            number("extension_minutes", "org-extension-minutes"),
-            number("payment_minutes", "org-payment-minutes"),
-        ];
+        let inherited = text_values(&self.inherited.terms);
+        let number = |(name, policy): (&str, TermsField)| Field {
+            placeholder: inherited.get(name),
+            source: self.source_of(localizer, policy),
+            ..number_field(localizer, name, policy)
+        };
+        let [_currency, deadline, fee, limits @ ..] = TEXT_FIELDS;
+        let refund = vec![number(deadline), number(fee)];
+        let limits = Vec::from(limits.map(number));
         let currencies = SUGGESTED_CURRENCIES.split(' ').map(|code| FieldOption::new(code, ""));
         let currency =
             Field::text("currency", localizer.t("org-currency")).with_hint(localizer.t("org-currency-hint"));
@@ -189,14 +184,6 @@ impl EnteredTerms {
         source_label(localizer, &self.resolved, self.resolved.source(field))
     }
 
-    fn inheriting(&self, localizer: &Localizer, mut field: Field) -> Field {
-        field.placeholder = text_values(&self.inherited.terms).get(&field.name);
-        if let Some((_name, known)) = TEXT_FIELDS.iter().find(|(name, _known)| *name == field.name) {
-            field.source = self.source_of(localizer, *known);
-        }
-        field
-    }
-
     fn describe_tax(&self, localizer: &Localizer) -> String {
         let Some(tax) = self.resolved.terms.sales_rules(self.resolved.venue_tax).tax else {
             return localizer.t("form-tax-none");
@@ -240,61 +227,6 @@ impl EnteredTerms {
             sentences.push(format!("{}: {source}.", titles.join(", ")));
         }
         sentences.join(" ")
-    }
-
-    fn price_grid(&self, organizer: &OrganizerContext, values: &FormValues) -> PriceGrid {
-        let columns: Vec<String> =
-            self.columns.iter().map(|key| organizer.localizer.concession_label(key)).collect();
-        let mut rows = Vec::new();
-        for (row, category) in self.request.categories.iter().enumerate() {
-            let cells = self.columns.iter().enumerate().map(|(column, key)| {
-                let name = price_field_name(row, column);
-                let (placeholder, understood) =
-                    self.describe_price(organizer, &category.key, key, &values.get(&name));
-                let label = format!("{}, {}", category.name, columns[column]);
-                PriceCell { name, label, placeholder, understood, ..PriceCell::default() }
-            });
-            rows.push(PriceGridRow {
-                label: category.name.clone(),
-                color: category.color.clone(),
-                cells: cells.collect(),
-            });
-        }
-        PriceGrid { columns, rows }
-    }
-
-    /// Returns a cell's placeholder, and its note with the buyer's price and the source.
-    fn describe_price(
-        &self,
-        organizer: &OrganizerContext,
-        category: &str,
-        concession: &str,
-        text: &str,
-    ) -> (String, String) {
-        let (localizer, resolved) = (&organizer.localizer, &self.resolved);
-        let Some(currency) = self.currency else { return (String::new(), String::new()) };
-        let note = |amount: i64, source: TermsSource| {
-            let price = localizer.format_money(resolved.buyer_price(amount, localizer.now_ms()), currency);
-            format!(
-                "{} · {}",
-                localizer.with("form-buyer-pays", "price", &price),
-                source_label(localizer, resolved, source)
-            )
-        };
-        if !text.is_empty() {
-            return match parse_price(organizer, text, self.currency) {
-                Ok(Some(amount)) => (String::new(), note(amount, TermsSource::Own)),
-                Ok(None) => (String::new(), localizer.t("form-not-sold")),
-                Err(detail) => (String::new(), localizer.translate_error(&detail)),
-            };
-        }
-        let found = resolved.prices().find(|(price, _source)| {
-            price.category.as_deref() == Some(category) && price.concession.as_deref() == Some(concession)
-        });
-        match found.and_then(|(price, source)| Some((price.amount?, source))) {
-            Some((amount, source)) => (format_for_input(amount, currency), note(amount, source)),
-            None => (String::new(), localizer.t("form-not-sold")),
-        }
     }
 }
 

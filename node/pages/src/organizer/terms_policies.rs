@@ -1,4 +1,4 @@
-//! The [terms editor](super::terms_editor)'s fields for cancellation, exchanges and limits. A blank one is inherited.
+//! The fields for cancellation, exchanges and limits, in every form that has them. A blank one is inherited.
 
 use marquee_formats::forms::PartialTermsForm;
 use marquee_services::catalog::terms::{PartialTerms, TermsField};
@@ -6,6 +6,7 @@ use marquee_services::catalog::terms::{PartialTerms, TermsField};
 use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
 use super::localizer::Localizer;
 use super::terms_editor::TermsEditor;
+use super::terms_groups::field_title;
 
 /// Each policy with its field name and the message key of its label.
 const POLICIES: [(TermsField, &str, &str); 7] = [
@@ -16,6 +17,12 @@ const POLICIES: [(TermsField, &str, &str); 7] = [
     (TermsField::Hold, "hold_minutes", "org-hold-minutes"),
     (TermsField::Extension, "extension_minutes", "org-extension-minutes"),
     (TermsField::Payment, "payment_minutes", "org-payment-minutes"),
+];
+const HINTS: [(TermsField, &str); 4] = [
+    (TermsField::RefundDeadline, "org-refund-hours-hint"),
+    (TermsField::RefundShare, "org-fee-hint"),
+    (TermsField::TicketLimit, "org-ticket-limit-hint"),
+    (TermsField::Hold, "org-hold-minutes-hint"),
 ];
 /// The index of the first limit in [`POLICIES`].
 const FIRST_LIMIT: usize = 3;
@@ -42,6 +49,32 @@ fn describe_value(localizer: &Localizer, value: &str) -> String {
         "" => localizer.t("rules-inherit"),
         number => number.to_owned(),
     }
+}
+
+/// Builds the input for a numeric policy.
+pub(super) fn number_field(localizer: &Localizer, name: &str, policy: TermsField) -> Field {
+    let hint = HINTS.iter().find(|(field, _key)| *field == policy).map(|(_field, key)| localizer.t(key));
+    Field::number(name, field_title(localizer, policy).unwrap_or_default())
+        .with_hint(hint.unwrap_or_default())
+}
+
+/// Reads the numeric policies into `form`. The released forms differ in the name of the cancellation deadline.
+pub(super) fn parse_numbers(
+    fields: &FormValues,
+    deadline_name: &str,
+    form: &mut PartialTermsForm,
+    errors: &mut FieldErrors,
+) {
+    let fee = fields.parse_number::<u16>("fee_percent", errors);
+    if fee.is_some_and(|fee| fee > 100) {
+        errors.add("fee_percent", "must be between 0 and 100");
+    }
+    form.refund_share_percent = fee.map(|fee| 100_u16.saturating_sub(fee));
+    form.refund_until_hours_before = fields.parse_number(deadline_name, errors);
+    form.ticket_limit = fields.parse_number("ticket_limit", errors);
+    form.hold_minutes = fields.parse_number("hold_minutes", errors);
+    form.extension_minutes = fields.parse_number("extension_minutes", errors);
+    form.payment_minutes = fields.parse_number("payment_minutes", errors);
 }
 
 pub(super) fn push_fields(terms: &PartialTerms, fields: &mut FormValues) {
@@ -71,15 +104,13 @@ impl TermsEditor {
         let (localizer, mut inputs) = (&self.localizer, Vec::new());
         for ((field, name, label), inherited) in POLICIES.into_iter().zip(field_values(&self.inherited.terms))
         {
-            let label = localizer.t(label);
             let input = if field == TermsField::AllowsExchange {
                 let options =
                     ["", "yes", "no"].map(|value| FieldOption::new(value, describe_value(localizer, value)));
-                Field::select(name, label, Vec::from(options)).with_hint(localizer.t("rules-exchanges-hint"))
-            } else if field == TermsField::TicketLimit {
-                Field::number(name, label).with_hint(localizer.t("org-ticket-limit-hint"))
+                Field::select(name, localizer.t(label), Vec::from(options))
+                    .with_hint(localizer.t("rules-exchanges-hint"))
             } else {
-                Field::number(name, label)
+                number_field(localizer, name, field)
             };
             let source = self.source_name(self.inherited.source(field));
             inputs.push(input.with_source(format!("{source}: {}", describe_value(localizer, &inherited))));
@@ -115,17 +146,8 @@ impl TermsEditor {
                 unchanged.push(field);
             }
         }
-        let fee = edited.parse_number::<u16>("fee_percent", errors);
-        if fee.is_some_and(|fee| fee > 100) {
-            errors.add("fee_percent", "must be between 0 and 100");
-        }
-        form.refund_share_percent = fee.map(|fee| 100_u16.saturating_sub(fee));
-        form.refund_until_hours_before = edited.parse_number("refund_until_hours_before", errors);
+        parse_numbers(&edited, "refund_until_hours_before", form, errors);
         form.allows_exchange = edited.get_non_empty("allows_exchange").map(|value| value != "no");
-        form.ticket_limit = edited.parse_number("ticket_limit", errors);
-        form.hold_minutes = edited.parse_number("hold_minutes", errors);
-        form.extension_minutes = edited.parse_number("extension_minutes", errors);
-        form.payment_minutes = edited.parse_number("payment_minutes", errors);
         let mut terms = self.own.clone();
         terms.retain(&|field| unchanged.contains(&field));
         terms

@@ -1,31 +1,24 @@
 //! The [terms editor](super::terms_editor)'s ticket types and prices, and the amounts that buyers pay.
 //!
-//! Row `N` has the fields `type-N`, `price-N` for all price categories, and `price-N-KEY` for one. Within this module,
-//! the empty key stands for all categories.
+//! Column `N` has the fields `type-N`, `price-N` for all price categories, and `price-N-KEY` for one. The page submits
+//! the ticket types as a list instead, and the columns that it displayed as `grid`. The empty key stands for all
+//! categories.
 
-use marquee_formats::forms::amount::parse_amount;
 use marquee_ledger::Currency;
 use marquee_ledger::pricing::{FeeScope, PriceList, SaleKind, SalesRules, TierEnd};
-use marquee_services::catalog::terms::{DISTANT_START_MS, PartialTerms, TermsField, TermsPrice, TermsSource};
+use marquee_services::catalog::terms::{PartialTerms, TermsField, TermsPrice};
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
-use super::form::{
-    Field, FieldErrors, FieldGroup, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow,
-};
+use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
 use super::localizer::Localizer;
+use super::price_table::{
+    COMMON_TYPES, CellNames, PriceTable, join_keys, name_by_category, position_of, price_text,
+    ticket_types_field,
+};
 use super::terms_editor::{FieldNames, TermsEditor, is_rejected};
-use super::terms_form::{DASHES, price_text};
-
-pub(super) const COMMON_TYPES: [&str; 5] = ["adult", "child", "student", "senior", "reduced"];
-const SPARE_ROWS: usize = 2;
-
-fn price_field(row: usize, category: &str) -> String {
-    let key: String = form_urlencoded::byte_serialize(category.as_bytes()).collect();
-    if key.is_empty() { format!("price-{row}") } else { format!("price-{row}-{key}") }
-}
 
 /// Names a price's category, if it has one, and its ticket type.
 pub(super) fn ticket_name(localizer: &Localizer, categories: &[PriceCategory], price: &TermsPrice) -> String {
@@ -62,8 +55,81 @@ impl TermsEditor {
         }
         for price in &self.own.prices {
             let row = keys.iter().position(|key| price.concession.as_ref() == Some(key)).unwrap_or(0);
-            let name = price_field(row, price.category.as_deref().unwrap_or_default());
+            let name = name_by_category(row, price.category.as_deref().unwrap_or_default());
             fields.push(name, price_text(price, self.currency()));
+        }
+    }
+
+    /// Returns the key in each field `type-N`, up to the last one that is filled in.
+    fn columns(&self, fields: &FormValues) -> Vec<String> {
+        let known = self.ticket_types();
+        let mut keys: Vec<String> = (0..CONCESSIONS_MAX)
+            .map(|column| self.ticket_key(&known, fields.get(&format!("type-{column}"))))
+            .collect();
+        keys.truncate(keys.iter().rposition(|key| !key.is_empty()).map_or(0, |last| last + 1));
+        keys
+    }
+
+    /// Returns the row for all price categories, followed by one for each.
+    fn rows(&self) -> Vec<PriceCategory> {
+        let all = PriceCategory {
+            key: String::new(),
+            name: self.localizer.t("rules-all-categories"),
+            color: "none".to_owned(),
+        };
+        std::iter::once(all).chain(self.categories.iter().cloned()).collect()
+    }
+
+    fn table<'t>(&'t self, categories: &'t [PriceCategory], ticket_types: &'t [String]) -> PriceTable<'t> {
+        PriceTable {
+            localizer: &self.localizer,
+            replica: &self.replica,
+            categories,
+            ticket_types,
+            currency: self.currency(),
+            names: CellNames::ByCategory,
+        }
+    }
+
+    /// Turns a submitted list of ticket types into the fields `type-N`.
+    pub(super) fn read_ticket_types(&self, fields: &mut FormValues, errors: &mut FieldErrors) {
+        if !fields.contains("concessions[]") {
+            return;
+        }
+        let known = self.ticket_types();
+        let typed = fields.get_list("concessions");
+        if typed.len() > CONCESSIONS_MAX {
+            errors.add("concessions", format!("must be at most {CONCESSIONS_MAX}"));
+        }
+        let mut keys: Vec<String> =
+            typed.into_iter().take(CONCESSIONS_MAX).map(|name| self.ticket_key(&known, name)).collect();
+        if keys.is_empty() {
+            keys.extend_from_slice(self.inherited.terms.concession_keys());
+        }
+        if fields.get("grid") != join_keys(&keys) {
+            self.move_columns(fields, &keys);
+        }
+        fields.set_list("concessions", Vec::new());
+        for (column, key) in keys.into_iter().enumerate() {
+            fields.push(format!("type-{column}"), key);
+        }
+    }
+
+    /// Moves the entered values to the new columns of their ticket types. A renamed type keeps its column.
+    fn move_columns(&self, fields: &mut FormValues, keys: &[String]) {
+        let before = fields.clone();
+        let displayed = before.get("grid");
+        let positions: Vec<_> = keys.iter().map(|key| position_of(key, &displayed)).collect();
+        fields.remove_matching(|name| name.starts_with("price-") || name == "needs_code");
+        for (column, position) in positions.iter().enumerate() {
+            let is_vacated = !positions.contains(&Some(column));
+            let Some(old) = position.or(is_vacated.then_some(column)) else { continue };
+            for row in self.rows() {
+                fields.push(name_by_category(column, &row.key), before.get(&name_by_category(old, &row.key)));
+            }
+            if column > 0 && before.get_all("needs_code").contains(&old.to_string()) {
+                fields.push("needs_code", column.to_string());
+            }
         }
     }
 
@@ -78,49 +144,40 @@ impl TermsEditor {
         let mut stored = FormValues::default();
         self.push_price_fields(&mut stored);
         let fields = if fields.contains("type-0") { fields } else { &stored };
-        let (known, hidden_rows) = (self.ticket_types(), fields.get_all("needs_code"));
-        let (mut keys, mut names) = (Vec::new(), FieldNames::default());
-        for row in 0..CONCESSIONS_MAX {
-            let type_field = format!("type-{row}");
-            let Some(typed) = fields.get_non_empty(&type_field) else {
-                if row >= known.len() && !fields.get(&price_field(row, "")).is_empty() {
-                    errors.add(type_field, "must not be empty");
+        let (known, hidden_columns) = (self.ticket_types(), fields.get_all("needs_code"));
+        let columns = self.columns(fields);
+        let rows = self.rows();
+        let table = PriceTable { currency: Some(currency), ..self.table(&rows, &columns) };
+        let mut names = FieldNames::default();
+        for (name, mut price) in table.parse(fields, errors) {
+            // A price for whichever type is the default stays one.
+            if price.concession.as_ref() == known.first()
+                && columns.first() == known.first()
+                && self
+                    .own
+                    .prices
+                    .iter()
+                    .any(|own| own.concession.is_none() && own.category == price.category)
+            {
+                price.concession = None;
+            }
+            terms.prices.push(price);
+            names.prices.push(name);
+        }
+        let mut keys = Vec::new();
+        for column in 0..CONCESSIONS_MAX {
+            let Some(key) = columns.get(column).filter(|key| !key.is_empty()).cloned() else {
+                if column >= known.len() && !fields.get(&name_by_category(column, "")).is_empty() {
+                    errors.add("concessions", "must not be empty");
                 }
                 continue;
             };
-            let key = self.ticket_key(&known, typed);
-            for category in
-                std::iter::once(None).chain(self.categories.iter().map(|one| Some(one.key.as_str())))
-            {
-                let name = price_field(row, category.unwrap_or_default());
-                let Some(text) = fields.get_non_empty(&name) else { continue };
-                let parsed = (!DASHES.contains(&text.as_str())).then(|| parse_amount(&text, currency));
-                let amount = parsed.transpose().unwrap_or_else(|error| {
-                    errors.add(name.as_str(), error.to_string());
-                    Some(0)
-                });
-                // A price for whichever type is the default stays one.
-                let is_for_default = known.first() == Some(&key)
-                    && row == 0
-                    && self
-                        .own
-                        .prices
-                        .iter()
-                        .any(|own| own.concession.is_none() && own.category.as_deref() == category);
-                terms.prices.push(TermsPrice::new(
-                    category,
-                    (!is_for_default).then_some(key.as_str()),
-                    amount,
-                ));
-                names.prices.push(name);
-            }
-            let is_hidden = hidden_rows.contains(&row.to_string());
+            let is_hidden = hidden_columns.contains(&column.to_string());
             let visibility = RuleChange::Visibility { concession: key.clone(), is_hidden };
             if is_hidden != self.inherited.terms.is_hidden(&key) || self.own.rules.contains(&visibility) {
                 terms.rules.push(visibility);
             }
             keys.push(key);
-            names.ticket_types.push(type_field);
         }
         if keys == known {
             terms.concessions.clone_from(&self.own.concessions);
@@ -132,7 +189,7 @@ impl TermsEditor {
 
     /// Maps a label such as `Child` to its key, because layers match ticket types by key.
     fn ticket_key(&self, known: &[String], typed: String) -> String {
-        if known.contains(&typed) {
+        if typed.is_empty() || known.contains(&typed) {
             return typed;
         }
         let mut candidates = known.iter().map(String::as_str).chain(COMMON_TYPES);
@@ -140,51 +197,63 @@ impl TermsEditor {
         found.map_or(typed, str::to_owned)
     }
 
-    /// Replaces the keys in the ticket type inputs with their labels, where the label maps back to the same key.
-    pub(super) fn label_ticket_types(&self, groups: &mut [FieldGroup]) {
+    /// Fills in the list of ticket types, with labels where they map back to the same key. Returns whether the form has it.
+    pub(super) fn fill_ticket_types(&self, form: &mut FormView, fields: &FormValues) -> bool {
+        let mut inputs = form.groups.iter_mut().flat_map(|group| &mut group.fields);
+        let Some(input) = inputs.find(|field| field.name == "concessions") else { return false };
         let known = self.ticket_types();
-        for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
-            if field.name.starts_with("type-") && COMMON_TYPES.contains(&field.value.as_str()) {
-                let label = self.localizer.concession_label(&field.value);
-                if self.ticket_key(&known, label.clone()) == field.value {
-                    field.value = label;
-                }
-            }
-        }
+        let columns = self.columns(fields);
+        let labels = columns.iter().map(|key| {
+            let label = self.localizer.concession_label(key);
+            if self.ticket_key(&known, label.clone()) == *key { label } else { key.clone() }
+        });
+        input.items = Some(labels.collect());
+        form.hidden.push(("grid".to_owned(), join_keys(&columns)));
+        true
     }
 
+    /// Builds the ticket types with the prices for all categories and for each. An unused table is collapsed or left out.
     pub(super) fn price_groups(&self, state: &FormState) -> Vec<FieldGroup> {
-        let (localizer, rules) = (&self.localizer, self.open_rules());
-        let typed = (0..CONCESSIONS_MAX).map(|row| (row, state.fields.get(&format!("type-{row}"))));
-        let named: Vec<(usize, String)> = typed.filter(|(_row, key)| !key.is_empty()).collect();
-        let note = |category: &str, key: &str| {
-            if is_rejected(state) {
-                String::new()
-            } else {
-                self.price_note(&rules, category, key).unwrap_or_default()
-            }
-        };
+        let localizer = &self.localizer;
         let is_shared = self.starts_at_ms.is_none();
-        let has_general_prices = is_shared || self.own.prices.iter().any(|price| price.category.is_none());
-        let mut inputs = Vec::new();
-        for row in 0..(named.last().map_or(0, |last| last.0 + 1) + SPARE_ROWS).min(CONCESSIONS_MAX) {
-            let (name, number) = (format!("type-{row}"), (row + 1).to_string());
-            let suggestions = COMMON_TYPES.map(|key| FieldOption::new(localizer.concession_label(key), ""));
-            let input = Field::text(&name, localizer.with("rules-type", "number", &number));
-            inputs.push(Field { is_required: row == 0, ..input.with_suggestions(Vec::from(suggestions)) });
-            if has_general_prices {
-                let input = Field::amount(
-                    &price_field(row, ""),
-                    localizer.with("rules-type-price", "number", &number),
-                );
-                inputs.push(input.with_source(note("", &state.fields.get(&name))));
+        let columns = self.columns(&state.fields);
+        let rows = self.rows();
+        let mut resolved = self.resolved.clone();
+        resolved.terms.rules.push(RuleChange::Tiers(self.open_rules().tiers));
+        let table = |rows: &[PriceCategory], label: &str| {
+            let resolved = (!is_rejected(state)).then_some(&resolved);
+            let mut field = self.table(rows, &columns).field(localizer.t(label), &state.fields, resolved);
+            if is_shared {
+                // Only a performance has a price that buyers pay.
+                let rows = field.grid.iter_mut().flat_map(|grid| &mut grid.rows);
+                rows.flat_map(|row| &mut row.cells).for_each(|cell| cell.understood.clear());
+            }
+            field.with_hint(localizer.t("org-prices-hint"))
+        };
+        let general =
+            Field { name: "general_prices".to_owned(), ..table(&rows[..1], "rules-general-prices") };
+        let by_category = table(&rows[1..], "rules-by-category");
+        let has_general = self.own.prices.iter().any(|price| price.category.is_none());
+        let has_categories = !is_shared || self.own.prices.iter().any(|price| price.category.is_some());
+        let mut groups =
+            vec![FieldGroup::new(localizer.t("rules-types"), vec![ticket_types_field(localizer)])];
+        for (field, is_used, is_offered) in [
+            (general, has_general || !has_categories, is_shared),
+            (by_category, has_categories, !self.categories.is_empty()),
+        ] {
+            if is_used {
+                groups[0].fields.push(field);
+            } else if is_offered {
+                groups.push(FieldGroup::new(field.label.clone(), vec![field]).collapsed());
             }
         }
-        let currency = Field::text("currency", localizer.t("org-currency")).with_max_chars(3);
-        inputs.push(currency.with_hint(localizer.t("org-currency-hint")).required());
-        let hideable = named.iter().filter(|(row, _key)| *row > 0);
-        let options: Vec<_> = hideable
-            .map(|(row, key)| FieldOption::new(row.to_string(), localizer.concession_label(key)))
+        let mut more = self.currency_group();
+        more.legend = localizer.t("rules-currency-and-codes");
+        let options: Vec<_> = columns
+            .iter()
+            .enumerate()
+            .skip(1)
+            .map(|(column, key)| FieldOption::new(column.to_string(), localizer.concession_label(key)))
             .collect();
         if !options.is_empty() {
             let input = Field {
@@ -192,56 +261,21 @@ impl TermsEditor {
                 ..Field::with_kind("checks", "needs_code", localizer.t("rules-needs-code"))
             };
             let source = self.source_note(&[TermsField::Hidden]);
-            inputs.push(input.with_hint(localizer.t("rules-needs-code-hint")).with_source(source));
+            more.fields.push(input.with_hint(localizer.t("rules-needs-code-hint")).with_source(source));
         }
-        let types =
-            FieldGroup::new(localizer.t("rules-types"), inputs).with_hint(localizer.t("rules-types-hint"));
-        let mut groups = vec![types.with_source(self.source_note(&[TermsField::Concessions]))];
-        if !self.categories.is_empty() {
-            let is_collapsed = is_shared && self.own.prices.iter().all(|price| price.category.is_none());
-            groups.push(FieldGroup { is_collapsed, ..self.category_group(&named, &note) });
-        }
+        groups.push(more);
         groups
     }
 
-    fn category_group(&self, types: &[(usize, String)], note: &dyn Fn(&str, &str) -> String) -> FieldGroup {
-        let localizer = &self.localizer;
-        let rows = self.categories.iter().map(|category| {
-            let cells = types.iter().map(|(row, key)| PriceCell {
-                name: price_field(*row, &category.key),
-                label: format!("{}, {}", category.name, localizer.concession_label(key)),
-                understood: note(&category.key, key),
-                ..PriceCell::default()
-            });
-            PriceGridRow {
-                label: category.name.clone(),
-                color: category.color.clone(),
-                cells: cells.collect(),
-            }
-        });
-        let columns = types.iter().map(|(_row, key)| localizer.concession_label(key)).collect();
-        let grid = Some(PriceGrid { columns, rows: rows.collect() });
-        let input = Field { grid, ..Field::with_kind("prices", "prices", localizer.t("org-prices")) };
-        FieldGroup::new(
-            localizer.t("rules-by-category"),
-            vec![input.with_hint(localizer.t("rules-by-category-hint"))],
-        )
-    }
-
-    /// States a price with its source, and the amount that the buyer pays.
-    fn price_note(&self, rules: &SalesRules, category: &str, key: &str) -> Option<String> {
-        let (price, source) = self.resolved.prices().find(|(price, _source)| {
-            price.category.as_deref() == Some(category) && price.concession.as_deref() == Some(key)
-        })?;
-        let is_inherited = self.inherited.prices().any(|other| other == (price, source));
-        let (localizer, list) = (&self.localizer, self.price_list(rules)?);
-        let paid = list.ticket_price(price.amount?, localizer.now_ms(), SaleKind::Online);
-        Some(localizer.texts().with3(
-            "rules-price-note",
-            ("source", self.source_name(if is_inherited { source } else { TermsSource::Own })),
-            ("price", localizer.format_money(price.amount?, list.currency)),
-            ("paid", localizer.format_money(paid, list.currency)),
-        ))
+    /// Builds the group with the currency, which is collapsed if there is one to suggest.
+    pub(super) fn currency_group(&self) -> FieldGroup {
+        let label = self.localizer.t("org-currency");
+        let input = Field::text("currency", label.clone()).with_max_chars(3).required();
+        let group = FieldGroup::new(label, vec![input.with_hint(self.localizer.t("org-currency-hint"))]);
+        match self.currency() {
+            Some(currency) => group.with_source(currency.to_string()).collapsed(),
+            None => group,
+        }
     }
 
     /// Returns the resolved rules without the sold-out tiers.
@@ -259,11 +293,11 @@ impl TermsEditor {
     }
 
     fn price_list<'r>(&self, rules: &'r SalesRules) -> Option<PriceList<'r>> {
-        let starts_at_ms = self.starts_at_ms.unwrap_or(DISTANT_START_MS);
+        let starts_at_ms = self.starts_at_ms?;
         Some(PriceList { rules, currency: self.resolved.terms.currency?, starts_at_ms })
     }
 
-    /// Lists each ticket and add-on with its configured and its online price, and the per-order fees.
+    /// Lists a performance's tickets and add-ons with their configured and online prices, and the per-order fees.
     pub(super) fn describe_prices(&self) -> Vec<String> {
         let (localizer, terms, rules) = (&self.localizer, &self.resolved.terms, self.open_rules());
         let Some(list) = self.price_list(&rules) else { return Vec::new() };
@@ -274,10 +308,6 @@ impl TermsEditor {
         let later_list = PriceList { rules: &later_rules, ..list };
         for price in &terms.prices {
             let Some(amount) = price.amount else { continue };
-            let general = terms.price("", price.concession.as_deref().unwrap_or_default());
-            if price.category.as_deref() != Some("") && general == Some(amount) {
-                continue;
-            }
             let (name, paid) = (
                 ticket_name(localizer, &self.categories, price),
                 list.ticket_price(amount, now_ms, SaleKind::Online),

@@ -57,7 +57,7 @@ async fn list_is_created_changed_duplicated_and_deleted() {
     let fixture = Box::pin(SalesFixture::open()).await;
     let mut browser = organizer_browser(&fixture.house);
     let rejected = edit(&mut browser, NEW_LIST, &[("price-0", "ten"), ("price-1", "6")]).await;
-    assert_eq!(invalid_fields(&rejected), ["name", "price-0", "type-1"]);
+    assert_eq!(invalid_fields(&rejected), ["name", "concessions", "price-0"]);
     let id = Box::pin(attach_to_new_list(&fixture, &mut browser)).await;
     assert_eq!(terms(&fixture).price("best", "child"), Some(600));
 
@@ -101,7 +101,7 @@ async fn only_edited_values_become_overrides_and_they_can_be_reset() {
     edit_and_confirm(&mut browser, &event_path, &[("allows_exchange", "yes")]).await;
     let page = browser.get(&path).await;
     for note in [
-        "“Standard”: $10.00. Buyers pay $11.50.",
+        "Buyer pays $11.50 · Price list “Standard”",
         "From the organization",
         "From the venue: 4",
         "From the event",
