@@ -8,7 +8,7 @@ use super::{ChunkedInput as Chunks, LocaleContext, QueryConstraint, TimeRange};
 
 /// Boundaries of the parts of a day.
 const EVENING_START: Time = time(17, 0, 0, 0);
-const NIGHT_END: Time = time(4, 0, 0, 0);
+const NIGHT_END: Time = time(6, 0, 0, 0);
 const MORNING_START: Time = time(6, 0, 0, 0);
 const NOON: Time = time(12, 0, 0, 0);
 const AFTERNOON_END: Time = time(18, 0, 0, 0);

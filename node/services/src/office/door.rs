@@ -12,6 +12,7 @@ use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::program_day;
 use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -23,14 +24,11 @@ use super::{has_after_sales_rules, office_level, read_ledger, staff, submit_acti
 pub use crate::compat::office::door::*;
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{SalesError, unexpected_outcome};
-use crate::webhooks::delivery::timestamp_from_ms;
 use crate::{Problem, RequestContext};
 
 /// A scanner that is not assigned to specific performances accepts tickets for those that start within this
 /// time before or after now, and for those that are running.
 pub(super) const ADMISSION_WINDOW_MS: u64 = 12 * 3_600_000;
-/// The local hour at which a new day begins at the door.
-const DAY_START_HOUR: i8 = 6;
 
 /// Returns the door rules in effect for a performance, or the venue's default rules for `None`.
 pub fn rules(
@@ -111,17 +109,13 @@ pub fn admits_performance(replica: &Replica, named: &[PerformanceId], performanc
     !candidates.any(|other| other.status == PerformanceStatus::Scheduled && is_today(&other.schedule))
 }
 
-/// Returns the starts of `count` consecutive days in `zone`, in Unix milliseconds. The first is the day that
-/// contains `at_ms`. A day begins at 06:00 local time, so a night belongs to the evening before it.
+/// Returns the starts of `count` consecutive program days in `zone`, in Unix milliseconds. The first is the day that
+/// contains `at_ms`.
 #[must_use]
 pub fn day_starts_ms(zone: &TimeZone, at_ms: u64, count: usize) -> Vec<u64> {
-    let local = zone.to_datetime(timestamp_from_ms(at_ms));
-    let first =
-        if local.hour() < DAY_START_HOUR { local.date().yesterday().ok() } else { Some(local.date()) };
-    std::iter::successors(first, |date| date.tomorrow().ok())
+    std::iter::successors(Some(program_day::at(zone, at_ms)), |day| day.tomorrow().ok())
         .take(count)
-        .filter_map(|date| zone.to_timestamp(date.at(DAY_START_HOUR, 0, 0, 0)).ok())
-        .map(|start| u64::try_from(start.as_millisecond()).unwrap_or(0))
+        .map(|day| program_day::start_ms(zone, day).unwrap_or(0))
         .collect()
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use jiff::civil::{DateTime, Weekday};
+use jiff::civil::Weekday;
 use jiff::tz::TimeZone;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_ledger::terms::PerformanceStatus;
@@ -15,6 +15,7 @@ use marquee_ledger::{PerformanceId, VenueId};
 use marquee_search::places::Point;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::program_day;
 use marquee_state::catalog::query::ListedEvent;
 
 /// The maximum number of events in one themed list.
@@ -28,9 +29,7 @@ const NEARBY_RADIUS_KM: f64 = 100.0;
 const HOUR_MS: u64 = 3_600_000;
 /// How long an event counts as just announced.
 const JUST_ANNOUNCED_WINDOW_MS: u64 = 14 * 24 * HOUR_MS;
-/// The hour at which a day begins, so that a show at 1 a.m. belongs to the previous night.
-const DAY_START_HOUR: u8 = 4;
-const EVENING_START_HOUR: u8 = 17;
+const EVENING_START_HOUR: i8 = 17;
 
 /// Events grouped by theme, each with its first matching performance that is not sold out.
 #[derive(Debug, Default)]
@@ -150,15 +149,12 @@ struct TimeBuckets {
 
 impl TimeBuckets {
     fn classify(start_ms: u64, now_ms: u64, zone: &TimeZone) -> Option<Self> {
-        let local = |ms: u64| -> Option<DateTime> {
-            let at = zone.to_datetime(Timestamp::from_millisecond(ms.try_into().ok()?).ok()?);
-            at.checked_sub(jiff::SignedDuration::from_hours(DAY_START_HOUR.into())).ok()
-        };
-        let (start, now) = (local(start_ms)?, local(now_ms)?);
-        let days = start.date().duration_since(now.date()).as_hours() / 24;
-        let is_evening = i64::from(start.hour()) >= i64::from(EVENING_START_HOUR - DAY_START_HOUR);
+        let start = zone.to_datetime(Timestamp::from_millisecond(start_ms.try_into().ok()?).ok()?);
+        let today = program_day::at(zone, now_ms);
+        let days = program_day::of(start).duration_since(today).as_hours() / 24;
+        let is_evening = !(program_day::START_HOUR..EVENING_START_HOUR).contains(&start.hour());
         let is_tonight = days == 0 && is_evening;
-        let before_sunday = i64::from(now.weekday().until(Weekday::Sunday)) - days;
+        let before_sunday = i64::from(today.weekday().until(Weekday::Sunday)) - days;
         let is_weekend = matches!((before_sunday, is_evening), (0 | 1, _) | (2, true)) && !is_tonight;
         Some(Self { is_tonight, is_tomorrow: days == 1, is_weekend })
     }
@@ -166,6 +162,8 @@ impl TimeBuckets {
 
 #[cfg(test)]
 mod tests {
+    use jiff::civil::DateTime;
+
     use super::*;
 
     #[test]
@@ -186,7 +184,8 @@ mod tests {
             ("10T09:00", "12T20:00", "weekend"),
             ("12T09:00", "12T20:00", "tonight"),
             ("13T09:00", "13T14:00", "weekend"),
-            ("13T23:00", "14T04:30", "tomorrow weekend"),
+            ("13T23:00", "14T05:59", "tonight"),
+            ("13T23:00", "14T06:00", "tomorrow weekend"),
             ("14T09:00", "15T20:00", "tomorrow"),
             ("14T09:00", "20T20:00", ""),
         ] {

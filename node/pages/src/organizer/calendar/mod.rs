@@ -304,7 +304,7 @@ fn parse_day(text: &str) -> Result<Date, String> {
     parse_instant(&format!("{day}T12:00"), &TimeZone::UTC).and(Ok(day))
 }
 
-/// Formats a minute of a business day for a time input.
+/// Formats a minute of a program day for a time input.
 fn input_time(minute: i64) -> String {
     format!("{:02}:{:02}", minute / 60 % 24, minute % 60)
 }

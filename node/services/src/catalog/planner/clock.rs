@@ -1,5 +1,4 @@
-//! Business days. A day lasts from 5:00 to 5:00, so a show after midnight belongs to the evening before. Its times
-//! are wall-clock minutes after the midnight of its date.
+//! Times within a [program day](program_day), as wall-clock minutes after the midnight of its date.
 
 use std::ops::Range;
 
@@ -7,9 +6,11 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::HallId;
+use marquee_state::catalog::program_day;
 
-/// The minutes of a business day.
-pub const DAY_MINUTES: Range<i64> = 5 * 60..29 * 60;
+/// The minutes of a program day.
+pub const DAY_MINUTES: Range<i64> =
+    program_day::START_HOUR as i64 * 60..(program_day::START_HOUR as i64 + 24) * 60;
 
 /// A hall and a local start time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,7 +18,7 @@ pub const DAY_MINUTES: Range<i64> = 5 * 60..29 * 60;
 pub struct Slot {
     /// The hall's id.
     pub hall: HallId,
-    /// The business day.
+    /// The program day.
     pub day: Date,
     /// The start, within [`DAY_MINUTES`].
     pub minute: i64,
@@ -31,7 +32,7 @@ impl Slot {
     }
 }
 
-/// Converts between Unix milliseconds and a venue's business days.
+/// Converts between Unix milliseconds and a venue's program days.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Clock {
@@ -44,10 +45,10 @@ impl Clock {
         Self { zone }
     }
 
-    /// Returns the business day of an instant.
+    /// Returns the program day of an instant.
     #[must_use]
     pub fn day(&self, at_ms: u64) -> Date {
-        self.local(at_ms).saturating_sub(SignedDuration::from_mins(DAY_MINUTES.start)).date()
+        program_day::at(&self.zone, at_ms)
     }
 
     /// Returns an instant as a minute of `day`, which is outside [`DAY_MINUTES`] if it is on another day.
@@ -59,7 +60,15 @@ impl Clock {
     /// Returns the instant of a local time: the first if it occurs twice, and a later one if the clocks skip it.
     #[must_use]
     pub fn instant_ms(&self, day: Date, minute: i64) -> u64 {
-        let local = day.at(0, 0, 0, 0).saturating_add(SignedDuration::from_mins(minute));
+        self.resolve_ms(day.at(0, 0, 0, 0).saturating_add(SignedDuration::from_mins(minute)))
+    }
+
+    /// Moves an instant by calendar days, so that its local time survives a change of clocks.
+    pub(super) fn add_days_ms(&self, at_ms: u64, days: i64) -> u64 {
+        self.resolve_ms(self.local(at_ms).saturating_add(SignedDuration::from_hours(24 * days)))
+    }
+
+    fn resolve_ms(&self, local: DateTime) -> u64 {
         u64::try_from(self.zone.to_timestamp(local).unwrap_or(Timestamp::MAX).as_millisecond()).unwrap_or(0)
     }
 

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use jiff::civil::Date;
 use marquee_ledger::plural::counted;
+use marquee_ledger::pricing::TierEnd;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Format, Performance, Schedule};
+use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::FieldFaults;
 
-use super::{Planner, Slot};
+use super::{Planner, Slot, add_days};
 use crate::catalog::terms::{ListChoice, ResolvedTerms, TermsRequest};
 use crate::{Problem, kinds};
 
@@ -77,8 +79,9 @@ impl Planner {
         target: Date,
         omitted: &BTreeSet<EventId>,
     ) -> Result<Vec<Proposal>, Problem> {
+        let days_later = target.duration_since(source).as_hours() / 24;
         // Copies would otherwise be copied again when the request is repeated.
-        if target.duration_since(source).as_hours().abs() < 24 * days {
+        if days_later.abs() < days {
             return Err(Problem::invalid("/target", "must not overlap the days that are copied"));
         }
         let mut originals = self.own_performances(source, days);
@@ -89,16 +92,45 @@ impl Planner {
         check_count(originals.len())?;
         let mut proposals = Vec::new();
         for original in &originals {
-            let day = self.clock.day(original.schedule.starts_at_ms);
-            let minute = self.clock.minute(day, original.schedule.starts_at_ms);
-            let slot = Slot::new(original.hall, target.saturating_add(day.duration_since(source)), minute);
             proposals.push(Proposal {
                 original: Some(Arc::clone(original)),
-                ..self.propose_copy(original, slot)?
+                ..self.propose_repeat(original, days_later)?
             });
         }
         mark_overlaps(&mut proposals);
         Ok(proposals)
+    }
+
+    /// Proposes a copy whose start and own deadlines are `days` calendar days later, at the same local times.
+    fn propose_repeat(&self, original: &Performance, days: i64) -> Result<Proposal, Problem> {
+        let before = original.schedule;
+        let day = self.clock.day(before.starts_at_ms);
+        let slot = Slot::new(original.hall, add_days(day, days), self.clock.minute(day, before.starts_at_ms));
+        let starts_at_ms = self.clock.instant_ms(slot.day, slot.minute);
+        let shift = |at_ms: u64| {
+            let shifted_ms = self.clock.add_days_ms(at_ms, days);
+            // A time that the clocks skip resolves to a later one, which must not pass the start.
+            if at_ms <= before.starts_at_ms { shifted_ms.min(starts_at_ms) } else { shifted_ms }
+        };
+        let schedule = Schedule {
+            starts_at_ms,
+            doors_at_ms: before.doors_at_ms.map(shift),
+            on_sale_until_ms: shift(before.on_sale_until_ms),
+            ..before
+        };
+        let catalog = self.catalog();
+        let hall = self.hall(slot.hall)?;
+        let mut request = TermsRequest::for_performance(&catalog, original).ok_or_else(unknown_event)?;
+        let own = &mut request.inheritance;
+        for rule in own.overrides.rules.iter_mut().chain(&mut own.copied.rules) {
+            let RuleChange::Tiers(tiers) = rule else { continue };
+            for tier in tiers.iter_mut().filter(|tier| tier.ends != TierEnd::NEVER) {
+                if let TierEnd::At(at_ms) = tier.ends {
+                    tier.ends = TierEnd::At(shift(at_ms));
+                }
+            }
+        }
+        self.check(original.event, slot, schedule, &request.at(starts_at_ms).in_hall(&catalog, &hall, None))
     }
 
     pub(super) fn propose_copy(&self, original: &Performance, slot: Slot) -> Result<Proposal, Problem> {
