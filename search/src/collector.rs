@@ -37,6 +37,8 @@ pub(crate) struct ExactFilters {
     /// Start of the time range, in Unix seconds.
     pub(crate) from: i64,
     pub(crate) to: i64,
+    /// Whether `from` is the current time. Earlier starts then match while they are on sale.
+    pub(crate) is_from_now: bool,
     /// Whether to exclude documents without any start time.
     pub(crate) needs_start: bool,
     pub(crate) area: Option<GeoCircle>,
@@ -108,12 +110,16 @@ impl ExactFilters {
         if !columns.has_starts(doc) {
             return (!self.needs_start).then_some(None);
         }
+        let started = columns.started_on_sale(doc, self.from).filter(|_start| self.is_from_now);
         let Some(is_available) = is_available.filter(|_| group.class == EntityClass::Event) else {
-            return columns.next_start(doc, self.from, self.to).map(Some);
+            return started.min().or_else(|| columns.next_start(doc, self.from, self.to)).map(Some);
         };
         let key = columns.key(doc, group);
-        let mut starts: Vec<i64> =
-            columns.start_times(doc).filter(|start| (self.from..self.to).contains(start)).collect();
+        let mut starts: Vec<i64> = columns
+            .start_times(doc)
+            .filter(|start| (self.from..self.to).contains(start))
+            .chain(started)
+            .collect();
         starts.sort_unstable();
         starts
             .into_iter()

@@ -22,6 +22,8 @@ pub(crate) struct SegmentColumns {
     at_low: Column<u64>,
     kind: Column<u64>,
     starts: Column<i64>,
+    late_starts: Column<i64>,
+    late_ends: Column<i64>,
     lat: Column<i64>,
     lon: Column<i64>,
     price_min: Column<u64>,
@@ -47,6 +49,8 @@ impl SegmentColumns {
             at_low: fields.u64(fast::VENUE_ID_LOW)?,
             kind: fields.u64(fast::KIND)?,
             starts: fields.i64(fast::START_TIMES)?,
+            late_starts: fields.i64(fast::LATE_STARTS)?,
+            late_ends: fields.i64(fast::LATE_ENDS)?,
             lat: fields.i64(fast::LAT)?,
             lon: fields.i64(fast::LON)?,
             price_min: fields.u64(fast::PRICE_MIN)?,
@@ -81,6 +85,12 @@ impl SegmentColumns {
     /// Returns the earliest start time in `from..to`, in Unix seconds.
     pub(crate) fn next_start(&self, doc: DocId, from: i64, to: i64) -> Option<i64> {
         self.starts.values_for_doc(doc).filter(|start| (from..to).contains(start)).min()
+    }
+
+    /// Returns the past start times that are still on sale at `now`, in Unix seconds.
+    pub(crate) fn started_on_sale(&self, doc: DocId, now: i64) -> impl Iterator<Item = i64> + '_ {
+        let periods = self.late_starts.values_for_doc(doc).zip(self.late_ends.values_for_doc(doc));
+        periods.filter(move |(start, end)| *start < now && now < *end).map(|(start, _end)| start)
     }
 
     /// Returns all start times, in Unix seconds.

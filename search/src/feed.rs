@@ -117,6 +117,7 @@ impl Index {
             kinds: events.fold(0, |bits, kind| bits | 1 << kind.code()),
             from: interests.from.as_second(),
             to: i64::MAX,
+            is_from_now: true,
             needs_start: true,
             area,
             price_max: None,

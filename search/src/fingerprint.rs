@@ -2,7 +2,9 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::Range;
 
+use jiff::Timestamp;
 use tantivy::TantivyError;
 
 use crate::document::{Document, DocumentKey};
@@ -13,6 +15,12 @@ impl Document {
     /// to be reindexed.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
+        self.fingerprint_with(&[])
+    }
+
+    /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with late sales.
+    #[must_use]
+    pub fn fingerprint_with(&self, late_sales: &[Range<Timestamp>]) -> u64 {
         let mut hasher = DefaultHasher::new();
         let Self {
             key,
@@ -35,7 +43,7 @@ impl Document {
             let degrees = place.point.map(|point| (point.lat_deg().to_bits(), point.lon_deg().to_bits()));
             degrees.hash(&mut hasher);
         }
-        starts.hash(&mut hasher);
+        (starts, late_sales).hash(&mut hasher);
         prices.map(|prices| (prices.currency, prices.min_minor, prices.max_minor)).hash(&mut hasher);
         (language, accessibility.bits(), popularity).hash(&mut hasher);
         (rating.mean.to_bits(), rating.count).hash(&mut hasher);

@@ -365,8 +365,10 @@ impl QueryInterpreter<'_> {
         }
         let from = filters.from.or(dates.map(|span| span.from)).unwrap_or(now).as_second();
         let to = filters.to.or(dates.map(|span| span.to)).map_or(i64::MAX, Timestamp::as_second);
+        let is_from_now = filters.from.is_none() && from == now.as_second() && from < to;
         if to != i64::MAX && (tag::day_number(to) - tag::day_number(from)) < DAY_TAGS_MAX {
             let days = (tag::day_number(from)..=tag::day_number(to)).map(tag::day);
+            let days = days.chain(is_from_now.then(|| tag::LATE_SALE.to_owned()));
             tags.push(any_tag_query(&self.snapshot.fields, days));
         }
         let price_max = filters.price_max.or(self.understood.price_max);
@@ -374,6 +376,7 @@ impl QueryInterpreter<'_> {
             kinds: filters.kinds.iter().fold(0, |bits, kind| bits | 1 << kind.code()),
             from,
             to,
+            is_from_now,
             needs_start: filters.from.is_some() || to != i64::MAX,
             area: self.area,
             price_max: price_max.map(|money| (money.currency.to_number(), money.minor)),

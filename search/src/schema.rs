@@ -9,6 +9,7 @@
 //! - Stored fields: the texts returned in results.
 
 use jiff::Timestamp;
+use std::ops::Range;
 use tantivy::TantivyDocument;
 use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, STORED, STRING, Schema, SchemaBuilder, TextFieldIndexing,
@@ -27,7 +28,7 @@ use crate::fold::fold;
 use crate::places::{Point, PostalCode, state_name};
 
 /// Increment this whenever the fields or the analysis change. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 4;
+pub(crate) const SCHEMA_VERSION: u32 = 5;
 
 /// Unit of stored coordinates, in degrees: about one meter.
 pub(crate) const COORDINATE_UNIT_DEG: f64 = 1e-5;
@@ -57,6 +58,8 @@ pub(crate) struct Fields {
     at_low: Field,
     kind: Field,
     starts: Field,
+    late_starts: Field,
+    late_ends: Field,
     lat: Field,
     lon: Field,
     price_min: Field,
@@ -79,6 +82,9 @@ pub(crate) mod fast {
     pub(crate) const VENUE_ID_LOW: &str = "at_low";
     pub(crate) const KIND: &str = "kind";
     pub(crate) const START_TIMES: &str = "starts";
+    /// The start and end of each late sale, in the same order.
+    pub(crate) const LATE_STARTS: &str = "late_starts";
+    pub(crate) const LATE_ENDS: &str = "late_ends";
     pub(crate) const LAT: &str = "lat";
     pub(crate) const LON: &str = "lon";
     pub(crate) const PRICE_MIN: &str = "price_min";
@@ -121,6 +127,8 @@ pub(crate) fn build_schema() -> (Schema, Fields) {
         at_low: s.add_u64_field(fast::VENUE_ID_LOW, FAST),
         kind: s.add_u64_field(fast::KIND, FAST),
         starts: s.add_i64_field(fast::START_TIMES, FAST),
+        late_starts: s.add_i64_field(fast::LATE_STARTS, FAST),
+        late_ends: s.add_i64_field(fast::LATE_ENDS, FAST),
         lat: s.add_i64_field(fast::LAT, FAST),
         lon: s.add_i64_field(fast::LON, FAST),
         price_min: s.add_u64_field(fast::PRICE_MIN, FAST),
@@ -154,6 +162,9 @@ fn facet_options() -> TextOptions {
 /// Builders for the terms of the `tags` field.
 pub(crate) mod tag {
     use super::{Accessibility, Kind, Point, PostalCode, VenueLocation, fold};
+
+    /// Marks documents that can match on a day without a start.
+    pub(crate) const LATE_SALE: &str = "late-sale";
 
     /// Size of a geographic grid cell, in degrees of latitude and longitude.
     pub(crate) const GRID_CELL_DEG: f64 = 0.5;
@@ -268,11 +279,15 @@ pub(crate) fn city_label(place: &VenueLocation) -> String {
 
 impl Fields {
     /// Converts `document` to a tantivy document, truncating long texts and lists.
-    pub(crate) fn build_document(&self, document: &Document) -> TantivyDocument {
+    pub(crate) fn build_document(
+        &self,
+        document: &Document,
+        late_sales: &[Range<Timestamp>],
+    ) -> TantivyDocument {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
         d.add_bytes(self.group, &document.key.to_bytes()[..17]);
-        d.add_u64(self.fingerprint, document.fingerprint());
+        d.add_u64(self.fingerprint, document.fingerprint_with(late_sales));
         d.add_u64(self.group_high, (document.key.id >> 64) as u64);
         d.add_u64(self.group_low, document.key.id as u64);
         if document.key.at != 0 {
@@ -282,6 +297,13 @@ impl Fields {
         self.add_text_fields(document, &mut d);
         self.add_tags(document, &mut d);
         self.add_numeric_fields(document, &mut d);
+        for period in late_sales.iter().take(START_TIMES_MAX) {
+            d.add_i64(self.late_starts, period.start.as_second());
+            d.add_i64(self.late_ends, period.end.as_second());
+        }
+        if !late_sales.is_empty() {
+            d.add_text(self.tags, tag::LATE_SALE);
+        }
         d
     }
 

@@ -260,7 +260,9 @@ impl Suggester<'_> {
     }
 
     fn is_past_event(&self, columns: &SegmentColumns, doc: DocId) -> bool {
-        columns.has_starts(doc) && columns.next_start(doc, self.now, i64::MAX).is_none()
+        columns.has_starts(doc)
+            && columns.next_start(doc, self.now, i64::MAX).is_none()
+            && columns.started_on_sale(doc, self.now).next().is_none()
     }
 
     /// Returns `word`, truncated to the longest indexed prefix, followed by the indexed prefixes within one

@@ -1,7 +1,9 @@
 //! Writes to an index, either incrementally or by rebuilding it while the active generation keeps serving.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use tantivy::directory::error::LockError;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
 use tantivy::{IndexWriter, TantivyError, Term};
@@ -51,8 +53,21 @@ impl Writer {
     /// # Errors
     /// Returns [`IndexError::Superseded`] after a rebuild, and [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
+        self.put_with_late_sales(document, &[])
+    }
+
+    /// Like [`put`](Self::put). Each late sale lasts from one of the document's starts to its end of sales. Until then,
+    /// searches from the current time on still find that start.
+    ///
+    /// # Errors
+    /// The same as for [`put`](Self::put).
+    pub fn put_with_late_sales(
+        &mut self,
+        document: &Document,
+        late_sales: &[Range<Timestamp>],
+    ) -> Result<(), IndexError> {
         self.remove(document.key)?;
-        self.inner.add_document(self.generation.fields.build_document(document))?;
+        self.inner.add_document(self.generation.fields.build_document(document, late_sales))?;
         Ok(())
     }
 
@@ -130,8 +145,21 @@ impl IndexRebuild {
     /// # Errors
     /// Returns [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
+        self.put_with_late_sales(document, &[])
+    }
+
+    /// Like [`put`](Self::put). Each late sale lasts from one of the document's starts to its end of sales. Until then,
+    /// searches from the current time on still find that start.
+    ///
+    /// # Errors
+    /// The same as for [`put`](Self::put).
+    pub fn put_with_late_sales(
+        &mut self,
+        document: &Document,
+        late_sales: &[Range<Timestamp>],
+    ) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
-        inner.add_document(self.generation.fields.build_document(document))?;
+        inner.add_document(self.generation.fields.build_document(document, late_sales))?;
         self.documents += 1;
         if self.documents.is_multiple_of(PROGRESS_INTERVAL_DOCS) {
             (self.progress)(self.documents);

@@ -1,6 +1,7 @@
 //! Builds the search documents for events, venues and performers.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use jiff::Timestamp;
 use marquee_ledger::terms::PerformanceStatus;
@@ -26,8 +27,8 @@ pub fn event_documents(
 ) -> Vec<Document> {
     let Some(event) = catalog.listed_event(id) else { return Vec::new() };
     let mut by_venue: BTreeMap<VenueId, Vec<&Performance>> = BTreeMap::new();
-    // Only upcoming performances are indexed, so past seasons cost nothing.
-    for performance in catalog.showtimes(id, now_ms) {
+    // Only listed performances are indexed, so past seasons cost nothing.
+    for performance in catalog.listed_showtimes(id, now_ms) {
         if performance.status == PerformanceStatus::Scheduled {
             by_venue.entry(performance.venue).or_default().push(performance);
         }
@@ -49,6 +50,20 @@ pub fn event_documents(
         document.rating = rating;
     }
     documents
+}
+
+/// Returns the periods in which a document's performances have started and are still on sale.
+pub(super) fn late_sales(catalog: &CatalogIndex, key: DocumentKey, now_ms: u64) -> Vec<Range<Timestamp>> {
+    let period = |performance: &Performance| {
+        let schedule = performance.schedule;
+        Some(timestamp_from_ms(schedule.starts_at_ms)?..timestamp_from_ms(schedule.sold_until_ms())?)
+    };
+    catalog
+        .listed_showtimes_at(EventId(key.id), VenueId(key.at), now_ms)
+        .filter(|performance| performance.status == PerformanceStatus::Scheduled)
+        .filter_map(|performance| period(performance))
+        .filter(|period| !period.is_empty())
+        .collect()
 }
 
 fn base_document(event: &Event, key: DocumentKey) -> Document {

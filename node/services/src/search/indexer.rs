@@ -2,9 +2,11 @@
 //! performances, and compares everything at startup and after failures.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use marquee_cluster::load::{LoadShedder, WorkClass};
 use marquee_cluster::workers::{self, Workers};
 use marquee_ledger::rows_read;
@@ -19,7 +21,7 @@ use tokio::task::JoinError;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::documents::{event_documents, performer_document, performer_key, venue_document};
+use super::documents::{event_documents, late_sales, performer_document, performer_key, venue_document};
 use super::nearby::{GridSquare, grid_square_of};
 use super::{IndexingProgress, SearchService, help};
 
@@ -215,9 +217,15 @@ impl Indexer {
         self.writer.as_mut().ok_or(IndexError::Busy)
     }
 
+    /// The catalog may have changed since the document was built, but its event is then indexed again.
+    fn late_sales(&self, document: &Document) -> Vec<Range<Timestamp>> {
+        late_sales(&self.finder.copy.read(), document.key, (self.clock)())
+    }
+
     fn put_document(&mut self, document: &Document) -> Result<(), IndexError> {
         self.put.extend(document_grid_square(document));
-        self.writer()?.put(document)
+        let late_sales = self.late_sales(document);
+        self.writer()?.put_with_late_sales(document, &late_sales)
     }
 
     fn commit(&mut self) -> Result<(), IndexError> {
@@ -301,7 +309,7 @@ impl Indexer {
         self.people = PerformerIndex::default();
         self.writer()?;
         self.for_each_document(false, |worker, document| {
-            if held.remove(&document.key) != Some(document.fingerprint()) {
+            if held.remove(&document.key) != Some(document.fingerprint_with(&worker.late_sales(document))) {
                 changed += 1;
                 worker.put_document(document)?;
             }
@@ -326,7 +334,7 @@ impl Indexer {
         let mut rebuild: IndexRebuild = self.finder.index.rebuild(|_documents| {})?;
         self.for_each_document(true, |worker, document| {
             worker.put.extend(document_grid_square(document));
-            rebuild.put(document)
+            rebuild.put_with_late_sales(document, &worker.late_sales(document))
         })?;
         self.writer = Some(rebuild.finish(&[])?);
         self.publish_commit();
@@ -388,7 +396,7 @@ impl Indexer {
         };
         let catalog: &CatalogIndex = &self.finder.copy.read();
         for event in events {
-            let ends = catalog.upcoming_for_event(*event, now_ms).filter_map(|shown| {
+            let ends = catalog.listed_showtimes(*event, now_ms).filter_map(|shown| {
                 catalog.with_open_tiers(shown).current_tier(now_ms).map(|(_tier, ends_ms)| ends_ms)
             });
             self.tier_ends

@@ -143,7 +143,7 @@ impl TasteProfile {
         let nearest = |event: EventId| {
             let firsts = catalog
                 .event_venues(event)
-                .filter_map(|venue| catalog.showtimes_at(event, venue, now_ms).find(takes_place));
+                .filter_map(|venue| catalog.listed_showtimes_at(event, venue, now_ms).find(takes_place));
             firsts.min_by_key(|shown| {
                 (km(shown).map_or(u64::MAX, |km| km as u64), shown.schedule.starts_at_ms, shown.id)
             })
@@ -161,7 +161,7 @@ impl TasteProfile {
             followed.extend(dates.filter(&mut is_new).take(MAX_EVENTS_PER_FOLLOW));
         }
         for venue in &self.venues {
-            let dates = catalog.upcoming_at_venue(*venue, now_ms).filter(takes_place);
+            let dates = catalog.listed_at_venue(*venue, now_ms).filter(takes_place);
             followed.extend(dates.filter(&mut is_new).take(MAX_EVENTS_PER_FOLLOW));
         }
         let score = candidates.first().map_or(1.0, |best| best.score);

@@ -75,15 +75,15 @@ impl ThemedLists {
             // At a busy venue, a promoted or newly announced event can open after all the performances considered.
             let firsts = catalog
                 .current_events_at(venue, now_ms)
-                .filter_map(|event| catalog.showtimes_at(event.id, venue, now_ms).find(is_available));
+                .filter_map(|event| catalog.listed_showtimes_at(event.id, venue, now_ms).find(is_available));
             let ahead = catalog
-                .upcoming_at_venue(venue, now_ms)
+                .listed_at_venue(venue, now_ms)
                 .filter(is_available)
                 .take(MAX_PERFORMANCES_PER_VENUE)
                 .chain(firsts);
             dates.extend(ahead.map(|shown| {
                 let is_on_sale = shown.schedule.on_sale_from_ms <= now_ms;
-                let occasion = TimeBuckets::classify(shown.schedule.starts_at_ms, now_ms, &zone);
+                let occasion = TimeBuckets::classify(shown.schedule.starts_at_ms.max(now_ms), now_ms, &zone);
                 (shown, occasion.filter(|_occasion| is_on_sale).unwrap_or_default())
             }));
         }
@@ -127,7 +127,7 @@ impl ThemedLists {
 /// Returns the nearest venues that have upcoming performances.
 fn nearest_venues(catalog: &CatalogIndex, near: Option<Point>, now_ms: u64) -> Vec<VenueId> {
     let playing = catalog.venues_all().filter_map(|venue| {
-        let next_ms = catalog.upcoming_at_venue(venue.id, now_ms).next()?.schedule.starts_at_ms;
+        let next_ms = catalog.listed_at_venue(venue.id, now_ms).next()?.schedule.starts_at_ms;
         let km =
             near.zip(catalog.venue_point(venue.id)).map_or(f64::INFINITY, |(near, at)| near.distance_km(at));
         Some((km, next_ms, venue.id))

@@ -12,12 +12,13 @@
 //! says so. The exceptions need input that only an owner has: the performances of an event that was already
 //! looked up, lookups by external key, and hall occupancy checks. The lists in `ranges`, `unfinished` and `event_scopes` also
 //! serve staff and workers, and include drafts too. All of these exceptions also return planned performances, so public
-//! pages use [`CatalogIndex::showtimes`].
+//! pages use [`CatalogIndex::listed_showtimes`].
 
 mod drafts;
 mod entities;
 mod event_scopes;
 mod guard;
+mod late_sales;
 mod listings;
 mod ranges;
 mod slugs;
@@ -44,6 +45,7 @@ use self::entities::EntityMap;
 pub use self::event_scopes::EventScope;
 use self::event_scopes::{EventIndexes, adjust_count, set_membership};
 pub use self::guard::CatalogGuard;
+pub(super) use self::late_sales::LateSaleScope;
 pub use self::usage::{CatalogUsage, PastUsage, stored_size};
 use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
@@ -217,6 +219,7 @@ pub struct CatalogIndex {
     numbered_venues: BTreeSet<(u32, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
     by_sale_start: BTreeSet<(u64, PerformanceId)>,
+    late_sales: late_sales::LateSales,
     scopes: EventIndexes,
     slug_codes: slugs::SlugCodes,
     pub(super) words: words::WordIndex,
@@ -456,10 +459,12 @@ impl CatalogIndex {
         shown.any(|shown| shown.hall == hall.id && shown.status == PerformanceStatus::Scheduled)
     }
 
-    /// Returns an event's next performance that is neither canceled nor planned.
+    /// Returns an event's next performance that is neither canceled nor planned. It may have started, if it is still
+    /// on sale.
     #[must_use]
     pub fn next_performance(&self, event: EventId, now_ms: u64) -> Option<&Arc<Performance>> {
-        self.showtimes(event, now_ms).find(|performance| performance.status == PerformanceStatus::Scheduled)
+        self.listed_showtimes(event, now_ms)
+            .find(|performance| performance.status == PerformanceStatus::Scheduled)
     }
 
     /// Returns the id of the entity with this owner, kind and external key.
@@ -659,6 +664,7 @@ impl CatalogIndex {
         if end > start.saturating_add(DAY_MS) {
             set_membership(self.long_running.entry(venue).or_default(), (end, id), is_present);
         }
+        self.late_sales.set_indexed(performance, is_present);
         adjust_count(&mut self.seat_map_uses, (event, hall, seat_map_version), is_present);
         self.update_last_days(event, venue, last_days);
     }

@@ -16,7 +16,7 @@ use marquee_search::matching::{Document, Query};
 pub use marquee_search::places::CityName;
 use marquee_search::places::Point;
 
-use super::cache::{CatalogIndex, EventScope, IndexedVenue};
+use super::cache::{CatalogIndex, EventScope, IndexedVenue, LateSaleScope};
 use super::entity::{Event, EventKind, Performance, Venue};
 #[doc(hidden)]
 pub use crate::compat::catalog::query::*;
@@ -273,8 +273,9 @@ impl CatalogIndex {
         let mut played = BTreeSet::<VenueId>::new();
         for event in self.current_listed_events_of(Some(seller), now_ms) {
             let venues = self.event_venues(event.id);
-            played
-                .extend(venues.filter(|venue| self.showtimes_at(event.id, *venue, now_ms).next().is_some()));
+            played.extend(
+                venues.filter(|venue| self.listed_showtimes_at(event.id, *venue, now_ms).next().is_some()),
+            );
         }
         let own = self.organization_venues(seller).map(|venue| venue.id);
         played.iter().copied().chain(own.filter(|id| !played.contains(id))).collect()
@@ -478,7 +479,13 @@ impl<'a> EventSearch<'a> {
         }
         let (mut matches, mut seen, mut current) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         let mut uncollected = self.candidate_events();
-        for (start, id) in self.candidate_performances(after) {
+        let mut started = self.started(self.filter.venue.map_or(LateSaleScope::All, LateSaleScope::Venue));
+        if let Some(CursorPosition::Performance(start, id)) = after {
+            started.retain(|performance| position(performance) > (start, id));
+        }
+        current.extend(started.iter().map(|performance| performance.event));
+        let started = started.into_iter().map(|performance| position(performance));
+        for (start, id) in started.chain(self.candidate_performances(after)) {
             if matches.len() == count {
                 break;
             }
@@ -556,6 +563,7 @@ impl<'a> EventSearch<'a> {
             Some(CursorPosition::Performance(start, id)) => (start, PerformanceId(id.0.saturating_add(1))),
             Some(CursorPosition::Event(_)) | None => (self.from_ms, PerformanceId(0)),
         };
+        let begin = begin.max((self.from_ms, PerformanceId(0)));
         let end = (self.to_ms, PerformanceId(u128::MAX));
         if begin > end {
             return Box::new(std::iter::empty());
@@ -577,8 +585,17 @@ impl<'a> EventSearch<'a> {
         }))
     }
 
+    /// Returns the started performances that are still on sale, unless the filter has its own earliest start.
+    fn started(&self, scope: LateSaleScope) -> Vec<&'a Arc<Performance>> {
+        if self.filter.from.is_some() { Vec::new() } else { self.index.started_on_sale(scope, self.from_ms) }
+    }
+
     /// Returns an event's first matching performance.
     fn first_match(&mut self, event: EventId) -> Option<&'a Arc<Performance>> {
+        let started = self.started(LateSaleScope::Event(event));
+        if let Some(first) = started.into_iter().find(|performance| self.matches_performance(performance)) {
+            return Some(first);
+        }
         let (index, window) = (self.index, self.from_ms..self.to_ms);
         let first =
             index.event_schedule(event, window.clone()).next().filter(|_first| self.matches_kind(event))?;

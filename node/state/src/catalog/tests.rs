@@ -854,3 +854,35 @@ fn event_indexes_and_past_usage_follow_changes_in_any_order() {
     fixture.copy.publish([Change::PerformanceGone(first)]);
     check(0, 0, (0, 0));
 }
+
+#[test]
+fn a_started_performance_is_listed_until_its_sale_ends() {
+    let mut fixture = Fixture::new();
+    let venue = fixture.create_venue("Basement", "Oakland", "94612", (37.8, -122.3), "America/Los_Angeles");
+    let hall = fixture.create_hall(venue);
+    let event = fixture.create_event(EventKind::Concert, "Festival");
+    let mut offer = offer_in_hours(10);
+    let end_ms = NOW_MS + 30 * HOUR_MS;
+    offer.schedule.on_sale_until_ms = end_ms;
+    fixture.create(Action::CreatePerformance { key: None, event, event_owner: None, hall, offer });
+    let [past, later] = [("Past", 20), ("Later", 50)].map(|(title, hours)| {
+        let other = fixture.create_event(EventKind::Concert, title);
+        fixture.create_performance(other, hall, hours);
+        other
+    });
+
+    let catalog = fixture.copy.read();
+    let filter = EventFilter { venue: Some(venue), ..EventFilter::default() };
+    for (now_ms, expected) in [(end_ms - 1, vec![event, later]), (end_ms, vec![later])] {
+        let pages = std::iter::successors(Some(catalog.events(&filter, None, now_ms, 1)), |page| {
+            Some(catalog.events(&filter, Some(page.next?), now_ms, 1))
+        });
+        assert_eq!(pages.map(|page| page.items[0].event.id).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            catalog.listed_at_venue(venue, now_ms).map(|listed| listed.event).collect::<Vec<_>>(),
+            expected
+        );
+        assert_eq!(catalog.next_performance(event, now_ms).is_some(), now_ms < end_ms);
+        assert!(catalog.next_performance(past, now_ms).is_none());
+    }
+}

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use marquee_ledger::{EventId, OrganizationId, VenueId};
 use marquee_search::fold::fold;
 
-use super::{CatalogIndex, DAY_MS};
+use super::{CatalogIndex, DAY_MS, LateSaleScope};
 use crate::catalog::entity::{Event, EventKind};
 use crate::catalog::presentation::ImageRole;
 
@@ -163,7 +163,12 @@ impl CatalogIndex {
         now_ms: u64,
     ) -> impl Iterator<Item = &Arc<Event>> {
         let mut upcoming = BTreeMap::new();
-        for event in self.current_events(scope, now_ms) {
+        let started = self.started_on_sale(LateSaleScope::All, now_ms);
+        let running = started
+            .iter()
+            .filter(|performance| self.scopes.by_creation.contains(&(scope, performance.event)))
+            .filter_map(|performance| self.event_or_draft(performance.event));
+        for event in running.chain(self.current_events(scope, now_ms)) {
             if let Some(next) = self.next_performance(event.id, now_ms) {
                 upcoming.insert((next.schedule.starts_at_ms, std::cmp::Reverse(event.id)), event);
             }
