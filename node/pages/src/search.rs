@@ -12,7 +12,7 @@ use marquee_http::search::body::{
 };
 use marquee_http::search::params::{CallerLocation, SearchParams, SearchRequest};
 use marquee_http::search::search_shop;
-use marquee_http::{Problem, kinds::UNKNOWN_ZIP, search::locations};
+use marquee_http::{App, Problem, kinds::UNKNOWN_ZIP, search::locations};
 use marquee_search::document::Currency;
 use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
 use marquee_services::organizations::storefronts::Shop;
@@ -27,6 +27,7 @@ use super::catalog::visitor_location::VisitorLocation;
 use super::support::help_articles;
 use super::web::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
 use super::web::visit::{NavItem, PageContext, PageLayout};
+use crate::catalog::sale_state::SaleState;
 
 #[derive(Template)]
 #[template(path = "search.html")]
@@ -362,7 +363,13 @@ impl SearchForm {
                 .items
                 .into_iter()
                 .map(|item| {
-                    ResultCard::new(&page_context.app.replica.catalog_cache().read(), texts, item, now_ms)
+                    ResultCard::new(
+                        &page_context.app,
+                        &page_context.app.replica.catalog_cache().read(),
+                        texts,
+                        item,
+                        now_ms,
+                    )
                 })
                 .collect(),
             asked,
@@ -468,7 +475,7 @@ fn parsed_filter_labels(texts: Texts, told: &ParsedQueryBody, now_ms: u64) -> Ve
 }
 
 impl ResultCard {
-    fn new(catalog: &CatalogIndex, texts: Texts, item: SearchHitBody, now_ms: u64) -> Self {
+    fn new(app: &App, catalog: &CatalogIndex, texts: Texts, item: SearchHitBody, now_ms: u64) -> Self {
         let picture = match item.class {
             "event" => item.id.parse().ok().and_then(|id| Some(ImageView::poster(catalog.event(id)?))),
             "venue" => {
@@ -480,17 +487,19 @@ impl ResultCard {
         let when = item.performance.as_ref().zip(zone);
         let when = when.map(|(shown, zone)| texts.format_time(shown.starts_at_ms, &zone, now_ms));
         let free = item.performance.as_ref().and_then(|shown| shown.free);
+        let performance =
+            item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
+        let notice = performance.and_then(|performance| {
+            SaleState::of(app, performance, free == Some(0), now_ms).notice(app, texts, performance, now_ms)
+        });
         let note = match (item.class, free) {
             ("event", _) if when.is_none() => texts.t("no-dates-yet").into_owned(),
-            (_, Some(0)) => texts.t("sold-out").into_owned(),
             (_, Some(free)) if free <= 20 => texts.count("places-left", free),
             _other => String::new(),
         };
         let from = item.prices.as_ref().and_then(|prices| {
             Some(texts.money(i64::try_from(prices.min).ok()?, prices.currency.parse().ok()?))
         });
-        let performance =
-            item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
         let order_fees = performance.and_then(|performance| order_fee_notice(texts, performance));
         let country = item.venue.as_ref().map_or("", |venue| venue.country());
         let rating = item.rating.as_ref().and_then(|rating| rating.mean);
@@ -512,7 +521,7 @@ impl ResultCard {
             when,
             from,
             order_fees,
-            note,
+            note: notice.unwrap_or(note),
         }
     }
 }

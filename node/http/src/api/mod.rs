@@ -8,5 +8,6 @@ pub(crate) mod openapi;
 pub mod price_text;
 pub(crate) mod references;
 pub mod router;
+pub mod start_text;
 
 pub use marquee_services::timestamps;

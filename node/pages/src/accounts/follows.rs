@@ -149,7 +149,7 @@ impl FollowedItemRow {
                             ImageView::venue_backdrop(venue),
                         )
                     });
-                let mut ahead = catalog.upcoming_at_venue(*id, now_ms);
+                let mut ahead = catalog.listed_at_venue(*id, now_ms);
                 (
                     known,
                     ahead.find(|shown| {
@@ -182,7 +182,7 @@ impl FollowedItemRow {
             follow: FollowButton::new(what, &name, std::slice::from_ref(what)),
             kind: texts.word("kind", kind),
             page,
-            next: next.map(|listed| EventCard::new(catalog, texts, &listed, now_ms)),
+            next: next.map(|listed| EventCard::new(app, catalog, texts, &listed, now_ms)),
         }
     }
 }

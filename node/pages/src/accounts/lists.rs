@@ -141,9 +141,9 @@ fn build_page(page_context: &PageContext, here: NavItem, list: &EventList) -> Li
     let (frame, now_ms) = (page_context.layout(here), page_context.app.now_ms());
     let catalog = page_context.app.replica.catalog_cache().read();
     let card = |id| {
-        catalog
-            .listed_event(id)
-            .map(|event| EventCard::from_event(&catalog, page_context.texts(), event, now_ms))
+        catalog.listed_event(id).map(|event| {
+            EventCard::from_event(&page_context.app, &catalog, page_context.texts(), event, now_ms)
+        })
     };
     ListsPage {
         frame,

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use marquee_http::App;
 use marquee_search::places::Point;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_services::search::feed::{DEFAULT_RADIUS_KM, FeedOptions, recommend};
@@ -43,7 +44,8 @@ pub(crate) struct EventShelf {
 
 impl HomeHighlights {
     /// Features a storefront's next promoted event, or else its next one. Shelves would only repeat its program.
-    pub(crate) fn for_storefront(catalog: &CatalogIndex, shop: &Shop, texts: Texts, now_ms: u64) -> Self {
+    pub(crate) fn for_storefront(app: &App, shop: &Shop, texts: Texts, now_ms: u64) -> Self {
+        let catalog = app.replica.catalog_cache().read();
         let events = catalog.current_listed_events_of(shop.seller(), now_ms);
         let upcoming = events.filter_map(|event| Some((event, catalog.next_performance(event.id, now_ms)?)));
         let featured =
@@ -51,7 +53,7 @@ impl HomeHighlights {
         let feature = featured.map(|(event, next)| {
             let listed = ListedEvent { event: event.clone(), next: Some(next.clone()) };
             FeaturedEvent {
-                card: EventCard::in_shop(catalog, shop, texts, &listed, now_ms),
+                card: EventCard::in_shop(app, &catalog, shop, texts, &listed, now_ms),
                 backdrop: ImageView::backdrop(event),
                 summary: summarize_event(texts, event),
             }
@@ -70,7 +72,7 @@ impl HomeHighlights {
         let around = app.finder.themed_lists(entered.or(near.map(|(point, _by)| point)), now_ms).await;
 
         let catalog = app.replica.catalog_cache().read();
-        let card = |listed: &ListedEvent| EventCard::new(&catalog, texts, listed, now_ms);
+        let card = |listed: &ListedEvent| EventCard::new(app, &catalog, texts, listed, now_ms);
         let cards = |listed: &[ListedEvent]| listed.iter().map(card).collect::<Vec<_>>();
         let with_reasons = |picked: &[&Recommendation]| -> Vec<EventCard> {
             let with_reason = |picked: &&Recommendation| EventCard {

@@ -196,7 +196,7 @@ fn next_showtimes(
     let (cache, now_ms) = (app.replica.catalog_cache(), app.now_ms());
     let performances: Vec<_> = cache
         .read()
-        .showtimes_at(event.id, venue, now_ms)
+        .listed_showtimes_at(event.id, venue, now_ms)
         .filter(|performance| performance.status == PerformanceStatus::Scheduled)
         .take(SHOWTIMES_MAX + 1)
         .cloned()
@@ -206,10 +206,10 @@ fn next_showtimes(
     let catalog = cache.read();
     let showtimes = performances.iter().zip(availability);
     Ok(showtimes
-        .map(|(performance, free)| ShowtimeButton::new(&catalog, texts, performance, free, now_ms))
+        .map(|(performance, free)| ShowtimeButton::new(app, &catalog, texts, performance, free, now_ms))
         .collect())
 }
 
 fn is_same_day(one: &ShowtimeButton, other: &ShowtimeButton) -> bool {
-    one.when.date == other.when.date
+    one.day.date == other.day.date
 }

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use marquee_http::App;
 use marquee_http::api::price_text::order_fee_notice;
+use marquee_http::api::start_text::format_start;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
@@ -10,6 +12,7 @@ use marquee_state::catalog::query::ListedEvent;
 use marquee_texts::{FormattedTime, Texts};
 
 use crate::catalog::images::ImageView;
+use crate::catalog::sale_state::event_sale_notice;
 
 /// Maximum number of upcoming performances counted for a card. Beyond it, the card shows "more than" this
 /// number.
@@ -28,17 +31,26 @@ pub(crate) struct EventCard {
     pub(crate) order_fees: Option<String>,
     /// The number of performances, or the reason the event is listed.
     pub(crate) note: String,
+    /// The reason why nothing is on sale.
+    pub(crate) sale_notice: Option<String>,
     /// Mean rating in tenths of a star: 10 to 50.
     pub(crate) stars: Option<u64>,
     pub(crate) is_promoted: bool,
 }
 
 impl EventCard {
-    pub(crate) fn new(catalog: &CatalogIndex, texts: Texts, listed: &ListedEvent, now_ms: u64) -> Self {
-        Self::in_shop(catalog, &Shop::default(), texts, listed, now_ms)
+    pub(crate) fn new(
+        app: &App,
+        catalog: &CatalogIndex,
+        texts: Texts,
+        listed: &ListedEvent,
+        now_ms: u64,
+    ) -> Self {
+        Self::in_shop(app, catalog, &Shop::default(), texts, listed, now_ms)
     }
 
     pub(crate) fn in_shop(
+        app: &App,
         catalog: &CatalogIndex,
         shop: &Shop,
         texts: Texts,
@@ -48,7 +60,7 @@ impl EventCard {
         let facts = &listed.event.facts;
         let next = listed.next.as_deref();
         let venue = next.and_then(|next| catalog.venue(next.venue));
-        let dates = catalog.showtimes(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
+        let dates = catalog.listed_showtimes(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
         // Link to the performance that the card shows.
         let later = next.filter(|next| {
             catalog.next_performance(next.event, now_ms).is_some_and(|first| first.id != next.id)
@@ -65,12 +77,13 @@ impl EventCard {
             kind: texts.word("kind", facts.kind.word()),
             title: facts.title.clone(),
             when: next.map(|next| {
-                texts.format_time(next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)
+                format_start(texts, next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)
             }),
             place: venue.map_or_else(String::new, |venue| format_venue_and_city(&venue.facts)),
             from: next.and_then(|next| format_lowest_price(texts, &catalog.with_open_tiers(next), now_ms)),
             order_fees: next.and_then(|next| order_fee_notice(texts, next)),
             note,
+            sale_notice: event_sale_notice(app, texts, listed.event.id, now_ms),
             poster: ImageView::poster(&listed.event),
             stars: catalog.rating(listed.event.id).mean().map(|mean| (mean * 10.0).round() as u64),
             is_promoted: listed.event.showcase.is_promoted,
@@ -78,12 +91,18 @@ impl EventCard {
     }
 
     /// Builds a card for the event's next performance at any venue.
-    pub(crate) fn from_event(catalog: &CatalogIndex, texts: Texts, event: &Arc<Event>, now_ms: u64) -> Self {
+    pub(crate) fn from_event(
+        app: &App,
+        catalog: &CatalogIndex,
+        texts: Texts,
+        event: &Arc<Event>,
+        now_ms: u64,
+    ) -> Self {
         let listed = ListedEvent {
             event: Arc::clone(event),
             next: catalog.next_performance(event.id, now_ms).cloned(),
         };
-        Self::new(catalog, texts, &listed, now_ms)
+        Self::new(app, catalog, texts, &listed, now_ms)
     }
 }
 

@@ -123,12 +123,7 @@ pub(crate) async fn list_events(
         && (point.is_some() || filter.place.trim().is_empty());
     let billboard = match is_unfiltered && cursor.is_none() {
         true if is_marketplace => HomeHighlights::load(&page_context, point, now_ms).await,
-        true => HomeHighlights::for_storefront(
-            &page_context.app.replica.catalog_cache().read(),
-            &shop,
-            texts,
-            now_ms,
-        ),
+        true => HomeHighlights::for_storefront(&page_context.app, &shop, texts, now_ms),
         false => HomeHighlights::default(),
     };
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
@@ -141,7 +136,7 @@ pub(crate) async fn list_events(
         let cards: Vec<_> = found
             .items
             .iter()
-            .map(|listed| EventCard::in_shop(&catalog, &shop, texts, listed, now_ms))
+            .map(|listed| EventCard::in_shop(&page_context.app, &catalog, &shop, texts, listed, now_ms))
             .collect();
         (cards, found.next, is_nothing_near)
     };

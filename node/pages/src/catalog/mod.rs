@@ -10,6 +10,7 @@ pub(crate) mod images;
 pub(crate) mod performer;
 pub(crate) mod preview;
 pub(crate) mod reviews;
+pub(crate) mod sale_state;
 pub(crate) mod storefront;
 pub(crate) mod timetable;
 pub(crate) mod venue;

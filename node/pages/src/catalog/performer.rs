@@ -111,7 +111,7 @@ pub(crate) async fn show_performer(
             cards: events
                 .iter()
                 .take(PAGE_SIZE)
-                .map(|event| EventCard::from_event(&catalog, texts, event, now_ms))
+                .map(|event| EventCard::from_event(&page_context.app, &catalog, texts, event, now_ms))
                 .collect(),
             next: next.map(|cursor| format!("{}?cursor={cursor}", person.href)),
             person,

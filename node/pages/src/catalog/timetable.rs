@@ -1,22 +1,25 @@
 //! A venue's program by day and event. A page includes `timetable.html`, which lists the style sheets that it needs.
 //!
 //! The days with performances are divided into periods of [`PERIOD_DAYS`]. A busy period has a tab per day and shows
-//! one day. Any other period is shown whole. Days are in the venue's time zone, and no past performance is read.
+//! one day. Any other period is shown whole. Days are [program days](program_day). A performance that has
+//! started and is still on sale is listed under today.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
 use marquee_http::Problem;
+use marquee_http::api::start_text::format_program_day;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::program_day;
 use marquee_texts::FormattedTime;
 
 use super::event::details::key_facts;
-use super::event::showtimes::{ShowtimeButton, local_start_date, shared_price_notice};
+use super::event::showtimes::{ShowtimeButton, listed_day, shared_price_notice};
 use super::images::ImageView;
 use crate::web::visit::PageContext;
 
@@ -28,6 +31,7 @@ const LISTED_PER_DAY_MAX: usize = 2;
 pub(crate) struct TimetableScope<'s> {
     pub(crate) venue: VenueId,
     pub(crate) shop: &'s Shop,
+    pub(crate) now_ms: u64,
 }
 
 /// The data of `timetable.html`.
@@ -62,7 +66,7 @@ pub(crate) struct TimetableEvent {
 
 struct ProgramDay {
     date: Date,
-    /// From the day's first upcoming performance to midnight, in Unix milliseconds.
+    /// From the day's first listed performance to its end, in Unix milliseconds.
     span_ms: Range<u64>,
 }
 
@@ -77,10 +81,10 @@ impl Timetable {
         let (app, texts) = (&page_context.app, page_context.texts());
         let (mut timetable, performances) = Self::select(page_context, scope, requested).unwrap_or_default();
         let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
-        let (availability, now_ms) = (app.selling.availability(&ids)?, app.now_ms());
+        let (availability, now_ms) = (app.selling.availability(&ids)?, scope.now_ms);
         let catalog = app.replica.catalog_cache().read();
         for (performance, free) in performances.iter().zip(availability) {
-            let showtime = ShowtimeButton::new(&catalog, texts, performance, free, now_ms);
+            let showtime = ShowtimeButton::new(app, &catalog, texts, performance, free, now_ms);
             if let Some(listed) = timetable.events.iter_mut().find(|listed| listed.id == performance.event) {
                 listed.showtimes.push(showtime);
             } else if let Some(event) = catalog.event(performance.event) {
@@ -108,7 +112,7 @@ impl Timetable {
         scope: &TimetableScope<'_>,
         requested: Option<Date>,
     ) -> Option<(Self, Vec<Arc<Performance>>)> {
-        let (app, now_ms) = (&page_context.app, page_context.app.now_ms());
+        let (app, now_ms) = (&page_context.app, scope.now_ms);
         let catalog = app.replica.catalog_cache().read();
         let mut days = std::iter::successors(scope.next_day(&catalog, now_ms), |day| {
             scope.next_day(&catalog, day.span_ms.end)
@@ -128,7 +132,7 @@ impl Timetable {
         let href = |date: Date| scope.href(&format!("day={date}#timetable"));
         let tabs = period.iter().filter(|_day| is_busy).map(|day| DayTab {
             href: href(day.date),
-            when: page_context.texts().format_time(day.span_ms.start, &zone, now_ms),
+            when: format_program_day(page_context.texts(), day.span_ms.start, &zone, now_ms),
             is_current: day.date == current.date,
         });
         let timetable = Self {
@@ -147,7 +151,7 @@ impl Timetable {
     /// Returns the line above a showtime: its day if there are no tabs, or its time zone after a change of clocks.
     pub(crate) fn label<'b>(&self, showtime: &'b ShowtimeButton) -> &'b str {
         match self.tabs.iter().find(|tab| tab.is_current) {
-            None => &showtime.when.date,
+            None => &showtime.day.date,
             Some(tab) if tab.when.zone != showtime.when.zone => &showtime.when.zone,
             Some(_) => "",
         }
@@ -174,7 +178,8 @@ impl TimetableScope<'_> {
         span_ms: Range<u64>,
     ) -> impl Iterator<Item = &'c Arc<Performance>> {
         catalog
-            .upcoming_at_venue(self.venue, span_ms.start)
+            .listed_at_venue(self.venue, span_ms.start)
+            .skip_while(move |performance| performance.schedule.starts_at_ms.max(self.now_ms) < span_ms.start)
             .take_while(move |performance| performance.schedule.starts_at_ms < span_ms.end)
             .filter(move |performance| {
                 performance.status == PerformanceStatus::Scheduled
@@ -184,9 +189,9 @@ impl TimetableScope<'_> {
 
     fn next_day(&self, catalog: &CatalogIndex, from_ms: u64) -> Option<ProgramDay> {
         let first = self.performances(catalog, from_ms..u64::MAX).next()?;
-        let (date, start_ms) = (local_start_date(catalog, first)?, first.schedule.starts_at_ms);
-        let midnight = date.tomorrow().ok()?.to_zoned_datetime(catalog.time_zone(self.venue)).ok()?;
-        let end_ms = u64::try_from(midnight.timestamp().as_millisecond()).ok()?;
+        let date = listed_day(catalog, first, self.now_ms);
+        let start_ms = first.schedule.starts_at_ms.max(self.now_ms);
+        let end_ms = program_day::start_ms(&catalog.time_zone(self.venue), date.tomorrow().ok()?)?;
         Some(ProgramDay { date, span_ms: start_ms..end_ms.max(start_ms + 1) })
     }
 }

@@ -115,7 +115,7 @@ pub(crate) async fn show_venue(
     let filter = EventFilter { venue: Some(id), ..EventFilter::default() };
     let followed = load_follows(&page_context).await;
     let (path, requested) = (shop.venue_path(id), day.as_deref().and_then(|day| day.parse().ok()));
-    let scope = TimetableScope { venue: id, shop: &shop };
+    let scope = TimetableScope { venue: id, shop: &shop, now_ms };
     let timetable = Timetable::build(&page_context, &scope, requested)?;
     if day.is_some() && day != timetable.day.map(|shown| shown.to_string()) {
         return Ok(redirect_to(&timetable.day.map_or(path, |shown| scope.href(&format!("day={shown}")))));
@@ -131,7 +131,7 @@ pub(crate) async fn show_venue(
             place: String::new(),
             // The usual note counts the performances at all venues.
             note: String::new(),
-            ..EventCard::new(&catalog, texts, listed, now_ms)
+            ..EventCard::new(&page_context.app, &catalog, texts, listed, now_ms)
         };
         let next = found.next.map(|next| (next.from_ms, EventListPosition::from(next.after)));
         let next = next.and_then(encode_cursor);

@@ -178,7 +178,13 @@ fn build_page(
         balances_href: format!("{}?performance={}", balances_path(performance.venue), performance.id),
         title: event.facts.title.clone(),
         place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
-        status: performance_badge(localizer, performance, Some(counts), event.is_draft()),
+        status: performance_badge(
+            &organizer.page_context.app,
+            localizer,
+            performance,
+            Some(counts),
+            event.is_draft(),
+        ),
         on_sale: if schedule.is_planned() {
             localizer.t("org-status-not-yet")
         } else {

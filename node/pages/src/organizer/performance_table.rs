@@ -134,7 +134,11 @@ pub(super) fn select_performances(
 ) -> (Vec<Arc<Performance>>, bool) {
     let PerformanceSelector { event, shown, from_ms, after, now_ms } = *wanted;
     let begin = after.map_or(from_ms, |(start, _)| start.max(from_ms));
-    let dates = catalog.upcoming_for_event(event, begin);
+    // A list from now on begins with the performances that have started and are still on sale.
+    let started = catalog
+        .listed_showtimes(event, now_ms)
+        .take_while(|performance| from_ms == now_ms && performance.schedule.starts_at_ms < now_ms);
+    let dates = started.chain(catalog.upcoming_for_event(event, begin));
     let dates = dates.skip_while(|performance| {
         after.is_some_and(|after| (performance.schedule.starts_at_ms, performance.id) <= after)
     });
@@ -165,7 +169,7 @@ pub(super) async fn build_rows(
     let catalog = app.replica.catalog_cache().read();
     let rows = performances.iter().zip(counts);
     Ok(rows
-        .map(|(performance, counts)| PerformanceRow::new(&catalog, localizer, performance, counts))
+        .map(|(performance, counts)| PerformanceRow::new(app, &catalog, localizer, performance, counts))
         .collect())
 }
 
@@ -187,6 +191,7 @@ pub(super) fn stream_all_rows(
 
 impl PerformanceRow {
     fn new(
+        app: &App,
         catalog: &CatalogIndex,
         localizer: &Localizer,
         performance: &Performance,
@@ -202,6 +207,7 @@ impl PerformanceRow {
                 .format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
             place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
             status: performance_badge(
+                app,
                 localizer,
                 performance,
                 counts,

@@ -1,14 +1,15 @@
 //! View models shared by the organizer pages.
 
 use marquee_cluster::reports::revenue::{RevenueAmounts, RevenueTotals};
+use marquee_http::App;
 use marquee_ledger::Currency;
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::FormattedTime;
 
 use super::localizer::Localizer;
+use crate::catalog::sale_state::SaleState;
 
 /// A breadcrumb.
 #[derive(Clone)]
@@ -79,6 +80,7 @@ pub(super) struct Badge {
 
 /// Returns the status badge of a performance for its seller.
 pub(super) fn performance_badge(
+    app: &App,
     localizer: &Localizer,
     performance: &Performance,
     counts: Option<SeatStatusCounts>,
@@ -87,23 +89,15 @@ pub(super) fn performance_badge(
     let now_ms = localizer.now_ms();
     let schedule = performance.schedule;
     let is_full = counts.is_some_and(|counts| counts.free == 0 && counts.held == 0 && counts.capacity > 0);
-    let (key, kind) = match performance.status {
-        PerformanceStatus::Cancelled => ("cancelled", "bad"),
-        PerformanceStatus::Scheduled if schedule.starts_at_ms <= now_ms => ("over", ""),
-        PerformanceStatus::Scheduled if is_draft || schedule.is_planned() => ("draft", "warn"),
-        PerformanceStatus::Scheduled if schedule.on_sale_from_ms > now_ms => ("not-yet", "warn"),
-        PerformanceStatus::Scheduled if schedule.sold_until_ms() <= now_ms => ("sale-over", ""),
-        PerformanceStatus::Scheduled if is_full => ("sold-out", "good"),
-        PerformanceStatus::Scheduled => ("on-sale", "good"),
-    };
-    let name = match key {
-        "cancelled" => localizer.t("org-status-cancelled"),
-        "over" => localizer.t("org-status-over"),
-        "draft" => localizer.t("draft-label"),
-        "not-yet" => localizer.t("org-status-not-yet"),
-        "sale-over" => localizer.t("org-status-sale-over"),
-        "sold-out" => localizer.t("org-status-sold-out"),
-        _on_sale => localizer.t("org-status-on-sale"),
+    let (key, kind, name) = match SaleState::of(app, performance, is_full, now_ms) {
+        SaleState::Cancelled => ("cancelled", "bad", localizer.t("org-status-cancelled")),
+        SaleState::Ended if schedule.starts_at_ms <= now_ms => ("over", "", localizer.t("org-status-over")),
+        _ if is_draft || schedule.is_planned() => ("draft", "warn", localizer.t("draft-label")),
+        SaleState::Ended => ("sale-over", "", localizer.t("org-status-sale-over")),
+        SaleState::Stopped => ("stopped", "warn", localizer.t("sale-is-stopped")),
+        SaleState::NotYet => ("not-yet", "warn", localizer.t("org-status-not-yet")),
+        SaleState::SoldOut => ("sold-out", "good", localizer.t("org-status-sold-out")),
+        SaleState::OnSale => ("on-sale", "good", localizer.t("org-status-on-sale")),
     };
     Badge { key, name, kind }
 }

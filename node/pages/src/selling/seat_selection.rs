@@ -13,7 +13,6 @@ use marquee_http::web::page_cache::SeatMapView;
 use marquee_http::{kinds, selling::queue};
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
@@ -25,6 +24,7 @@ use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
+use crate::catalog::sale_state::SaleState;
 use crate::selling::code_link::{CodeLinkView, LinkedCode};
 use crate::selling::exchange::{ExchangeSeats, FormPairs, find_field};
 use crate::selling::ticket_form::{
@@ -230,11 +230,10 @@ fn build_page(
     let on_sale_from_ms = code.on_sale_from_ms(&details.performance);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
     let limit = tickets_per_hold(&page_context.app, &details.performance);
-    let is_suspended = selling.is_online_sale_stopped(id);
-    let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, is_suspended);
-    let is_soon = !is_suspended
-        && details.performance.status == PerformanceStatus::Scheduled
-        && now_ms < on_sale_from_ms;
+    // Availability is checked below, because a promo code can unlock seats.
+    let state = SaleState::of(&page_context.app, &details.performance, false, now_ms);
+    let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, state);
+    let is_soon = state == SaleState::NotYet && now_ms < on_sale_from_ms;
     let is_box_office_only = closed.is_none() && page_context.app.is_box_office_only(id.partition());
     let is_sold_out =
         closed.is_none() && !code.has_held_back_seats() && !selling.sold_out_performances([id])?.is_empty();
@@ -309,32 +308,32 @@ fn sales_closed_notice(
     details: &PerformanceDetails,
     now_ms: u64,
     on_sale_from_ms: u64,
-    is_suspended: bool,
+    state: SaleState,
 ) -> Option<SalesClosedNotice> {
-    let Performance { status, schedule, cancelled_because, .. } = &*details.performance;
-    match status {
-        PerformanceStatus::Cancelled => Some(SalesClosedNotice {
+    let cancelled_because = &details.performance.cancelled_because;
+    match state {
+        SaleState::Cancelled => Some(SalesClosedNotice {
             title: texts.t("problem-performance-cancelled"),
             words: format!("{cancelled_because} {}", texts.t("problem-performance-cancelled-words"))
                 .trim_start()
                 .to_owned(),
         }),
-        PerformanceStatus::Scheduled if now_ms >= schedule.sold_until_ms() => Some(SalesClosedNotice {
+        SaleState::Ended => Some(SalesClosedNotice {
             title: texts.t("problem-sale-over"),
             words: texts.t("not-sold-online").into_owned(),
         }),
-        PerformanceStatus::Scheduled if is_suspended => Some(SalesClosedNotice {
+        SaleState::Stopped => Some(SalesClosedNotice {
             title: texts.t("problem-sales-suspended"),
             words: texts.t("problem-sales-suspended-words").into_owned(),
         }),
-        PerformanceStatus::Scheduled if now_ms < on_sale_from_ms => {
+        SaleState::NotYet if now_ms < on_sale_from_ms => {
             let from = texts.format_time(on_sale_from_ms, &details.zone, now_ms);
             Some(SalesClosedNotice {
                 title: texts.t("problem-not-on-sale-yet"),
                 words: texts.with("sale-begins", "when", from.text),
             })
         }
-        PerformanceStatus::Scheduled => None,
+        SaleState::NotYet | SaleState::SoldOut | SaleState::OnSale => None,
     }
 }
 

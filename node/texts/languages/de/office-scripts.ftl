@@ -62,6 +62,7 @@ office-closes = Letzter Einlass, Minuten nach Beginn
 office-any-time = Jederzeit
 office-after-end = 2 Stunden nach dem Ende
 office-per-day = Einlässe pro Tag zählen (ab 6 Uhr)
+office-late-show = Nacht von { $evening } auf { $morning }
 office-entries = Eintritte je Ticket
 office-reentry = Wiedereinlass nach gescanntem Auslass
 office-limit-gate = Einen Eingang beschränken

@@ -7,6 +7,7 @@ shelf-promoted = Von Veranstaltern beworben
 label-promoted = Anzeige
 where-and-when = Wo und wann
 get-tickets = Zu den Tickets
+view-event = Zur Veranstaltung
 watch-trailer = Trailer
 about-event = Darum geht es
 featuring = Mit

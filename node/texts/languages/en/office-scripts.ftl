@@ -64,6 +64,7 @@ office-closes = Last entry (minutes after the start)
 office-any-time = Any time
 office-after-end = 2 hours after the end
 office-per-day = Count entries per day (from 06:00)
+office-late-show = night from { $evening } to { $morning }
 office-entries = Entries per ticket
 office-reentry = Re-entry after a scanned exit
 office-limit-gate = Restrict a gate

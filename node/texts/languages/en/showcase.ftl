@@ -9,6 +9,7 @@ shelf-promoted = Promoted by organizers
 label-promoted = Promoted
 where-and-when = Where and when
 get-tickets = Get tickets
+view-event = View event
 watch-trailer = Trailer
 about-event = About
 featuring = Featuring

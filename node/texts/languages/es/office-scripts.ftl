@@ -62,6 +62,7 @@ office-closes = Último acceso, minutos tras el inicio
 office-any-time = A cualquier hora
 office-after-end = 2 horas después del final
 office-per-day = Contar los accesos por día (desde las 6:00)
+office-late-show = noche del { $evening } al { $morning }
 office-entries = Accesos por entrada
 office-reentry = Reingreso tras registrar la salida
 office-limit-gate = Limitar una puerta

@@ -7,6 +7,7 @@ shelf-promoted = Promocionados por los organizadores
 label-promoted = Promocionado
 where-and-when = Dónde y cuándo
 get-tickets = Ver entradas
+view-event = Ver evento
 watch-trailer = Tráiler
 about-event = Descripción
 featuring = Con

@@ -27,6 +27,7 @@ use crate::catalog::feeds::json_ld;
 use crate::catalog::images::ImageView;
 use crate::catalog::performer::PerformerView;
 use crate::catalog::reviews::{self, ReviewFormView};
+use crate::catalog::sale_state::event_sale_notice;
 use crate::catalog::venue::VenueSummary;
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
@@ -47,6 +48,8 @@ pub(crate) struct EventPage {
     backdrop: ImageView,
     gallery: Vec<ImageView>,
     is_payment_blocked: bool,
+    /// Replaces the main button if nothing is on sale.
+    sale_notice: Option<String>,
     /// Age rating, running time and genres, shown below the title.
     brief: Vec<String>,
     trailer: String,
@@ -185,7 +188,7 @@ pub(crate) async fn build_event_page(
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
     let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
     let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
-    let showtimes = Showtimes::new(&catalog, texts, &dates, &free, now_ms);
+    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, &free, now_ms);
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
         frame,
@@ -198,6 +201,7 @@ pub(crate) async fn build_event_page(
         backdrop,
         gallery: ImageView::gallery(&event.showcase.pictures),
         is_payment_blocked: ids.iter().any(|id| page_context.app.selling.is_payment_blocked(*id)),
+        sale_notice: event_sale_notice(&page_context.app, texts, id, now_ms),
         brief: details::key_facts(texts, &event.facts),
         trailer: event.facts.trailer.clone(),
         cast: event

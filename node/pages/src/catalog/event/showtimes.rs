@@ -1,26 +1,28 @@
 //! An event's performances, grouped by day and then by venue. Each is a button that shows its availability.
 //!
-//! Days are in each venue's time zone. A run at a few venues gets a tab per day; a tour or a handful of
+//! Program days are in each venue's time zone. A run at a few venues gets a tab per day; a tour or a handful of
 //! performances is shown as a list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use jiff::Timestamp;
 use jiff::civil::Date;
 use marquee_cluster::public_cache::SeatAvailability;
+use marquee_http::App;
 use marquee_http::api::price_text::price_notice_with_limits;
+use marquee_http::api::start_text::{format_program_day, late_show_label};
 use marquee_http::extract::encode_cursor;
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::search::themed_lists::is_nearly_sold_out;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::program_day;
 use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::ShowtimeFilter;
 use crate::catalog::event_card::{format_lowest_price, format_venue_and_city};
+use crate::catalog::sale_state::SaleState;
 use crate::web::formatting::url_encode;
 
 /// Maximum days per page. `event.css` has a rule for each tab.
@@ -77,12 +79,16 @@ pub(crate) struct ShowtimeButton {
     /// `None` if the performance is cancelled or its sales have ended.
     pub(crate) href: Option<String>,
     pub(crate) when: FormattedTime,
+    /// The program day under which it is listed.
+    pub(crate) day: FormattedTime,
+    /// The night of a late show, or a note that the performance has started.
+    pub(crate) time_note: Option<String>,
     /// Empty if the venue has only one hall.
     pub(crate) hall: String,
     pub(crate) from: Option<String>,
     /// The early-bird tier and the fees per order. Empty if there are none, or if no price is shown.
     pub(crate) price_notice: String,
-    /// `open`, `few`, `full`, `soon` or `over`.
+    /// `open`, `few`, `full`, `soon`, `stopped` or `over`.
     pub(crate) state: &'static str,
     /// Label of the state. Empty for `open`.
     pub(crate) note: String,
@@ -102,7 +108,7 @@ impl PerformanceBatch {
     ) -> Self {
         let mut by_first_start = BTreeMap::new();
         for venue in catalog.event_venues(event) {
-            if let Some(first) = catalog.showtimes_at(event, venue, now_ms).next() {
+            if let Some(first) = catalog.listed_showtimes_at(event, venue, now_ms).next() {
                 by_first_start.insert((first.schedule.starts_at_ms, first.id), venue);
             }
         }
@@ -111,21 +117,22 @@ impl PerformanceBatch {
             ShowtimeFilter { venue: excerpt.venue.filter(|venue| venues.contains(venue)), ..excerpt };
         let from_ms = excerpt.after.map_or(now_ms, |(start_ms, _id)| start_ms.max(now_ms));
         let upcoming: Box<dyn Iterator<Item = &Arc<Performance>> + '_> = match excerpt.venue {
-            Some(venue) => Box::new(catalog.showtimes_at(event, venue, from_ms)),
-            None => Box::new(catalog.showtimes(event, from_ms)),
+            Some(venue) => Box::new(catalog.listed_showtimes_at(event, venue, from_ms)),
+            None => Box::new(catalog.listed_showtimes(event, from_ms)),
         };
         let mut ahead =
             upcoming.filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after).peekable();
         let mut days = BTreeSet::new();
         let mut has_room = |shown: &&Arc<Performance>| {
-            days.insert(local_start_date(catalog, shown));
+            days.insert(listed_day(catalog, shown, now_ms));
             days.len() <= DAYS_MAX
         };
         let mut shown: Vec<_> =
             std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(PERFORMANCES_MAX).cloned().collect();
         // Move a partial day to the next page, unless it is the only day.
-        if let Some(cut) = ahead.peek().map(|next| local_start_date(catalog, next))
-            && let Some(begin @ 1..) = shown.iter().position(|shown| local_start_date(catalog, shown) == cut)
+        if let Some(cut) = ahead.peek().map(|next| listed_day(catalog, next, now_ms))
+            && let Some(begin @ 1..) =
+                shown.iter().position(|shown| listed_day(catalog, shown, now_ms) == cut)
         {
             shown.truncate(begin);
         }
@@ -151,6 +158,7 @@ impl Showtimes {
 
     /// `free` must have one entry per performance in `dates`.
     pub(super) fn new(
+        app: &App,
         catalog: &CatalogIndex,
         texts: Texts,
         dates: &PerformanceBatch,
@@ -158,13 +166,13 @@ impl Showtimes {
         now_ms: u64,
     ) -> Self {
         let place = |venue| catalog.venue(venue).map(|venue| format_venue_and_city(&venue.facts));
-        let mut days: BTreeMap<Option<Date>, DayShowtimes> = BTreeMap::new();
+        let mut days: BTreeMap<Date, DayShowtimes> = BTreeMap::new();
         for (performance, free) in dates.shown.iter().zip(free) {
             let (venue, showing) =
-                (performance.venue, ShowtimeButton::new(catalog, texts, performance, *free, now_ms));
-            let day = days.entry(local_start_date(catalog, performance));
+                (performance.venue, ShowtimeButton::new(app, catalog, texts, performance, *free, now_ms));
+            let day = days.entry(listed_day(catalog, performance, now_ms));
             let stages = &mut day
-                .or_insert_with(|| DayShowtimes { when: showing.when.clone(), stages: Vec::new() })
+                .or_insert_with(|| DayShowtimes { when: showing.day.clone(), stages: Vec::new() })
                 .stages;
             // When daylight saving time ends, an hour occurs twice, with two zone abbreviations.
             match stages.iter_mut().find(|stage| stage.venue == venue && stage.zone == showing.when.zone) {
@@ -190,7 +198,7 @@ impl Showtimes {
             .shown
             .iter()
             .find(|shown| Some(shown.id) == dates.wanted)
-            .map(|shown| local_start_date(catalog, shown));
+            .map(|shown| listed_day(catalog, shown, now_ms));
         venues.sort_by(|one, other| one.name.cmp(&other.name));
         Self {
             has_tabs: days.len() > 1
@@ -202,6 +210,18 @@ impl Showtimes {
             code: String::new(),
             has_malformed_code: false,
         }
+    }
+
+    /// Returns the performance if there is no other to choose from.
+    pub(super) fn only(&self) -> Option<&ShowtimeButton> {
+        let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
+        let first = all.next()?;
+        (all.next().is_none() && self.next.is_none() && self.venues.is_empty()).then_some(first)
+    }
+
+    /// Returns the target of the page's main button.
+    pub(super) fn tickets_href(&self) -> &str {
+        self.only().and_then(|only| only.href.as_deref()).unwrap_or("#performances")
     }
 
     /// Returns the URL of a performance whose waitlist the visitor can join: the first one that is not yet on
@@ -244,6 +264,7 @@ pub(crate) fn shared_price_notice(buttons: &[ShowtimeButton]) -> &str {
 
 impl ShowtimeButton {
     pub(crate) fn new(
+        app: &App,
         catalog: &CatalogIndex,
         texts: Texts,
         performance: &Performance,
@@ -251,21 +272,31 @@ impl ShowtimeButton {
         now_ms: u64,
     ) -> Self {
         let (schedule, zone) = (&performance.schedule, catalog.time_zone(performance.venue));
-        let (state, note) = match free {
-            _ if performance.status == PerformanceStatus::Cancelled => ("over", texts.t("cancelled").into()),
-            _ if now_ms >= schedule.sold_until_ms() => ("over", texts.t("sale-is-over").into()),
-            _ if now_ms < schedule.on_sale_from_ms => (
-                "soon",
-                texts.with(
-                    "on-sale-from",
-                    "when",
-                    texts.format_time(schedule.on_sale_from_ms, &zone, now_ms).text,
-                ),
-            ),
+        let when = texts.format_time(schedule.starts_at_ms, &zone, now_ms);
+        let day = format_program_day(texts, schedule.starts_at_ms.max(now_ms), &zone, now_ms);
+        let sale = SaleState::of(app, performance, free.is_some_and(|free| free.free == 0), now_ms);
+        let last_seats = free.filter(|free| is_nearly_sold_out(*free));
+        let state = match sale {
+            SaleState::OnSale if last_seats.is_some() => "few",
+            SaleState::OnSale => "open",
+            SaleState::NotYet => "soon",
             // A sold-out performance keeps its link, because its page has the waitlist form.
-            Some(SeatAvailability { free: 0, .. }) => ("full", texts.t("sold-out").into()),
-            Some(free) if is_nearly_sold_out(free) => ("few", texts.count("places-left", free.free)),
-            Some(_) | None => ("open", String::new()),
+            SaleState::SoldOut => "full",
+            SaleState::Stopped => "stopped",
+            SaleState::Ended | SaleState::Cancelled => "over",
+        };
+        let note = sale
+            .notice(app, texts, performance, now_ms)
+            .or_else(|| last_seats.map(|seats| texts.count("places-left", seats.free)))
+            .unwrap_or_default();
+        let time_note = if schedule.starts_at_ms < now_ms {
+            Some(texts.with(
+                "already-started",
+                "when",
+                if when.date == day.date { &when.time } else { &when.text },
+            ))
+        } else {
+            late_show_label(texts, &day, &when)
         };
         let has_halls = catalog.halls_of(performance.venue).nth(1).is_some();
         let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
@@ -274,7 +305,9 @@ impl ShowtimeButton {
         let from = format_lowest_price(texts, &current, now_ms).filter(|_price| is_sold || state == "soon");
         Self {
             href: (state != "over").then(|| format!("/performances/{}", performance.id)),
-            when: texts.format_time(schedule.starts_at_ms, &zone, now_ms),
+            when,
+            day,
+            time_note,
             hall: hall.map(|hall| hall.name.clone()).unwrap_or_default(),
             price_notice: if from.is_some() {
                 price_notice_with_limits(
@@ -299,7 +332,7 @@ impl ShowtimeButton {
     }
 }
 
-pub(crate) fn local_start_date(catalog: &CatalogIndex, performance: &Performance) -> Option<Date> {
-    let start = Timestamp::from_millisecond(performance.schedule.starts_at_ms.try_into().ok()?).ok()?;
-    Some(catalog.time_zone(performance.venue).to_datetime(start).date())
+/// Returns the program day under which a performance is listed: today, if it has started.
+pub(crate) fn listed_day(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> Date {
+    program_day::at(&catalog.time_zone(performance.venue), performance.schedule.starts_at_ms.max(now_ms))
 }

@@ -73,7 +73,7 @@ pub(crate) async fn serve_event_calendar(
         let catalog = app.replica.catalog_cache().read();
         let event = catalog.event(id).filter(|event| shop.includes(event));
         let event = event.cloned().ok_or_else(|| Problem::not_found("event"))?;
-        let performances: Vec<_> = catalog.showtimes(id, app.now_ms()).cloned().collect();
+        let performances: Vec<_> = catalog.listed_showtimes(id, app.now_ms()).cloned().collect();
         let (tag, estimated_bytes) = tag_and_size(&catalog, &event, &performances, &front.0);
         (event, performances, tag, estimated_bytes)
     };

@@ -72,11 +72,11 @@ pub(crate) async fn serve_site_image(State(app): State<App>, has: IfNoneMatch) -
 
 /// Builds the text of an event's image: its upcoming date range and venues.
 fn build_event_card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card {
-    let mut ahead = catalog.showtimes(event.id, now_ms);
+    let mut ahead = catalog.listed_showtimes(event.id, now_ms);
     let first = ahead.next();
     let last = ahead.next_back().or(first);
     let mut venues: Vec<_> = catalog.event_venues(event.id).collect();
-    venues.retain(|venue| catalog.showtimes_at(event.id, *venue, now_ms).next().is_some());
+    venues.retain(|venue| catalog.listed_showtimes_at(event.id, *venue, now_ms).next().is_some());
     let place = match venues.as_slice() {
         [] => None,
         [venue] => catalog.venue(*venue).map(|venue| format!("{}, {}", venue.facts.name, venue.facts.city)),

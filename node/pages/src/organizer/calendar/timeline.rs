@@ -117,9 +117,15 @@ impl Calendar<'_> {
                 ..Block::default()
             };
         };
-        let badge = performance_badge(localizer, performance, counts, event.is_draft());
+        let badge = performance_badge(
+            &self.organizer.page_context.app,
+            localizer,
+            performance,
+            counts,
+            event.is_draft(),
+        );
         let sees_sales = self.organizer.grant.has(Permission::ViewSales);
-        let shows_sales = sees_sales && !["draft", "cancelled", "not-yet"].contains(&badge.key);
+        let shows_sales = sees_sales && !["draft", "cancelled", "not-yet", "stopped"].contains(&badge.key);
         lines.push(if shows_sales { OccupancyBar::new(localizer, counts).words } else { badge.name });
         let formats =
             performance.formats.iter().map(|format| localizer.texts().word("format", format.word()));

@@ -1,0 +1,86 @@
+//! The answer to "Can I buy it?" for every list, badge and button.
+
+use marquee_http::App;
+use marquee_ledger::EventId;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_state::catalog::entity::Performance;
+use marquee_texts::Texts;
+
+/// Maximum number of performances that are checked for an event's state.
+const PERFORMANCES_MAX: usize = 60;
+
+/// The state of a performance's online sale. The most promising state for a buyer sorts first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum SaleState {
+    OnSale,
+    NotYet,
+    SoldOut,
+    /// The seller is suspended or cannot take payments.
+    Stopped,
+    Ended,
+    Cancelled,
+}
+
+impl SaleState {
+    /// The start does not matter, because a sale can continue after it. A draft is never stopped, so that its preview
+    /// looks like the published page.
+    pub(crate) fn of(app: &App, performance: &Performance, is_sold_out: bool, now_ms: u64) -> Self {
+        let is_published = app.replica.catalog_cache().read().is_published(performance);
+        if performance.status == PerformanceStatus::Cancelled {
+            Self::Cancelled
+        } else if now_ms >= performance.schedule.sold_until_ms() {
+            Self::Ended
+        } else if is_published && app.selling.is_online_sale_stopped(performance.id) {
+            Self::Stopped
+        } else if now_ms < performance.schedule.on_sale_from_ms {
+            Self::NotYet
+        } else if is_sold_out {
+            Self::SoldOut
+        } else {
+            Self::OnSale
+        }
+    }
+
+    /// Returns why the public cannot buy tickets for a performance in this state, or `None` if it can.
+    pub(crate) fn notice(
+        self,
+        app: &App,
+        texts: Texts,
+        performance: &Performance,
+        now_ms: u64,
+    ) -> Option<String> {
+        Some(match self {
+            Self::OnSale => return None,
+            Self::NotYet => {
+                let zone = app.replica.catalog_cache().read().time_zone(performance.venue);
+                let opening = texts.format_time(performance.schedule.on_sale_from_ms, &zone, now_ms);
+                texts.with("on-sale-from", "when", opening.text)
+            }
+            Self::SoldOut => texts.t("sold-out").into_owned(),
+            Self::Stopped => texts.t("sale-is-stopped").into_owned(),
+            Self::Ended => texts.t("sale-is-over").into_owned(),
+            Self::Cancelled => texts.t("cancelled").into_owned(),
+        })
+    }
+}
+
+/// Returns why none of an event's listed performances can be bought, or `None` if one may be on sale.
+pub(crate) fn event_sale_notice(app: &App, texts: Texts, event: EventId, now_ms: u64) -> Option<String> {
+    let catalog = app.replica.catalog_cache().read();
+    let mut listed = catalog.listed_showtimes(event, now_ms);
+    let mut closed = Vec::new();
+    for performance in listed.by_ref().take(PERFORMANCES_MAX) {
+        let seats = app.replica.context().spread.availability(performance.id);
+        let state = SaleState::of(app, performance, seats.is_some_and(|seats| seats.free == 0), now_ms);
+        if state == SaleState::OnSale {
+            return None;
+        }
+        closed.push((state, performance));
+    }
+    let (state, performance) = closed.into_iter().min_by_key(|(state, _performance)| *state)?;
+    // Only a stop is known to apply to the performances that were not checked.
+    if state != SaleState::Stopped && listed.next().is_some() {
+        return None;
+    }
+    state.notice(app, texts, performance, now_ms)
+}
