@@ -154,7 +154,8 @@ impl EmbeddedEvent {
             event.facts.duration_min.map(|minutes| texts.with("only-minutes", "minutes", minutes)),
             Some(event.facts.age_rating.clone()).filter(|rating| !rating.is_empty()),
         ];
-        let poster = event.showcase.pictures.iter().find(|picture| picture.role == ImageRole::Poster);
+        let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|picture| picture.role == role);
+        let poster = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero));
         let path = event_path(&app.replica.catalog_cache().read(), event);
         let seller = OrganizationId::from_owner(event.stamp.owner);
         let mut showtimes = next_showtimes(app, texts, event, venue.id)?;

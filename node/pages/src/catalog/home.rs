@@ -52,6 +52,8 @@ struct EventsPage {
     /// Empty when a kind or date filter is active.
     billboard: HomeHighlights,
     cards: Vec<EventCard>,
+    /// Whether a storefront's list would only repeat its featured event.
+    has_single_event: bool,
     /// The path of the checklist, for the operator of a new installation.
     setup: Option<&'static str>,
     next: Option<String>,
@@ -151,6 +153,7 @@ pub(crate) async fn list_events(
         is_nothing_near,
         is_form_open: problem.is_some() || has_param("locate"),
         problem,
+        has_single_event: !is_marketplace && billboard.feature.is_some() && cards.len() == 1,
         billboard,
         cards,
         setup: page_context.caller.claims().and_then(|claims| landing_page(&page_context.app, claims.roles)),

@@ -31,7 +31,7 @@ impl ImageView {
 
     pub(crate) fn backdrop(event: &Event) -> Self {
         let art = || Self::from_artwork(artwork_path(event, "backdrop"), BACKDROP_SIZE);
-        Self::select_wide(&event.showcase.pictures).unwrap_or_else(art)
+        Self::select_main(&event.showcase.pictures).unwrap_or_else(art)
     }
 
     pub(crate) fn venue_backdrop(venue: &Venue) -> Self {
@@ -41,7 +41,7 @@ impl ImageView {
                 BACKDROP_SIZE,
             )
         };
-        Self::select_wide(&venue.pictures).unwrap_or_else(art)
+        Self::select_main(&venue.pictures).unwrap_or_else(art)
     }
 
     pub(crate) fn portrait(event: &Event, name: &str) -> Option<Self> {
@@ -58,13 +58,13 @@ impl ImageView {
         width.max(height * self.width / self.height.max(1))
     }
 
-    /// Selects a wide image. If there is only a poster, uses its blurred colors, because its lettering would
-    /// clash with the title.
-    fn select_wide(pictures: &[CatalogImage]) -> Option<Self> {
-        Self::first_with_role(pictures, &[ImageRole::Hero, ImageRole::Gallery]).or_else(|| {
-            let poster = Self::first_with_role(pictures, &[ImageRole::Poster])?;
-            Some(Self { focus: "haze".to_owned(), ..Self::from_artwork(poster.preview, BACKDROP_SIZE) })
-        })
+    /// Returns whether this is a seller's image. It may have lettering, so no text is placed on it.
+    pub(crate) const fn is_upload(&self) -> bool {
+        !self.srcset.is_empty()
+    }
+
+    fn select_main(pictures: &[CatalogImage]) -> Option<Self> {
+        Self::first_with_role(pictures, &[ImageRole::Hero, ImageRole::Poster, ImageRole::Gallery])
     }
 
     fn first_with_role(pictures: &[CatalogImage], roles: &[ImageRole]) -> Option<Self> {

@@ -186,7 +186,6 @@ pub(crate) async fn build_event_page(
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
-    let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
     let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
     let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, &free, now_ms);
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
@@ -196,7 +195,7 @@ pub(crate) async fn build_event_page(
         is_storefront: shop.seller().is_some(),
         kind: texts.word("kind", event.facts.kind.word()),
         title: event.facts.title.clone(),
-        shared_picture: brought.map(|figure| page_context.absolute_url(&figure.src)),
+        shared_picture: backdrop.is_upload().then(|| page_context.absolute_url(&backdrop.src)),
         poster,
         backdrop,
         gallery: ImageView::gallery(&event.showcase.pictures),
