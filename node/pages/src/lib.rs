@@ -72,8 +72,8 @@ pub mod web;
 #[doc(hidden)]
 pub use crate::compat::*;
 use axum::extract::{Request, State};
-use axum::http::{Method, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::{Method, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Router, middleware};
 use marquee_http::extract::PageCaller;
 use marquee_http::routing::Routes;
@@ -261,6 +261,11 @@ fn with_page_middleware(pages: Router<App>, app: &App) -> Router<App> {
 
 /// Handles unknown paths: browsers get an error page, API clients a problem document.
 async fn not_found(State(app): State<App>, request: Request) -> Response {
+    if request.method().is_safe()
+        && let Some(target) = without_trailing_slash(request.uri())
+    {
+        return Redirect::permanent(&target).into_response();
+    }
     let nothing = || async { Problem::new(kinds::NOT_FOUND) };
     let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
@@ -271,10 +276,33 @@ async fn not_found(State(app): State<App>, request: Request) -> Response {
     page.oneshot(request).await.into_response()
 }
 
+/// Returns a page's URL without its trailing slashes, or `None` if it needs no redirect.
+fn without_trailing_slash(uri: &Uri) -> Option<String> {
+    let path = uri.path().strip_suffix('/')?.trim_end_matches('/');
+    // Browsers read a second slash or a backslash as the start of another host's name.
+    let is_local = path.strip_prefix('/')?.starts_with(|first: char| first.is_ascii_alphanumeric());
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    (is_local && !uri.path().starts_with("/v1/")).then(|| format!("{path}{query}"))
+}
+
 /// Refreshes the session. A script whose access token has expired calls this route, and the session
 /// middleware renews the token. The response has no body. A header carries the CSRF token, because the
 /// point-of-sale page does not embed one. Scripts on public pages call the route to get a guest cookie.
 async fn refresh_session(State(app): State<App>, caller: PageCaller) -> Response {
     let token = [(csrf::HEADER, csrf::token(&app, &caller))];
     (StatusCode::NO_CONTENT, [(header::CACHE_CONTROL, "no-store")], token).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_trailing_slash_redirects_only_to_local_pages() {
+        let target = |url: &'static str| without_trailing_slash(&Uri::from_static(url));
+        assert_eq!(target("/s/lantern//?code=A").as_deref(), Some("/s/lantern?code=A"));
+        for url in ["/", "/s/lantern", "/v1/events/", "//example.org/", "/\\example.org/"] {
+            assert_eq!(target(url), None, "{url}");
+        }
+    }
 }
