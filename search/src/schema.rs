@@ -8,8 +8,9 @@
 //! - Fast fields: all others. They provide the exact check after tags have narrowed the candidates.
 //! - Stored fields: the texts returned in results.
 
-use jiff::Timestamp;
 use std::ops::Range;
+
+use jiff::Timestamp;
 use tantivy::TantivyDocument;
 use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, STORED, STRING, Schema, SchemaBuilder, TextFieldIndexing,

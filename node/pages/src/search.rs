@@ -6,6 +6,7 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_http::api::price_text::order_fee_notice;
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Query;
 use marquee_http::search::body::{
     HighlightedText, ParsedQueryBody, SearchHitBody, SearchResultsBody, search_path,
@@ -485,7 +486,7 @@ impl ResultCard {
         };
         let zone = item.venue.as_ref().map(|venue| venue.time_zone());
         let when = item.performance.as_ref().zip(zone);
-        let when = when.map(|(shown, zone)| texts.format_time(shown.starts_at_ms, &zone, now_ms));
+        let when = when.map(|(shown, zone)| format_start(texts, shown.starts_at_ms, &zone, now_ms));
         let free = item.performance.as_ref().and_then(|shown| shown.free);
         let performance =
             item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));

@@ -181,6 +181,9 @@ async fn a_seller_that_cannot_be_paid_is_paused_until_the_gateway_accepts_paymen
     let mut browser = organizer_browser(&show.house);
     for (path, expected) in [
         (format!("/events/{}", show.event), "payment-blocked"),
+        (format!("/events/{}", show.event), "showing stopped"),
+        ("/".to_owned(), "Not on sale online"),
+        (format!("/organizer/performances/{}", show.performance), "data-status=\"stopped\""),
         (format!("/performances/{}", show.performance), "payment-blocked"),
         ("/organizer/setup".to_owned(), "was disconnected"),
         ("/organizer/payouts".to_owned(), "was disconnected"),

@@ -17,7 +17,7 @@ async fn sparse_days_are_listed_together_and_busy_days_get_tabs() {
         sparse.push(add_performance(&show, &json!({"starts_at": format!("{day}T19:30")})).await);
     }
     let mut busy = Vec::new();
-    for start in ["01T14:00", "01T17:00", "01T23:30", "03T00:00", "03T17:00"] {
+    for start in ["01T14:00", "01T17:00", "02T05:59", "03T06:00", "03T17:00"] {
         busy.push(add_performance(&show, &json!({"starts_at": format!("2099-06-{start}")})).await);
     }
 
@@ -36,6 +36,7 @@ async fn sparse_days_are_listed_together_and_busy_days_get_tabs() {
         let page = browser.get(&format!("{path}?day=2099-06-{day}")).await;
         let current = format!("?day=2099-06-{day}#timetable\" aria-current");
         assert_shows(&page, 200, &[current.as_str(), "Earlier dates"]);
+        assert_eq!(body_text(&page).contains("night from Mon to Tue"), day == "01");
         assert!(page.header("cache-control").starts_with("public"));
         assert!(
             busy.iter().chain(&sparse).filter(|link| body_text(&page).contains(link.as_str())).eq(expected)
@@ -47,6 +48,7 @@ async fn sparse_days_are_listed_together_and_busy_days_get_tabs() {
             format!("{path}{query}")
         );
     }
+    assert_shows(&browser.get(&busy[2]).await, 200, &["Jun 2, 2099", "(night from Mon to Tue)"]);
     let malformed = browser.get(&format!("{path}?day=soon")).await;
     assert_shows(&browser.follow(&malformed).await, 200, &[sparse[0].as_str()]);
     show.close().await;

@@ -8,6 +8,7 @@ use super::{ChunkedInput as Chunks, LocaleContext, QueryConstraint, TimeRange};
 
 /// Boundaries of the parts of a day.
 const EVENING_START: Time = time(17, 0, 0, 0);
+/// The start of the catalog's program day.
 const NIGHT_END: Time = time(6, 0, 0, 0);
 const MORNING_START: Time = time(6, 0, 0, 0);
 const NOON: Time = time(12, 0, 0, 0);

@@ -15,6 +15,7 @@ use marquee_texts::Texts;
 
 use crate::App;
 use crate::api::display_text::format_venue;
+use crate::api::start_text::format_start;
 use crate::messaging::notifications::ticket_page_path;
 use crate::selling::waitlist_offers::entry_path;
 
@@ -284,7 +285,7 @@ pub fn describe_venue_change(texts: Texts, showing: &PerformanceDetails, change:
         .street_address
         .then(|| texts.with("letter-venue-address", "address", format_street_address(&showing.venue.facts)));
     let time_zone = change.time_zone.then(|| {
-        let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
+        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         texts.with("letter-venue-time-zone", "when", starts.text)
     });
     address.into_iter().chain(time_zone).collect()
@@ -341,7 +342,7 @@ fn booking_page_path(order: OrderId) -> String {
 
 /// Formats the time and venue: `Sat, Dec 5, 7:30 PM EST, Music Hall, Cleveland`.
 fn format_time_and_venue(app: &App, texts: Texts, showing: &PerformanceDetails) -> String {
-    let when = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, app.now_ms());
+    let when = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, app.now_ms());
     format!("{}, {}", when.text, format_venue(showing))
 }
 

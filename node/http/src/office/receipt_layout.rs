@@ -13,6 +13,7 @@ use super::bookings::{OfficeSeat, buyer_credentials};
 use super::devices::configured_devices;
 use super::order_lines::ReceiptTax;
 use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillReceiptBody, load_receipt};
+use crate::api::start_text::format_start;
 use crate::{App, Problem, selling::ticket_pdf};
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
@@ -104,7 +105,7 @@ fn layout_receipt(
         if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id) {
             lines.push(PrintoutLine::Text(showing.event.facts.title.clone()));
             lines.push(PrintoutLine::Text(
-                texts.format_time(showing.performance.schedule.starts_at_ms, &zone, 0).text,
+                format_start(texts, showing.performance.schedule.starts_at_ms, &zone, 0).text,
             ));
         }
         lines.push(pair("printed-booking", traded.booking_number.clone()));

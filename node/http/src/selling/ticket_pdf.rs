@@ -24,6 +24,7 @@ use crate::api::display_text::{
     distinct_hall_name, format_door_time, format_legal_seller, format_line_item, format_order_refund_terms,
     format_venue, seat_label_parts, test_sale_notice,
 };
+use crate::api::start_text::{format_program_day, late_show_label};
 use crate::{App, Problem, kinds};
 
 /// Limits the PDFs rendered concurrently to one per core, but allows at least four.
@@ -139,6 +140,8 @@ pub(crate) fn build_ticket_sheet(
     // A printed ticket may be read in a later year, so always include the year.
     let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
     let start = when(schedule.starts_at_ms);
+    let day = format_program_day(texts, schedule.starts_at_ms, &showing.zone, 0);
+    let night = late_show_label(texts, &day, &start).map(|night| format!("({night})"));
     let doors = format_door_time(texts, &showing);
     let zone = Some(texts.with("local-time", "city", &showing.venue.facts.city));
     let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
@@ -183,7 +186,7 @@ pub(crate) fn build_ticket_sheet(
         language: texts.language().tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),
         when: format!("{}, {} {}", start.date, start.time, start.zone),
-        when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
+        when_more: [night, doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         address: calendar::format_street_address(&showing.venue.facts),
         terms_heading: texts.t("printed-terms").into_owned(),

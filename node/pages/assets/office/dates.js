@@ -1,11 +1,16 @@
 /** The dates of an office's venue, and instants by that venue's clock. */
 
-import { language } from "../texts.js";
+import { language, t } from "../texts.js";
 
 /** @import { Office, Performance } from "./shapes.js" */
 
 /** @type {Map<string, Intl.DateTimeFormat>} */
 const formats = new Map();
+/** @type {Map<string, Intl.DateTimeFormat>} */
+const nightFormats = new Map();
+/** The local hour at which the server's program day starts. */
+const DAY_START_HOUR = 6;
+const HALF_DAY_MS = 12 * 3_600_000;
 
 /**
  * All pages of a list.
@@ -41,7 +46,24 @@ export function when({ venue: { time_zone: timeZone } }, instant) {
   return format.format(new Date(instant));
 }
 
+/**
+ * Formats a performance's start. A show after midnight also names its night.
+ * @param {Office} office
+ * @param {string} instant
+ */
+export function formatStart(office, instant) {
+  const timeZone = office.venue.time_zone;
+  const format = nightFormats.get(timeZone) ?? new Intl.DateTimeFormat(language, { weekday: "short", hour: "numeric", hourCycle: "h23", timeZone });
+  nightFormats.set(timeZone, format);
+  /** @type {(atMs: number, type: string) => string} */
+  const part = (atMs, type) => format.formatToParts(atMs).find((found) => found.type === type)?.value ?? "";
+  const startMs = Date.parse(instant);
+  if (Number(part(startMs, "hour")) >= DAY_START_HOUR) return when(office, instant);
+  const night = t("office-late-show", { evening: part(startMs - HALF_DAY_MS, "weekday"), morning: part(startMs, "weekday") });
+  return `${when(office, instant)} (${night})`;
+}
+
 /** @param {Office} office @param {Performance} date */
 export function dateWords(office, date) {
-  return `${date.title} · ${when(office, date.starts_at)} · ${date.hall}`;
+  return `${date.title} · ${formatStart(office, date.starts_at)} · ${date.hall}`;
 }

@@ -1,7 +1,7 @@
 /** The date that is sold and its places: on the live map at the venue's own office, from its stock at a branch. */
 
 import { make } from "../elements.js";
-import { datesOf, dateWords, when } from "../office/dates.js";
+import { datesOf, dateWords, formatStart } from "../office/dates.js";
 import { button, dialog, explain, field, mistake, notice, row, select } from "../office/forms.js";
 import { HallMap } from "../office/hall-map.js";
 import { t } from "../texts.js";
@@ -149,7 +149,7 @@ export class Seating {
 
   /** @param {Performance} date */
   #label(date) {
-    const details = [when(this.counter.till.office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
+    const details = [formatStart(this.counter.till.office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
     return make("span", { class: "till-date" }, make("b", {}, date.title), " ", make("span", { class: "soft" }, details.filter(Boolean).join(" · ")));
   }
 }

@@ -3,9 +3,9 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::search::performer_path;
+use marquee_http::{App, Problem};
 use marquee_ledger::EventId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::accounts::interests;
@@ -93,8 +93,15 @@ pub(crate) async fn list_follows(page_context: PageContext) -> Result<Response, 
     let (replica, now_ms) = (&page_context.app.replica, page_context.app.now_ms());
     let account = page_context.caller.caller().account()?.account;
     let follows = replica.snapshot()?.accounts().follows(account).map_err(Failure::from)?;
-    let row =
-        |what| FollowedItemRow::new(&replica.catalog_cache().read(), page_context.texts(), what, now_ms);
+    let row = |what| {
+        FollowedItemRow::new(
+            &page_context.app,
+            &replica.catalog_cache().read(),
+            page_context.texts(),
+            what,
+            now_ms,
+        )
+    };
     let rows = follows.iter().map(|follow| row(&follow.what)).collect();
     page_context.render(&FollowingPage { frame: page_context.layout(NavItem::Account), rows })
 }
@@ -124,7 +131,7 @@ pub(crate) async fn set_follow(
 }
 
 impl FollowedItemRow {
-    fn new(catalog: &CatalogIndex, texts: Texts, what: &FollowTarget, now_ms: u64) -> Self {
+    fn new(app: &App, catalog: &CatalogIndex, texts: Texts, what: &FollowTarget, now_ms: u64) -> Self {
         let (known, next) = match what {
             FollowTarget::Event(id) => {
                 let known = catalog.event(*id).map(|event| {

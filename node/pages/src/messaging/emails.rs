@@ -11,6 +11,7 @@ use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
 use marquee_http::api::display_text::format_seat;
+use marquee_http::api::start_text::format_start;
 use marquee_http::{App, Problem, selling::guest_tokens, selling::ticket_pdf};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
@@ -576,7 +577,7 @@ impl MessageComposer {
         let Some(showing) = self.0.selling.performance_details_or_draft(order.performance) else {
             return Vec::new();
         };
-        let when = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
+        let when = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         let words = format!("{}, {}", showing.event.facts.title, when.text);
         let bought = has_email(&order.buyer, to).then(|| self.booking_url(order));
         let given =

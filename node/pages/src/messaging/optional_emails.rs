@@ -2,6 +2,7 @@
 //! Each has an unsubscribe link that works without signing in.
 
 use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_venue};
+use marquee_http::api::start_text::format_start;
 use marquee_http::messaging::notification_text::render_performance_line;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::order::Ticket;
@@ -214,7 +215,7 @@ impl MessageComposer {
         let showing = showing
             .filter(|showing| showing.performance.status == PerformanceStatus::Cancelled)
             .ok_or_else(|| Problem::not_found("performance"))?;
-        let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
+        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
         let reason = Some(&showing.performance.cancelled_because).filter(|reason| !reason.is_empty());
         Ok(EmailContent {
             paragraphs: reason
@@ -299,7 +300,7 @@ impl AttendanceDetails {
 
     fn into_email_content(self, texts: Texts, title: String, paragraphs: Vec<String>) -> EmailContent {
         let Self { showing, places, page, branding } = self;
-        let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
+        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
         let (hall, venue) = (distinct_hall_name(&showing), format_venue(&showing));
         let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
         EmailContent {

@@ -4,6 +4,7 @@ use marquee_formats::calendar::format_street_address;
 use marquee_http::api::display_text::{
     distinct_hall_name, format_door_time, format_order_refund_terms, format_venue,
 };
+use marquee_http::api::start_text::format_start;
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::documents::BankDetails;
@@ -49,7 +50,7 @@ impl OrderEmailContext<'_> {
         } else {
             kind_and_title_key(notice, Some(showing)).1
         };
-        let starts = texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
+        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
         let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
         let mut facts = vec![starts.text, place];
@@ -78,7 +79,8 @@ impl OrderEmailContext<'_> {
         let unless_blocked = |key: &str| translate(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {
             let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
-            let starts = when(showing.performance.schedule.starts_at_ms).text;
+            let starts =
+                format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
             [texts.with("confirmation-new-time", "when", starts), moved]
                 .into_iter()
                 .chain(is_blocked.then(|| translate("letter-blocked-words")))

@@ -110,7 +110,9 @@ pub(super) fn find_events(
     let events: Vec<_> = events.skip(skip).take(limit + 1).collect();
     let has_more = events.len() > limit;
     let overviews = events.into_iter().take(limit).map(|event| {
-        let next = catalog.upcoming_for_event(event.id, now_ms).find(|next| {
+        let started =
+            catalog.listed_showtimes(event.id, now_ms).take_while(|next| next.schedule.starts_at_ms < now_ms);
+        let next = started.chain(catalog.upcoming_for_event(event.id, now_ms)).find(|next| {
             next.status == PerformanceStatus::Scheduled
                 && grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
         });

@@ -14,6 +14,7 @@ use marquee_http::api::display_text::{
 use marquee_http::api::display_text::{
     distinct_hall_name, format_door_time, format_venue, title_with_formats,
 };
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
@@ -308,7 +309,7 @@ fn build_page(
         headline: texts.t(headline_key(order)),
         status: order_status_badge(texts, order),
         title: title_with_formats(texts, &details),
-        when: when(details.performance.schedule.starts_at_ms),
+        when: format_start(texts, details.performance.schedule.starts_at_ms, &details.zone, now_ms),
         moved: moved_from_ms
             .filter(|_from| !is_off)
             .map(|from_ms| build_reschedule_notice(page_context, order, role, can_cancel, when(from_ms).text))

@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Pagination, encode_cursor};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, Order, OrderId};
@@ -176,7 +177,8 @@ impl BookingCard {
 }
 
 fn format_start_time(page_context: &PageContext, details: &PerformanceDetails) -> FormattedTime {
-    page_context.texts().format_time(
+    format_start(
+        page_context.texts(),
         details.performance.schedule.starts_at_ms,
         &details.zone,
         page_context.app.now_ms(),

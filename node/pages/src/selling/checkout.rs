@@ -11,6 +11,7 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::{
     distinct_hall_name, format_refund_policy, format_venue, title_with_formats,
 };
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::kinds;
 use marquee_http::selling::guest_tokens;
@@ -200,7 +201,8 @@ fn show_hold_expired(page_context: &PageContext, performance: PerformanceId) -> 
         performance,
         event_href: page_context.event_href(&details.event),
         title: details.event.facts.title.clone(),
-        when: page_context.texts().format_time(
+        when: format_start(
+            page_context.texts(),
             details.performance.schedule.starts_at_ms,
             &details.zone,
             page_context.app.now_ms(),
@@ -268,7 +270,7 @@ async fn build_page(
             &total,
         ),
         title: title_with_formats(texts, &details),
-        when: texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, now_ms),
+        when: format_start(texts, details.performance.schedule.starts_at_ms, &details.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         quantities: quantity_rows(page_context, id, hold, &details.performance, &hall)?,
         exchange: ExchangeReview::new(page_context, hold, false)?,

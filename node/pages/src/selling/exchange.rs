@@ -9,6 +9,7 @@ use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use marquee_http::api::display_text::{distinct_hall_name, format_line_item};
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
@@ -342,7 +343,7 @@ impl<'v> ExchangeFlow<'v> {
             notes.retain(|note| !note.is_empty());
             ChoiceView {
                 value: target.id.to_string(),
-                label: texts.format_time(target.schedule.starts_at_ms, &current.zone, now_ms).text,
+                label: format_start(texts, target.schedule.starts_at_ms, &current.zone, now_ms).text,
                 note: notes.join(" · "),
                 is_chosen: target.id == choices.performance.unwrap_or(self.order.performance),
             }

@@ -5,6 +5,7 @@ use axum::http::header;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{LineItem, format_line_item};
+use marquee_http::api::start_text::format_start;
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::history::{Actor, OrderAction};
@@ -119,7 +120,8 @@ impl TicketGroup {
             } else {
                 heading.into_owned()
             },
-            when: texts.format_time(
+            when: format_start(
+                texts,
                 details.performance.schedule.starts_at_ms,
                 &details.zone,
                 page_context.app.now_ms(),

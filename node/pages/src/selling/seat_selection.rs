@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use marquee_http::Problem;
 use marquee_http::api::display_text::{distinct_hall_name, format_venue, title_with_formats};
 use marquee_http::api::price_text::{order_fee_notice, price_notice_with_limits};
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::web::page_cache::SeatMapView;
 use marquee_http::{kinds, selling::queue};
@@ -265,7 +266,7 @@ fn build_page(
         id: id.to_string(),
         title: title_with_formats(texts, &details),
         event_href: page_context.event_href(&details.event),
-        when: texts.format_time(schedule.starts_at_ms, &details.zone, now_ms),
+        when: format_start(texts, schedule.starts_at_ms, &details.zone, now_ms),
         venue: format_venue(&details),
         hall: distinct_hall_name(&details),
         geometry_version,

@@ -13,6 +13,7 @@ use marquee_http::api::display_text::format_line_item;
 use marquee_http::api::display_text::{
     directions_url, distinct_hall_name, format_door_time, format_venue, title_with_formats,
 };
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
 use marquee_http::selling::ticket_pdf::{self, PaperSizeQuery};
 use marquee_http::{Problem, kinds, selling::bookings, selling::guest_tokens};
@@ -151,7 +152,12 @@ impl LoadedTicket {
         let moved_from_ms = details.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
         TicketDetails {
             title: title_with_formats(texts, details),
-            when: when(details.performance.schedule.starts_at_ms),
+            when: format_start(
+                texts,
+                details.performance.schedule.starts_at_ms,
+                &details.zone,
+                page_context.app.now_ms(),
+            ),
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
             street: details.venue.facts.address.clone(),

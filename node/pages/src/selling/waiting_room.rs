@@ -11,6 +11,7 @@ use axum::response::Response;
 use data_encoding::HEXLOWER;
 use marquee_cluster::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState, Token};
 use marquee_http::api::display_text::{format_venue, title_with_formats};
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::queue::{pass_cookie_name, room_state};
 use marquee_http::web::cookies;
@@ -333,7 +334,7 @@ fn build_page(
         id: id.to_string(),
         seats_href,
         title: title_with_formats(texts, &showing),
-        when: texts.format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
+        when: format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: format_venue(&showing),
         problem: problem.filter(|_problem| is_selling).map(ProblemView::new),
         state,

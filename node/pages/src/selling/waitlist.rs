@@ -5,6 +5,7 @@ use askama::Template;
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::api::display_text::{format_seat, format_venue};
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::waitlist_offers::{
     acceptance_path, decode_confirmation_token, decode_token, entry_path,
@@ -204,7 +205,7 @@ pub(crate) async fn accept(
 /// Returns the lines that name a performance's time and venue.
 pub(crate) fn describe_performance(texts: Texts, details: &PerformanceDetails) -> Vec<String> {
     vec![
-        texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, 0).text,
+        format_start(texts, details.performance.schedule.starts_at_ms, &details.zone, 0).text,
         format_venue(details),
     ]
 }

@@ -4,6 +4,7 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::api::display_text::format_venue;
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Id;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
@@ -270,7 +271,7 @@ impl OrderView {
         Some(Self {
             href: format!("{root}/orders/{}", order.id),
             title: showing.event.facts.title.clone(),
-            when: texts.format_time(starts_at_ms, &showing.zone, page_context.app.now_ms()),
+            when: format_start(texts, starts_at_ms, &showing.zone, page_context.app.now_ms()),
             venue: format_venue(&showing),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
             total: texts.money(order_view::OrderView::new(order).current_total, order.currency),

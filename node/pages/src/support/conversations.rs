@@ -3,6 +3,7 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::{Problem, kinds, selling::guest_tokens};
 use marquee_ledger::{BookingNumber, ConversationId, OrderId};
@@ -226,7 +227,7 @@ async fn build_new_conversation_page(
             let details = page_context.app.selling.performance_details(booking.order.performance)?;
             let starts_at_ms = details.performance.schedule.starts_at_ms;
             let when =
-                page_context.texts().format_time(starts_at_ms, &details.zone, page_context.app.now_ms());
+                format_start(page_context.texts(), starts_at_ms, &details.zone, page_context.app.now_ms());
             Some((booking.order.id.to_string(), format!("{}, {}", details.event.facts.title, when.text)))
         }));
     }

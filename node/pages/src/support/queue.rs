@@ -9,6 +9,7 @@ use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_http::Problem;
+use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::{BookingNumber, Order};
 use marquee_services::support::{AgentScope, list_for_agent};
@@ -210,7 +211,7 @@ impl OrderRow {
         Some(Self {
             href: format!("{root}/orders/{}", order.id),
             title: showing.event.facts.title.clone(),
-            when: page_context.texts().format_time(starts_at_ms, &showing.zone, page_context.app.now_ms()),
+            when: format_start(page_context.texts(), starts_at_ms, &showing.zone, page_context.app.now_ms()),
             buyer: format!("{} {}", order.buyer.name, order.buyer.email),
             status: order_status_badge(page_context.texts(), order),
         })
