@@ -139,7 +139,7 @@ const IMPERIAL_RADII_KM: [f64; 6] = [16.1, RADIUS_KM_DEFAULT, 80.0, 161.0, 402.0
 
 /// Subtracted from the end of a date range before display. A search for "tonight" extends past midnight, but
 /// should be shown as one day.
-const PAST_MIDNIGHT_MARGIN: SignedDuration = SignedDuration::from_hours(6);
+const PAST_MIDNIGHT_MARGIN: SignedDuration = SignedDuration::from_hours(12);
 
 const SORT_OPTIONS: [&str; 5] = ["relevance", "date", "distance", "price", "rating"];
 

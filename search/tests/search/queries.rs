@@ -476,3 +476,25 @@ fn accessibility_filter_requires_all_features() {
     assert_eq!(count(Accessibility::WHEELCHAIR.with(Accessibility::CAPTIONS)), 1);
     assert_eq!(count(Accessibility::RELAXED), 0);
 }
+
+#[test]
+fn a_started_event_is_found_until_its_sale_ends() {
+    let start: Timestamp = "2027-03-04T20:00Z".parse().unwrap();
+    let sale = start..start + 26.hours();
+    let mut document = Document::new(DocumentKey::event_at_venue(1, 1), Kind::Other, "Basement");
+    document.starts = vec![start];
+    let index = Index::in_memory(Options::default()).unwrap();
+    let mut writer = index.writer().unwrap();
+    writer.put_with_late_sales(&document, &[sale]).unwrap();
+    writer.commit(b"").unwrap();
+    let found =
+        |query: &Query| index.search(query, None).unwrap().hits.first().and_then(|hit| hit.next_start);
+
+    for text in ["basement", "tonight"] {
+        let mut query = Query::new(text, start + 25.hours());
+        assert_eq!(found(&query), Some(start), "{text}");
+        query.filters.from = Some(query.now);
+        assert_eq!(found(&query), None, "a date filter selects by start");
+        assert_eq!(found(&Query::new(text, start + 26.hours())), None, "{text}");
+    }
+}

@@ -21,6 +21,8 @@ test("a phone shows a picture before any form, and nothing is wider than it", as
   for (const path of [film, "/"]) {
     await page.goto(path);
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width, path);
+    const button = await page.getByRole("link", { name: "Zu den Tickets" }).boundingBox();
+    assert.ok(button.y + button.height <= PHONE.viewport.height, path);
   }
   assert.equal(await page.getByTestId("filters").isVisible(), false);
   assert.ok(await page.locator(".hero img").evaluate((image) => image.naturalWidth > 0 && image.y < 400));

@@ -17,6 +17,7 @@ use marquee_state::catalog::entity::Performance;
 use serde_json::json;
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, signed_in_browser};
+use crate::checkout_page::add_performance;
 use crate::pages::{body_text, field_value};
 use crate::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::test_node::TestResponse;
@@ -178,6 +179,25 @@ async fn planned_performances_are_hidden_until_the_reviewed_week_is_published() 
             if is_published { [200, 201] } else { [404, 404] }
         );
     }
+    cinema.show.close().await;
+}
+
+#[tokio::test]
+async fn a_copy_moves_its_deadlines_by_calendar_days() {
+    let cinema = Cinema::open(Settings::default()).await;
+    let sunday = json!({
+        "starts_at": "2099-03-01T19:30",
+        "on_sale_until": "2099-02-28T18:00",
+        "tiers": [{"name": "Early bird", "until": "2099-02-27T12:00", "percent_off": 10}],
+    });
+    add_performance(&cinema.show, &sunday).await;
+    expect_redirect(&cinema.submit(WEEK, REPEAT).await);
+    let added = cinema.added();
+    let hours_later =
+        |time_ms: fn(&Performance) -> u64| (time_ms(&added[1]) - time_ms(&added[0])) / 3_600_000;
+    assert_eq!(hours_later(|known| known.schedule.starts_at_ms), 7 * 24 - 1);
+    assert_eq!(hours_later(|known| known.schedule.on_sale_until_ms), 7 * 24);
+    assert_eq!(hours_later(|known| known.rules().tiers[0].ends.at_ms(0)), 7 * 24);
     cinema.show.close().await;
 }
 

@@ -43,7 +43,11 @@ impl LateSales {
 
 impl CatalogIndex {
     /// Iterates over the [showtimes](Self::showtimes) of an event or draft that are upcoming or still on sale.
-    pub fn listed_showtimes(&self, event: EventId, now_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
+    pub fn listed_showtimes(
+        &self,
+        event: EventId,
+        now_ms: u64,
+    ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
         self.started_on_sale(LateSaleScope::Event(event), now_ms)
             .into_iter()
             .chain(self.showtimes(event, now_ms))
