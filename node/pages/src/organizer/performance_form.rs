@@ -11,7 +11,7 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::catalog::standing::{resize_for_performance, standing_capacity};
 use marquee_services::catalog::strict_times;
-use marquee_services::catalog::terms::TermsRequest;
+use marquee_services::catalog::terms::{TermsRequest, move_first_terms_to_event};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 use marquee_state::catalog::entity::{Event, Schedule};
@@ -96,6 +96,7 @@ pub(super) async fn create_performance(
             .write_with_terms(posted.idempotency_key(), action, terms.resolved.extension())
             .await;
         if let Some(outcome) = state.record_result(result, field_for_pointer)? {
+            move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
             if let Outcome::Created(created) = &outcome
                 && let [CreatedEntity::Performance(id)] = created.as_slice()
             {

@@ -10,7 +10,9 @@ use marquee_formats::forms::series::WEEKDAYS;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::EventId;
-use marquee_services::catalog::terms::{ResolvedTerms, Resolver, lost_charge_warnings};
+use marquee_services::catalog::terms::{
+    ResolvedTerms, Resolver, lost_charge_warnings, move_first_terms_to_event,
+};
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Schedule};
 use marquee_state::catalog::validation::FieldFaults;
@@ -133,6 +135,9 @@ pub(super) async fn preview_or_create_series(
         actions.push((action, resolved.extension()));
     }
     let (count, problem) = run_actions(&organizer.writer, posted.idempotency_key(), actions).await;
+    if problem.is_none() {
+        move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+    }
     // Resubmitting the unchanged form resumes where it stopped.
     match state.record_result(problem.map_or(Ok(count), Err), terms_form::field_for_pointer)? {
         Some(count) => Ok(redirect_to(&format!("/organizer/events/{id}?made={count}"))),

@@ -1,6 +1,7 @@
 //! The pages that edit a price list or the terms of the organization, a venue or an event.
 //!
 //! A change that affects performances is previewed, and is saved when the form is submitted again with the same terms.
+//! The preview of new prices also lists the performances that they do not reach, and offers to include them.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +11,9 @@ use marquee_http::{Problem, kinds, routes};
 use marquee_ledger::{PriceListId, RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::terms::{
-    LayerChange, PartialTerms, TermsLayer, TermsScope, layer_venues, layer_zone, needs_all_venues,
-    new_list_id, preview_change, read_layer, resolve_layer, save_change,
+    LayerChange, ListChoice, PartialTerms, TermsField, TermsLayer, TermsReport, TermsScope,
+    include_exceptions, layer_venues, layer_zone, needs_all_venues, new_list_id, preview_change,
+    preview_exceptions, read_layer, resolve_layer, save_change,
 };
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::FieldFaults;
@@ -25,7 +27,7 @@ use super::form_state::FormState;
 use super::list_conditions;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, digest, replace_fields};
 use super::terms_form::country_currency;
-use super::terms_report::{ReportView, outdated_notice, report_page, saved_url};
+use super::terms_report::{ReportView, current_prices, outdated_notice, report_page, saved_url};
 use super::view_models::Breadcrumb;
 
 /// Shows the terms that the URL names. A new price list starts as a copy of the list in the parameter `copy`.
@@ -36,6 +38,9 @@ pub(super) async fn show_terms(page_context: PageContext, uri: Uri) -> Result<Re
     let mut page = form.page(&editor, &FormState::from_fields(form.to_fields(&editor, &form.initial)));
     page.outdated = outdated_notice(&form.organizer.localizer, &query);
     page.is_saved = query.contains("saved");
+    if let TermsScope::Event(id) = form.scope {
+        page.current_prices = current_prices(&form.organizer, id);
+    }
     page.is_read_only = !is_within_reach(&form.organizer, form.scope, &form.initial);
     form.organizer.page_context.render(&page)
 }
@@ -69,16 +74,27 @@ pub(super) async fn submit_terms(
     let (may_save, change_digest) = (is_confirmed && !wants_preview, digest(&format!("{:?}", change.layer)));
     // Saving an outdated version either repeats an earlier submission's outcome or reports the conflict.
     let is_outdated = change.version.is_some_and(|version| version != stored.version);
-    if !(may_save && (is_outdated || state.fields.get("shown-change") == change_digest)) {
+    let was_previewed = state.fields.get("shown-change") == change_digest;
+    if !(may_save && (is_outdated || was_previewed)) {
         let result = preview_change(context, &change, report_page(&state.fields)).await;
         let Some(report) = state.record_result(result, field_of)? else { return form.reject(state) };
-        if !may_save || report.pending + report.blocked > 0 {
+        let exceptions = if wants_preview || form.changes_prices(&change.layer.clone().unwrap_or_default()) {
+            preview_exceptions(context, &change, report_page(&state.fields)).await?
+        } else {
+            TermsReport::default()
+        };
+        let unreached = exceptions.pending + exceptions.blocked;
+        if !may_save || report.pending + report.blocked + unreached > 0 {
             let layer = change.layer.unwrap_or_default();
             let editor = form.editor(&layer);
             replace_fields(&mut state, form.to_fields(&editor, &layer));
             state.fields.push("shown-change", change_digest);
             let mut page = form.page(&editor, &state);
             page.affected = Some(ReportView::new(organizer, &report));
+            page.exceptions = (unreached > 0).then(|| ReportView {
+                summary: organizer.localizer.count("lists-exceptions", unreached as u64),
+                ..ReportView::new(organizer, &exceptions)
+            });
             page.is_preview = true;
             return if is_confirmed || wants_preview {
                 organizer.page_context.render(&page)
@@ -90,7 +106,14 @@ pub(super) async fn submit_terms(
     let result = save_change(context, key, &change).await;
     let Some(report) = state.record_result(result, field_of)? else { return form.reject(state) };
     let next = if form.is_list() { routes::ORGANIZER_PRICE_LISTS.path } else { form.action.as_str() };
-    Ok(redirect_to(&saved_url(next, &report)))
+    let mut url = saved_url(next, &report);
+    if was_previewed && state.fields.contains("include") {
+        let kept = include_exceptions(context, &change).await?;
+        if kept > 0 {
+            url = format!("{url}&kept={kept}");
+        }
+    }
+    Ok(redirect_to(&url))
 }
 
 /// Returns whether the caller manages every venue at which the layer can apply.
@@ -139,6 +162,17 @@ impl LayerForm {
             initial.version = 0;
             action = format!("{action}?copy={source}");
             initial.is_automatic = false;
+        }
+        // A deleted list counts as automatic, so submitting the form must not look like a new choice.
+        if let ListChoice::List(id) = initial.price_list
+            && context
+                .replica()
+                .catalog_cache()
+                .read()
+                .terms_layer(grant.organization, TermsScope::List(id))
+                .is_none()
+        {
+            initial.price_list = ListChoice::Automatic;
         }
         if is_new && !is_within_reach(&organizer, scope, &initial) {
             initial.conditions.venues.clone_from(&venues);
@@ -218,6 +252,10 @@ impl LayerForm {
         }
         layer.price_list = list_conditions::parse_choice(&state.fields, &mut state.faulty)
             .unwrap_or(self.initial.price_list);
+        // A form without `grid` is from an earlier release, in which an event's prices and a list are combined.
+        if matches!(self.scope, TermsScope::Event(_)) && state.fields.contains("grid") {
+            self.choose_own_prices_or_lists(&mut layer);
+        }
         layer.validate(self.scope, &mut faults);
         state.faulty.add_faults(faults, |pointer| names.for_pointer(pointer));
         let (version, layer) = (
@@ -226,6 +264,26 @@ impl LayerForm {
         );
         let change = LayerChange::new(self.organizer.grant.organization, self.scope, Some(version), layer);
         state.faulty.is_empty().then_some((change, names))
+    }
+
+    /// Returns whether the layer has a new price or another choice of price list.
+    fn changes_prices(&self, layer: &TermsLayer) -> bool {
+        let stored = &self.initial;
+        layer.price_list != stored.price_list
+            || layer
+                .terms
+                .prices
+                .iter()
+                .any(|price| price.amount.is_some() && !stored.terms.prices.contains(price))
+    }
+
+    /// Choosing price lists removes an event's own prices, and entering a price turns its price lists off.
+    fn choose_own_prices_or_lists(&self, layer: &mut TermsLayer) {
+        if layer.price_list != self.initial.price_list && layer.price_list != ListChoice::NoList {
+            layer.terms.retain(&|field| !field.is_price_table() && field != TermsField::Currency);
+        } else if self.changes_prices(layer) {
+            layer.price_list = ListChoice::NoList;
+        }
     }
 
     fn reject(&self, mut state: FormState) -> Result<Response, Problem> {
@@ -237,11 +295,20 @@ impl LayerForm {
 
     fn page(&self, editor: &TermsEditor, state: &FormState) -> TermsPage {
         let (localizer, catalog) = (&self.organizer.localizer, self.context.replica().catalog_cache().read());
-        let mut groups = editor.price_groups(state);
+        // Prices belong to events and lists. An organization or venue can only edit those that it already has.
+        let has_prices = matches!(self.scope, TermsScope::Event(_) | TermsScope::List(_))
+            || self.initial.terms.fields().into_iter().any(TermsField::is_price_table)
+            || !editor.own.prices.is_empty();
+        let mut groups = if has_prices { editor.price_groups(state) } else { vec![editor.currency_group()] };
         let (parent, lead) = if let TermsScope::Event(id) = self.scope {
-            let choice = list_conditions::choice_field(&self.organizer, None)
+            let mut choice = list_conditions::choice_field(&self.organizer, None)
                 .with_hint(localizer.t("lists-event-hint"));
-            groups.insert(0, FieldGroup::new(String::new(), vec![choice.full_width()]));
+            for option in choice.options.iter_mut().filter(|option| option.value == "none") {
+                option.label = localizer.t("lists-own-prices");
+            }
+            if catalog.price_lists(self.organizer.grant.organization).next().is_some() {
+                groups.insert(0, FieldGroup::new(String::new(), vec![choice.full_width()]));
+            }
             let title = catalog.event_or_draft(id).map_or("", |event| event.facts.title.as_str());
             (Breadcrumb::new(format!("/organizer/events/{id}"), title), "lists-lead-event")
         } else if let TermsScope::Venue(id) = self.scope {

@@ -11,7 +11,7 @@ use marquee_ledger::OrganizationId;
 use marquee_services::catalog::standing::{
     StandingEvent, StandingPlace, check_capacity, publish_standing_event, standing_capacity,
 };
-use marquee_services::catalog::terms::TermsRequest;
+use marquee_services::catalog::terms::{TermsRequest, move_first_terms_to_event};
 use marquee_state::catalog::entity::{Hall, PriceCategory, Venue, VenueDetails};
 use marquee_state::catalog::rules::TaxSetting;
 use marquee_state::catalog::validation::FieldFaults;
@@ -80,6 +80,7 @@ pub(super) async fn submit_form(
     if let Some(event) = form.to_event(&organizer, &mut state) {
         let result = publish_standing_event(&organizer.writer, posted.idempotency_key(), event).await;
         if let Some(id) = state.record_result(result, terms_form::field_for_pointer)? {
+            move_first_terms_to_event(&organizer.page_context.context(), id, None).await;
             return Ok(redirect_to(&format!("/organizer/events/{id}?made=1")));
         }
     }

@@ -43,15 +43,18 @@ pub(super) struct TermsPage {
     has_price_table: bool,
     /// Empty if the form has errors.
     buyer_prices: Vec<String>,
+    /// The current prices of an event's performances.
+    pub(super) current_prices: Vec<String>,
     stock_counts: Vec<String>,
     pub(super) notices: Vec<String>,
     /// The notice about an unfinished change.
     pub(super) outdated: Option<String>,
     pub(super) affected: Option<ReportView>,
+    /// The performances that the previewed prices do not reach.
+    pub(super) exceptions: Option<ReportView>,
     /// Whether the page reflects input that has not been saved.
     pub(super) is_preview: bool,
     pub(super) is_saved: bool,
-    pub(super) is_shared: bool,
     /// Whether the terms also apply at venues that the caller does not manage.
     pub(super) is_read_only: bool,
     /// States the IBAN that buyers who pay by bank transfer see, or that there is none.
@@ -260,10 +263,11 @@ impl TermsEditor {
             notices: skipped.collect(),
             outdated: None,
             affected: None,
+            exceptions: None,
+            current_prices: Vec::new(),
             is_preview: false,
             is_saved: false,
             is_read_only: false,
-            is_shared: self.starts_at_ms.is_none(),
             bank_account: None,
             may_edit_bank_account: organizer.grant.has(Permission::ManagePayouts),
             has_mistyped_iban: contains_mistyped_iban(&state.fields.get("pay_later-instructions")),

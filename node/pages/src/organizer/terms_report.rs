@@ -1,6 +1,11 @@
 //! Displays the performances that a change of shared terms affects, with their old and new values.
 
+use std::collections::BTreeMap;
+
 use marquee_http::Problem;
+use marquee_ledger::EventId;
+use marquee_ledger::pricing::{PriceList, SaleKind};
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::catalog::terms::{AffectedPerformance, PartialTerms, ReportPage, TermsReport};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::rules::RuleChange;
@@ -57,6 +62,45 @@ impl ReportView {
     }
 }
 
+/// Lists what buyers pay now for an event's performances at the caller's venues, with one line for each set of prices.
+pub(super) fn current_prices(organizer: &OrganizerContext, event: EventId) -> Vec<String> {
+    let OrganizerContext { localizer, grant, .. } = organizer;
+    let catalog = organizer.writer.replica().catalog_cache().read();
+    let mut counts: BTreeMap<String, u64> = BTreeMap::new();
+    for performance in catalog.unfinished_event_schedule(event, localizer.now_ms()) {
+        if performance.status != PerformanceStatus::Scheduled
+            || !grant.covers(grant.organization.owner(), Some(performance.venue.partition()))
+        {
+            continue;
+        }
+        let sale = &performance.sale;
+        let mut rules = sale.rules().clone();
+        let sold_out = &catalog.performance_extension(performance.id).sold_out_tiers;
+        rules.tiers.retain(|tier| !sold_out.contains(&tier.name));
+        let list = PriceList {
+            rules: &rules,
+            currency: sale.currency,
+            starts_at_ms: performance.schedule.starts_at_ms,
+        };
+        let mut parts = Vec::new();
+        for (index, key) in sale.concessions.iter().enumerate() {
+            let prices = sale.prices.iter().filter(|price| usize::from(price.concession) == index);
+            let paid: Vec<i64> = prices
+                .map(|price| list.ticket_price(price.amount, localizer.now_ms(), SaleKind::Online))
+                .collect();
+            if !paid.is_empty() {
+                let range = localizer.format_price_range(paid.into_iter(), sale.currency);
+                parts.push(format!("{} {range}", localizer.concession_label(key)));
+            }
+        }
+        *counts.entry(parts.join(", ")).or_default() += 1;
+    }
+    counts
+        .into_iter()
+        .map(|(prices, count)| format!("{prices} · {}", localizer.count("org-dates-all", count)))
+        .collect()
+}
+
 /// Reads the cursor in the field `after`.
 pub(super) fn report_page(fields: &FormValues) -> ReportPage {
     let mut page = ReportPage::default();
@@ -75,7 +119,11 @@ pub(super) fn saved_url(path: &str, report: &TermsReport) -> String {
 /// Returns the notice for the counts in a [`saved_url`], if it has any.
 pub(super) fn outdated_notice(localizer: &Localizer, query: &FormValues) -> Option<String> {
     let [pending, blocked] = ["pending", "blocked"].map(|name| query.get(name).parse::<usize>().unwrap_or(0));
-    summarize(localizer, "lists-pending", pending, blocked)
+    let kept = query.get("kept").parse::<u64>().ok().filter(|count| *count > 0);
+    let kept = kept.map(|count| localizer.count("lists-not-included", count));
+    let sentences: Vec<String> =
+        summarize(localizer, "lists-pending", pending, blocked).into_iter().chain(kept).collect();
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 pub(super) fn summarize(

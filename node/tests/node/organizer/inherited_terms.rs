@@ -14,7 +14,7 @@ use proptest::{array, option};
 use serde_json::{Value, json};
 
 use super::sales_rules::submit;
-use super::{expect_redirect, organizer_browser, override_fields};
+use super::{element_text, expect_redirect, organizer_browser, override_fields};
 use crate::images::generate_gif;
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{
@@ -87,6 +87,14 @@ impl Theater {
     async fn confirm_series(&self, preview: &TestResponse) {
         let create = field_value(preview, "create");
         expect_redirect(&self.submit(preview, &self.url("series", 0), &[("create", &create)]).await);
+    }
+
+    /// Previews a change on the event's page for prices, and confirms it with the fields in `confirmation`.
+    async fn change_event(&self, entered: &[(&str, &str)], confirmation: &[(&str, &str)]) -> TestResponse {
+        let url = format!("/organizer/events/{}/terms", self.event);
+        let preview = self.fill(&url, entered).await;
+        expect_redirect(&self.submit(&preview, &url, confirmation).await);
+        preview
     }
 
     fn performances(&self) -> Vec<Arc<Performance>> {
@@ -431,5 +439,48 @@ async fn losing_a_fee_or_tax_to_the_first_price_list_needs_confirmation() {
     expect_redirect(&theater.submit(&form, &url, &[("confirmed_warnings", &digest)]).await);
     expect_redirect(&theater.fill(&url, &[("starts_at", "2099-05-02T19:00")]).await);
     assert_eq!(theater.buyer_prices().await[2..], [800, 800]);
+    theater.show.close().await;
+}
+
+#[tokio::test]
+async fn event_price_reaches_its_first_performances_and_exceptions_on_request() {
+    let theater = Theater::open().await;
+    let url = theater.url("performances/new", 0);
+    for (start, price) in [("2099-05-01T19:00", "15"), ("2099-05-02T19:00", ""), ("2099-05-03T19:00", "50")] {
+        expect_redirect(&theater.fill(&url, &[("starts_at", start), ("price-0-0", price)]).await);
+    }
+    theater.create_standalone("2099-05-04T19:00").await;
+
+    let preview = theater.change_event(&[("price-0-best", "20")], &[]).await;
+    assert!(body_text(&preview).contains("2 performances change as follows only if you include them"));
+    assert_eq!(theater.buyer_prices().await, [2_000, 2_000, 5_000, 1_150]);
+    let page = theater.page(&format!("/organizer/events/{}/terms", theater.event)).await;
+    assert_eq!(element_text(&page, "current-price"), "Adult $11.50 · 1 performance");
+
+    theater.change_event(&[("price-0-best", "22")], &[("include", "yes")]).await;
+    assert_eq!(theater.buyer_prices().await, [2_200, 2_200, 2_200, 2_350], "the fee stays");
+    theater.change_event(&[("price-0-best", "25")], &[]).await;
+    assert_eq!(theater.buyer_prices().await, [2_500, 2_500, 2_500, 2_650]);
+    theater.show.close().await;
+}
+
+#[tokio::test]
+async fn event_has_either_its_own_prices_or_price_lists() {
+    let theater = Theater::open().await;
+    let terms = json!({"currency": "USD", "prices": [{"amount": 800}]});
+    theater.api("POST", "/v1/price-lists", price_list("Evening", "17:00", "23:00", &terms)).await;
+    Box::pin(theater.create(Path::Form, "19:00", false)).await;
+
+    let own = [("concessions[]", "Adult"), ("concessions[]", "Child"), ("table", "yes")];
+    let url = format!("/organizer/events/{}/terms", theater.event);
+    let table = theater.fill(&url, &own).await;
+    let preview = theater.submit(&table, &url, &[("price-0", "20"), ("price-1", "9")]).await;
+    expect_redirect(&theater.submit(&preview, &url, &[]).await);
+    assert_eq!(theater.buyer_prices().await, [2_000]);
+    assert_eq!(theater.performances()[0].sale.concessions, ["adult", "child"]);
+
+    theater.change_event(&[("price_list", "auto")], &[]).await;
+    assert_eq!(theater.buyer_prices().await, [800]);
+    assert_eq!(theater.performances()[0].sale.concessions, ["adult"]);
     theater.show.close().await;
 }

@@ -147,8 +147,8 @@ lists-lead = Eine Preisliste gibt vielen Terminen dieselben Tarife, Preise und V
 lists-lead-organization = Die Vorgaben für Ihre Termine. Veranstaltungsorte, Veranstaltungen, Preislisten und Termine können jeden Wert ersetzen.
 lists-all = Alle Preislisten
 lists-lead-venue = Die Vorgaben für Ihre Termine am Ort { $name }. Die Steuer legen Sie auf der Seite des Veranstaltungsorts fest.
-lists-lead-event = Die Vorgaben für die Termine von { $name }.
-lists-event-hint = Die Werte einer Liste ersetzen die folgenden. Wählen Sie „Keine Preisliste“, wenn diese Veranstaltung eigene Preise hat.
+lists-lead-event = Für alle Termine von { $name }.
+lists-event-hint = Eine Veranstaltung nutzt entweder Preislisten oder eigene Preise. Ein unten eingegebener Preis schaltet die Listen ab, und die Wahl einer Liste entfernt diese Preise.
 lists-name-hint = Zum Beispiel Matinee oder Wochenende. Käufer sehen ihn nicht.
 lists-copy-name = { $name } (Kopie)
 lists-when = Wann sie gilt
@@ -162,7 +162,6 @@ lists-venues = Nur an diesen Veranstaltungsorten
 lists-when-chosen = Nur wo gewählt
 lists-always = Jederzeit
 lists-precedence = Passen mehrere Listen zu einem Termin, gilt die mit den meisten Bedingungen.
-lists-prices-vary = Für einzelne Veranstaltungsorte, Veranstaltungen und Termine können andere Preise, Steuern und Gebühren gelten.
 lists-delete = Löschen
 lists-delete-title = Preisliste „{ $name }“ löschen?
 lists-weekdays-hint = Eine Vorstellung vor 6:00 Uhr zählt zum Vorabend.
@@ -170,6 +169,18 @@ rules-all-categories = Alle Kategorien
 rules-general-prices = Preise für den ganzen Saal
 rules-currency-and-codes = Währung und verborgene Ticketarten
 lists-fault-amount = Geben Sie einen Betrag ein.
+lists-buyers-pay = Käufer zahlen
+lists-own-prices = Keine: Diese Veranstaltung hat eigene Preise
+lists-exceptions-title = Termine mit anderen Preisen
+lists-include = Diese Termine einbeziehen
+lists-exceptions = { $count ->
+    [one] { $count } Termin ändert sich nur dann wie folgt, wenn Sie ihn einbeziehen.
+   *[other] { $count } Termine ändern sich nur dann wie folgt, wenn Sie sie einbeziehen.
+}
+lists-not-included = { $count ->
+    [one] { $count } Termin konnte nicht einbezogen werden. Versuchen Sie es über die Vorschau der Preise erneut.
+   *[other] { $count } Termine konnten nicht einbezogen werden. Versuchen Sie es über die Vorschau der Preise erneut.
+}
 lists-confirm = Speichern und anwenden
 lists-sales-stay = Reservierte und verkaufte Tickets behalten ihre Preise.
 lists-none-affected = Kein bestehender Termin ändert sich.

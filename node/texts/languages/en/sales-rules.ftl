@@ -147,8 +147,8 @@ lists-lead = A price list gives many performances the same ticket types, prices 
 lists-lead-organization = The defaults for your performances. A venue, event, price list or performance can replace each value.
 lists-all = All price lists
 lists-lead-venue = The defaults for your performances at { $name }. Set the tax on the venue's own page.
-lists-lead-event = The defaults for the performances of { $name }.
-lists-event-hint = A list's values replace those below. Choose “No price list” if this event has its own prices.
+lists-lead-event = For all performances of { $name }.
+lists-event-hint = An event uses either price lists or its own prices. Entering a price below turns the lists off, and choosing a list removes those prices.
 lists-name-hint = For example, Matinee or Weekend. Buyers do not see it.
 lists-copy-name = { $name } (copy)
 lists-when = When it applies
@@ -162,7 +162,6 @@ lists-venues = Only at these venues
 lists-when-chosen = Only where chosen
 lists-always = At any time
 lists-precedence = If several lists match a performance, the one with the most conditions applies.
-lists-prices-vary = Other prices, taxes and fees can apply to individual venues, events and performances.
 lists-delete = Delete
 lists-delete-title = Delete the price list “{ $name }”?
 lists-weekdays-hint = A show that starts before 6:00 AM counts toward the evening before.
@@ -170,6 +169,18 @@ rules-all-categories = All categories
 rules-general-prices = Prices for the whole hall
 rules-currency-and-codes = Currency and hidden ticket types
 lists-fault-amount = Enter an amount.
+lists-buyers-pay = Buyers pay
+lists-own-prices = None: this event has its own prices
+lists-exceptions-title = Performances with other prices
+lists-include = Include these performances
+lists-exceptions = { $count ->
+    [one] { $count } performance changes as follows only if you include it.
+   *[other] { $count } performances change as follows only if you include them.
+}
+lists-not-included = { $count ->
+    [one] { $count } performance could not be included. Preview the prices to try again.
+   *[other] { $count } performances could not be included. Preview the prices to try again.
+}
 lists-confirm = Save and apply
 lists-sales-stay = Held and sold tickets keep their prices.
 lists-none-affected = No existing performance will change.

@@ -147,8 +147,8 @@ lists-lead = Una lista de precios da las mismas tarifas, precios y reglas de ven
 lists-lead-organization = Los valores predeterminados de sus funciones. Un recinto, evento, lista de precios o función puede sustituir cada uno.
 lists-all = Todas las listas de precios
 lists-lead-venue = Los valores predeterminados de sus funciones en { $name }. El impuesto se define en la página del recinto.
-lists-lead-event = Los valores predeterminados de las funciones de { $name }.
-lists-event-hint = Los valores de una lista sustituyen a los siguientes. Elija «Sin lista de precios» si este evento tiene precios propios.
+lists-lead-event = Para todas las funciones de { $name }.
+lists-event-hint = Un evento usa listas de precios o sus propios precios. Al introducir un precio abajo se desactivan las listas, y al elegir una lista se quitan esos precios.
 lists-name-hint = Por ejemplo, Matinal o Fin de semana. El comprador no lo ve.
 lists-copy-name = { $name } (copia)
 lists-when = Cuándo se aplica
@@ -162,7 +162,6 @@ lists-venues = Solo en estos recintos
 lists-when-chosen = Solo donde se elija
 lists-always = En cualquier momento
 lists-precedence = Si varias listas coinciden con una función, se aplica la que tiene más condiciones.
-lists-prices-vary = Algunos recintos, eventos y funciones pueden tener otros precios, impuestos y cargos.
 lists-delete = Eliminar
 lists-delete-title = ¿Eliminar la lista de precios «{ $name }»?
 lists-weekdays-hint = Una función que empieza antes de las 6:00 cuenta para la noche anterior.
@@ -170,6 +169,18 @@ rules-all-categories = Todas las categorías
 rules-general-prices = Precios para toda la sala
 rules-currency-and-codes = Moneda y tipos de entrada ocultos
 lists-fault-amount = Introduzca un importe.
+lists-buyers-pay = Los compradores pagan
+lists-own-prices = Ninguna: este evento tiene sus propios precios
+lists-exceptions-title = Funciones con otros precios
+lists-include = Incluir estas funciones
+lists-exceptions = { $count ->
+    [one] { $count } función cambia como sigue solo si la incluye.
+   *[other] { $count } funciones cambian como sigue solo si las incluye.
+}
+lists-not-included = { $count ->
+    [one] { $count } función no se pudo incluir. Reinténtelo desde la vista previa de los precios.
+   *[other] { $count } funciones no se pudieron incluir. Reinténtelo desde la vista previa de los precios.
+}
 lists-confirm = Guardar y aplicar
 lists-sales-stay = Las entradas reservadas y vendidas conservan sus precios.
 lists-none-affected = No cambiará ninguna función existente.

@@ -217,7 +217,10 @@ pub fn needs_all_venues(grant: &Grant, scope: TermsScope, layer: &TermsLayer) ->
 }
 
 /// Authorizes and validates a change. Returns the grant and the layer that it replaces.
-fn check_change(context: &RequestContext, change: &LayerChange) -> Result<(Grant, Arc<TermsLayer>), Problem> {
+pub(super) fn check_change(
+    context: &RequestContext,
+    change: &LayerChange,
+) -> Result<(Grant, Arc<TermsLayer>), Problem> {
     let LayerChange { organization, scope, .. } = *change;
     let grant = authorize_scope(context, Permission::EditCatalog, organization, scope)?;
     let catalog = context.replica().catalog_cache().read();

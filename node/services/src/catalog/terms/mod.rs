@@ -30,6 +30,7 @@
 //! A worker finishes a large change. [`outdated_performances`] shows the rest, and [`update_outdated`] updates it now.
 
 mod currency;
+mod exceptions;
 mod layers;
 mod outlook;
 mod rollout;
@@ -38,6 +39,7 @@ mod worker;
 mod writes;
 
 pub use currency::inherited_currency;
+pub use exceptions::{include_exceptions, move_first_terms_to_event, preview_exceptions};
 pub use layers::{
     LayerChange, layer_zone, needs_all_venues, new_list_id, preview_change, price_lists, read_layer,
     save_change,

@@ -12,7 +12,7 @@ use futures_util::future::try_join_all;
 use futures_util::stream::FuturesUnordered;
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OrganizationId, PerformanceId};
+use marquee_ledger::{HallId, OrganizationId, PerformanceId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer, Refusal};
 use marquee_state::catalog::entity::Performance;
@@ -21,7 +21,7 @@ use marquee_state::organizations::{Grant, Permission};
 use tokio::time::{Instant, timeout_at};
 
 use super::layers::{authorize_scope, covers};
-use super::{LayerChange, PartialTerms, ResolvedTerms, Resolver, TermsRequest, TermsScope};
+use super::{LayerChange, PartialTerms, ResolvedTerms, Resolver, TermsRequest, TermsScope, exceptions};
 use crate::catalog::{CatalogWriter, WriteError};
 use crate::{Problem, RequestContext};
 
@@ -113,9 +113,21 @@ pub async fn update_outdated(
     Ok(rollout.report(ReportPage::default()))
 }
 
+/// The way in which a [`Rollout`] changes performances.
+#[derive(Clone, Copy)]
+pub(super) enum Goal {
+    /// Gives them their inherited terms.
+    Inherit,
+    /// See [`exceptions::include`].
+    Include(TermsScope),
+    /// Applies [`exceptions::simplify`] in one hall, or in all.
+    Simplify(Option<HallId>),
+}
+
 /// The outdated performances of one request, or of one round of the worker.
 pub(super) struct Rollout {
     writer: CatalogWriter,
+    goal: Goal,
     /// The change to assume, until it is stored.
     proposal: Option<LayerChange>,
     /// The performances that are left, each with the reason why it is blocked.
@@ -146,8 +158,20 @@ impl Rollout {
         scope: TermsScope,
         proposal: Option<&LayerChange>,
     ) -> Self {
-        let candidates = inheriting_performances(context, grant, scope);
-        Self::new(CatalogWriter::for_grant(context.replica(), grant), proposal, &candidates).await
+        Self::plan_for(Goal::Inherit, context, grant, scope, proposal).await
+    }
+
+    pub(super) async fn plan_for(
+        goal: Goal,
+        context: &RequestContext,
+        grant: &Grant,
+        scope: TermsScope,
+        proposal: Option<&LayerChange>,
+    ) -> Self {
+        let mut rollout = Self::new(CatalogWriter::for_grant(context.replica(), grant), proposal, &[]).await;
+        rollout.goal = goal;
+        rollout.add_candidates(&find_candidates(context, grant, scope, goal)).await;
+        rollout
     }
 
     pub(super) async fn new(
@@ -157,18 +181,23 @@ impl Rollout {
     ) -> Self {
         let mut rollout = Self {
             writer,
+            goal: Goal::Inherit,
             proposal: proposal.cloned(),
             outdated: BTreeMap::new(),
             need_no_sales: Vec::new(),
             updated: 0,
         };
+        rollout.add_candidates(candidates).await;
+        rollout
+    }
+
+    async fn add_candidates(&mut self, candidates: &[PerformanceId]) {
         for batch in candidates.chunks(BATCH_SIZE) {
             for id in batch {
-                rollout.add_if_outdated(*id);
+                self.add_if_outdated(*id);
             }
             tokio::task::yield_now().await;
         }
-        rollout
     }
 
     fn add_if_outdated(&mut self, id: PerformanceId) {
@@ -199,8 +228,14 @@ impl Rollout {
                 return None;
             }
         }
-        let (current, resolved) = (catalog.current_terms(&performance), resolver.resolve(&request));
-        resolved.differs_from(&current).then_some(Update { performance, current, resolved })
+        let current = catalog.current_terms(&performance);
+        let resolved = match self.goal {
+            Goal::Inherit => Some(resolver.resolve(&request)).filter(|terms| terms.differs_from(&current)),
+            Goal::Include(scope) => exceptions::include(&catalog, &resolver, &performance, scope),
+            Goal::Simplify(Some(hall)) if hall != performance.hall => None,
+            Goal::Simplify(_) => exceptions::simplify(&resolver, &request),
+        }?;
+        Some(Update { performance, current, resolved })
     }
 
     /// Predicts the ledger's refusals for a preview.
@@ -301,7 +336,12 @@ impl Rollout {
     }
 }
 
-fn inheriting_performances(context: &RequestContext, grant: &Grant, scope: TermsScope) -> Vec<PerformanceId> {
+fn find_candidates(
+    context: &RequestContext,
+    grant: &Grant,
+    scope: TermsScope,
+    goal: Goal,
+) -> Vec<PerformanceId> {
     let (now_ms, catalog) = (context.now_ms(), context.replica().catalog_cache().read());
     let unfinished: Vec<_> = if let TermsScope::Event(event) = scope {
         catalog.unfinished_event_schedule(event, now_ms).collect()
@@ -310,19 +350,24 @@ fn inheriting_performances(context: &RequestContext, grant: &Grant, scope: Terms
     } else {
         catalog.unfinished_organization_schedule(grant.organization, now_ms).collect()
     };
-    let inheriting = unfinished.into_iter().filter(|performance| {
-        follows_layers(&catalog, performance, now_ms)
+    // An event's prices can also be given to performances that inherit nothing.
+    let takes_all = matches!(goal, Goal::Include(TermsScope::Event(_)));
+    let candidates = unfinished.into_iter().filter(|performance| {
+        (follows_layers(&catalog, performance, now_ms) || (takes_all && can_still_sell(performance, now_ms)))
             && covers(grant, performance.venue)
             && catalog
                 .event_or_draft(performance.event)
                 .is_some_and(|event| event.stamp.owner == grant.organization.owner())
     });
-    inheriting.map(|performance| performance.id).collect()
+    candidates.map(|performance| performance.id).collect()
 }
 
 /// Returns whether a change of a layer still applies to the performance.
 pub(super) fn follows_layers(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> bool {
+    can_still_sell(performance, now_ms) && catalog.performance_extension(performance.id).inheritance.is_some()
+}
+
+fn can_still_sell(performance: &Performance, now_ms: u64) -> bool {
     performance.status == PerformanceStatus::Scheduled
         && performance.schedule.starts_at_ms.max(performance.schedule.sold_until_ms()) > now_ms
-        && catalog.performance_extension(performance.id).inheritance.is_some()
 }

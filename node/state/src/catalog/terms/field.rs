@@ -91,7 +91,8 @@ impl TermsField {
     }
 
     /// Returns whether the field belongs to the table of ticket types and prices.
-    pub(super) const fn is_price_table(self) -> bool {
+    #[must_use]
+    pub const fn is_price_table(self) -> bool {
         matches!(self, Self::Concessions | Self::Prices | Self::Hidden)
     }
 }
