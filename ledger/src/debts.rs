@@ -182,12 +182,14 @@ impl Order {
         self.balance(PostingAccount::Receivable)
     }
 
-    /// Returns whether an invoice or bank transfer is neither untouched nor paid exactly, so that
+    /// Returns whether an invoice or bank transfer is neither untouched nor paid exactly through the bank, so that
     /// [`Command::Restore`](crate::Command::Restore) cannot repeat its money.
     #[must_use]
     pub fn is_partly_settled(&self) -> bool {
         (self.payment == PaymentStatus::Invoiced && self.receivable() != self.total)
             || (self.is_paid_by_transfer() && ![0, self.total].contains(&self.invoice_payments()))
+            || self.has_reversed_payment()
+            || self.has_invoice_payment_at_till()
     }
 
     /// Marks an invoice as paid once money has arrived and nothing is open.

@@ -9,7 +9,9 @@ use crate::bank_transfer::BankPayment;
 use crate::campaigns::Campaign;
 use crate::checkout::HoldResize;
 use crate::command::{Answer, Command, Outcome};
-use crate::commerce::{Purchase, RefundCommand, StatementCommand, StatementRefusal};
+use crate::commerce::{
+    PaymentReversal, Purchase, RefundCommand, StatementCommand, StatementRefusal, TillSettlement,
+};
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
 use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, OrganizationId, PerformanceId};
@@ -166,6 +168,12 @@ pub enum ExtendedCommand {
     /// Records or reverses money that concerns no order, such as a payout. Idempotent.
     #[stored(since = 15)]
     Statement(Box<StatementCommand>),
+    /// Takes back a bank payment that was recorded by mistake. Issued tickets stay valid.
+    #[stored(since = 20)]
+    ReversePayment(Box<PaymentReversal>),
+    /// Takes a payment for an invoice or bank transfer at a till, or pays out owed refunds, and issues a receipt.
+    #[stored(since = 20)]
+    SettleAtTill(Box<TillSettlement>),
 }
 
 impl ExtendedCommand {
@@ -191,6 +199,8 @@ impl ExtendedCommand {
             Self::WithCampaign { command, .. } => command.partition(),
             Self::Order(placement) => Some(placement.seats.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
+            Self::ReversePayment(reversal) => Some(reversal.order.partition()),
+            Self::SettleAtTill(settlement) => Some(settlement.till.partition()),
             Self::Invoice(request) => Some(request.document.order.partition()),
             Self::PauseSales { venue, .. }
             | Self::RecordSellers { venue, .. }
@@ -219,6 +229,8 @@ impl ExtendedCommand {
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
             | Self::RecordPayment(_)
+            | Self::ReversePayment(_)
+            | Self::SettleAtTill(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -250,6 +262,8 @@ impl ExtendedCommand {
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
             | Self::RecordPayment(_)
+            | Self::ReversePayment(_)
+            | Self::SettleAtTill(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -324,6 +338,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 18)]
     Import(ImportRefusal),
+    /// The amount of a payment reversal is not between 1 and this maximum, in minor units.
+    #[error("at most {0} minor units of the recorded payments can be reversed")]
+    #[stored(since = 20)]
+    InvalidReversal(i64),
 }
 
 marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);

@@ -129,6 +129,7 @@ pub enum OrderAction {
     #[stored(since = 9)]
     RefundWrittenOff(RefundId),
     /// A payment of this amount, in minor units, was recorded for the order's invoice.
+    /// From feature level 20 on, a negative amount reverses earlier payments.
     #[stored(since = 9)]
     InvoicePaid(i64),
     /// This unpaid amount of the order's invoice, in minor units, was written off.

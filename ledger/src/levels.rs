@@ -147,3 +147,7 @@ pub const STRANDED_ADD_ONS: Level = Level(19);
 /// From this feature level on, a refund names the extras that a chargeback canceled for good. A recovery does not charge
 /// the fee for extras that stay sold to a ticket that was refunded in full.
 pub const RECOVERED_EXTRAS: Level = Level(19);
+
+/// From this feature level on, a refund can name lines and starts with the payments that paid for them. A recorded payment
+/// can be reversed, a till can settle a balance, and an exchange's price includes all add-ons that it moves or ends.
+pub const PURCHASE_CORRECTIONS: Level = Level(20);

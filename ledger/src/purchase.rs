@@ -7,6 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
+use crate::commerce::read_other_orders;
 use crate::error::FatalError;
 use crate::exchange::{Replacement, Successor};
 use crate::ids::OrderId;
@@ -104,8 +105,22 @@ impl Order {
     /// Returns the first order of the order's purchase.
     #[must_use]
     pub fn purchase_id(&self) -> OrderId {
+        // A till sale that was restored under a new id still has its former id as `first_order`.
         let part = self.purchase.as_ref().filter(|_part| self.completed_replacement().is_some());
         part.map_or(self.id, |part| part.first_order)
+    }
+
+    /// Returns whether the order's purchase has several orders.
+    #[must_use]
+    pub fn has_other_orders(&self) -> bool {
+        self.purchase_id() != self.id || !self.successors().is_empty()
+    }
+
+    /// Returns whether only the purchase knows which of the order's extras are sold: one was refunded by itself, or has
+    /// outlived the order's tickets.
+    #[must_use]
+    pub fn has_detached_extras(&self) -> bool {
+        self.was_booked() && self.balance(PostingAccount::Sales) != -self.live_amount()
     }
 
     pub(crate) fn purchase_part(&mut self) -> &mut PurchasePart {
@@ -126,8 +141,8 @@ impl Order {
         self.refundable() - self.balance(PostingAccount::Exchange)
     }
 
-    /// Loads the other orders of the purchase in the sequence in which refunds draw on their payments: the orders that
-    /// this one descends from, nearest first, and then the rest.
+    /// Follows the exchange links: the orders that this one descends from, nearest first, and then the rest. The members
+    /// of a stored purchase come from [`read_other_orders`] instead.
     pub(crate) fn other_orders(
         &self,
         load: impl Fn(OrderId) -> Result<Self, FatalError>,
@@ -177,7 +192,8 @@ impl Reader<'_> {
     pub fn purchase(&self, id: OrderId) -> Result<Option<PurchaseRecord>, FatalError> {
         let Some(order) = self.order(id)? else { return Ok(None) };
         let missing = |other| FatalError::contradiction(format!("{id} names {other}, which does not exist"));
-        let mut orders = order.other_orders(|other| self.order(other)?.ok_or_else(|| missing(other)))?;
+        let load = |other| self.order(other)?.ok_or_else(|| missing(other));
+        let mut orders = read_other_orders(self.open_office_table()?, &order, load)?;
         let id = order.purchase_id();
         orders.push(order);
         Ok(Some(PurchaseRecord::from_orders(id, orders)))

@@ -214,7 +214,7 @@ impl JournalRow {
         parts
     }
 
-    /// Returns the net revenue that is earned with the order's performance, which is all but donations.
+    /// Returns the net revenue that is earned with the order's performance, which is all but donations and imported sales.
     #[must_use]
     pub fn performance_revenue(&self) -> i64 {
         match self {
@@ -224,6 +224,7 @@ impl JournalRow {
                 .filter(|line| line.account.is_revenue() && line.account != JournalAccount::Donations)
                 .map(|line| -line.amount)
                 .sum(),
+            Self::Transaction(Transaction { is_imported: true, .. }) => 0,
             Self::Transaction(transaction) => transaction
                 .charges
                 .iter()

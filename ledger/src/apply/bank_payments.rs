@@ -10,18 +10,41 @@ use super::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};
-use crate::commerce::{PurchaseChange, Tender, TransactionCause};
+use crate::commerce::{PaymentReversal, PurchaseChange, Tender, TransactionCause};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, MAX_REMARKS};
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, OrderStatus, PaymentStatus, RefundId, TicketStatus};
+use crate::purchase::TillPayment;
 use crate::refusal::Refusal;
 
 /// A deposit can precede its order, but a value date before this is a typing error.
 const VALUE_DATE_BEFORE_ORDER_MAX_MS: u64 = 90 * DAY_MS;
 
+/// Where the payment of an invoice or bank transfer arrived.
+#[derive(Clone, Copy)]
+pub(super) enum PaymentSource {
+    /// The bank account, with the value date in Unix milliseconds if there is one.
+    Bank(Option<u64>),
+    /// A till, which takes at most the open amount.
+    Till(TillPayment),
+}
+
 impl LedgerEntry<'_> {
+    pub(super) fn reverse_payment(&mut self, reversal: &PaymentReversal) -> ExtendedCommandResult {
+        let mut order = self.load_order(reversal.order)?;
+        let max = self.load_purchase(&order)?.reversible_payment(&order);
+        let amount = reversal.amount.unwrap_or(max);
+        if !(1..=max).contains(&amount) {
+            return Ok(Err(ExtendedRefusal::InvalidReversal(max)));
+        }
+        self.check_history_length(&order, MAX_REMARKS)?;
+        let cause = Cause { reason: &reversal.reason, actor: Actor::Account(reversal.by) };
+        self.change_purchase(&mut order, PurchaseChange::ReversePayment(amount), &cause)?;
+        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+    }
+
     pub(super) fn record_dated_payment(&mut self, payment: &BankPayment) -> ExtendedCommandResult {
         let order = self.load_order(payment.order)?;
         let earliest_ms = order.placed_at_ms.saturating_sub(VALUE_DATE_BEFORE_ORDER_MAX_MS);
@@ -29,7 +52,12 @@ impl LedgerEntry<'_> {
             return Ok(Err(ExtendedRefusal::InvalidValueDate));
         }
         let cause = Cause { reason: &payment.reason, actor: Actor::Account(payment.by) };
-        let outcome = self.record_bank_payment(order, payment.amount, Some(payment.value_at_ms), &cause)?;
+        let outcome = self.record_bank_payment(
+            order,
+            payment.amount,
+            PaymentSource::Bank(Some(payment.value_at_ms)),
+            &cause,
+        )?;
         Ok(Ok(ExtendedOutcome::Base(outcome)))
     }
 
@@ -37,16 +65,16 @@ impl LedgerEntry<'_> {
         &mut self,
         mut order: Order,
         amount: Option<i64>,
-        value_at_ms: Option<u64>,
+        source: PaymentSource,
         cause: &Cause<'_>,
     ) -> CommandResult {
         if order.is_unpaid_transfer() {
             self.check_history_length(&order, MAX_REMARKS)?;
-            self.receive_transfer(&mut order, amount, value_at_ms, CaptureTiming::Now, cause)?;
+            self.receive_transfer(&mut order, amount, source, CaptureTiming::Now, cause)?;
         } else {
             let amount = self.check_bank_payment(&order, amount)?;
             // All checks passed; no rejection past this point.
-            self.commit_bank_payment(&mut order, amount, value_at_ms, cause)?;
+            self.commit_bank_payment(&mut order, amount, source, cause)?;
         }
         self.save_order(&mut order)?;
         Ok(Outcome::Done)
@@ -59,7 +87,7 @@ impl LedgerEntry<'_> {
         timing: CaptureTiming,
         cause: &Cause<'_>,
     ) -> Result<(), ApplyError> {
-        self.receive_transfer(order, amount, None, timing, cause)
+        self.receive_transfer(order, amount, PaymentSource::Bank(None), timing, cause)
     }
 
     /// Writes off the rest of a partly paid transfer, and issues its tickets.
@@ -113,7 +141,7 @@ impl LedgerEntry<'_> {
         &mut self,
         order: &mut Order,
         amount: Option<i64>,
-        value_at_ms: Option<u64>,
+        source: PaymentSource,
         timing: CaptureTiming,
         cause: &Cause<'_>,
     ) -> Result<(), ApplyError> {
@@ -130,7 +158,7 @@ impl LedgerEntry<'_> {
             // The sale is missing if the order has ended, or was placed below feature level 15.
             self.commit_unbooked(order, PurchaseChange::Sale, cause)?;
         }
-        let refund = self.commit_bank_payment(order, amount, value_at_ms, cause)?;
+        let refund = self.commit_bank_payment(order, amount, source, cause)?;
         if gets_tickets || are_seats_gone {
             self.complete_transfer(order, seats)?;
         } else if order.has_missed_transfer() {
@@ -147,11 +175,16 @@ impl LedgerEntry<'_> {
         &mut self,
         order: &mut Order,
         amount: i64,
-        value_at_ms: Option<u64>,
+        source: PaymentSource,
         cause: &Cause<'_>,
     ) -> Result<Option<RefundId>, FatalError> {
-        let mut plan =
-            self.plan_checked(order, PurchaseChange::Payment { tender: Tender::Bank, amount }, cause)?;
+        let (change, value_at_ms) = match source {
+            PaymentSource::Bank(value_at_ms) => {
+                (PurchaseChange::Payment { tender: Tender::Bank, amount }, value_at_ms)
+            }
+            PaymentSource::Till(payment) => (PurchaseChange::SettleAtTill(payment), None),
+        };
+        let mut plan = self.plan_checked(order, change, cause)?;
         if self.steps.may_lack_repayment(self, order) {
             // The excess is a debt until the reconciliation books the chargeback or the refund that explains it.
             plan = plan.without_sending_refunds();

@@ -36,9 +36,9 @@ impl LedgerEntry<'_> {
         })
     }
 
-    /// See [`Order::other_orders`].
+    /// See [`commerce::read_other_orders`].
     pub(super) fn other_orders(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
-        order.other_orders(|id| self.load_linked_order(id))
+        commerce::read_other_orders(Some(&*self.tables.offices), order, |id| self.load_linked_order(id))
     }
 
     /// See [`Reader::order_account`](crate::read::Reader::order_account).

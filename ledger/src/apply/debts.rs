@@ -1,5 +1,6 @@
 //! Failed refunds, invoices, and the commands that settle them. Requires feature level 9.
 
+use super::bank_payments::PaymentSource;
 use super::commit::SeatRelease;
 use super::history::Cause;
 use super::{ApplyError, CommandResult, LedgerEntry};
@@ -52,7 +53,9 @@ impl LedgerEntry<'_> {
                 PurchaseChange::RefundPaidOtherwise(refund)
             }
             DebtAction::WriteOff(refund) => PurchaseChange::ForfeitRefund(find_debt(&order, refund)?.refund),
-            DebtAction::InvoicePaid(amount) => return self.record_bank_payment(order, amount, None, cause),
+            DebtAction::InvoicePaid(amount) => {
+                return self.record_bank_payment(order, amount, PaymentSource::Bank(None), cause);
+            }
             DebtAction::WriteOffInvoice if order.is_unpaid_transfer() => {
                 return self.write_off_transfer(order, cause);
             }
@@ -100,7 +103,7 @@ impl LedgerEntry<'_> {
 
     /// Keeps the index of orders with a debt, receivable or chargeback balance in step with the order.
     pub(super) fn index_open_balance(&mut self, order: &Order) -> Result<(), FatalError> {
-        let may_be_disputed = order.has_exchanges() || order.is_charged_back();
+        let may_be_disputed = order.has_other_orders() || order.is_charged_back();
         let purchase = if may_be_disputed { read_purchase(&*self.tables.offices, order)? } else { None };
         let account = purchase.as_ref().and_then(|purchase| purchase.account(order.id));
         if order.is_paid_by_transfer() {

@@ -14,7 +14,7 @@ use crate::change::OrderNotice;
 use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
 use crate::commerce::PurchaseChange;
 use crate::error::FatalError;
-use crate::exchange::source::{ExchangeSource, ExchangeTerms};
+use crate::exchange::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement};
 use crate::history::Actor;
 use crate::hold::{CustomerKey, Hold};
@@ -184,8 +184,10 @@ impl LedgerEntry<'_> {
             return Err(Refusal::PerformanceCancelled.into());
         }
         let terms = offer.terms.clone();
+        let new_terms = self.inventory(performance)?.offer.terms.clone();
+        let target = ExchangeTarget { performance, terms: &new_terms };
         let (rows, load) = (Some(&*self.tables.offices), |id| self.load_linked_order(id));
-        Ok(ExchangeSource::read(self.level, order, tickets, terms, rows, load)?)
+        Ok(ExchangeSource::read(self.level, order, tickets, terms, target, rows, load)?)
     }
 
     /// Makes a new order the replacement of another order's tickets. It keeps their refund terms within a performance,
@@ -227,7 +229,7 @@ impl LedgerEntry<'_> {
     /// Cancels the add-ons of other orders that the booked exchange `order` leaves without a ticket for their performance.
     /// The replaced tickets' refund terms apply if the buyer made the exchange. Returns whether the caller must save the order.
     ///
-    /// A rebooked exchange does not call this, because the lost refund names the add-ons and their fee.
+    /// Only feature level 19 runs this step. A rebooked exchange skips it, because the lost refund names the add-ons and their fee.
     pub(super) fn end_stranded_add_ons(&mut self, order: &mut Order) -> Result<bool, FatalError> {
         let Some(replacement) = order.replacement() else { return Ok(false) };
         if !self.load_purchase(order)?.has_stranded_add_on() {

@@ -134,8 +134,9 @@ impl LedgerEntry<'_> {
         let mut order = self.rebuild_order(&lost, Some(replacement))?;
         order.details.clone_from(&old.details);
         let amounts = [replacement.price, replacement.refund, replacement.fee];
+        let max = self.steps.max_replaced_price(self, &old)?;
         if old.id.partition() != order.id.partition()
-            || !amounts.iter().all(|amount| (0..=old.total).contains(amount))
+            || !amounts.iter().all(|amount| (0..=max).contains(amount))
             || ![0, order.tickets.len()].contains(&reductions.len())
             || !reductions.iter().all(|amount| (0..=AMOUNT_MAX).contains(amount))
             || !lost.refunds.is_empty()
@@ -172,6 +173,11 @@ impl LedgerEntry<'_> {
         }
         let notice = if lost.rebooks { OrderNotice::Exchanged } else { OrderNotice::Unfulfilled };
         self.save_lost_order(order, Some(notice))
+    }
+
+    /// Returns an upper bound for [`Replacement::price`], which can include the add-ons of other orders.
+    pub(super) fn max_replaced_price(&self, old: &Order) -> Result<i64, FatalError> {
+        Ok(old.total + self.other_orders(old)?.iter().map(Order::extras).sum::<i64>())
     }
 
     /// Rejects the exchange if a replaced ticket was canceled, transferred or used since the rollback.

@@ -606,6 +606,8 @@ impl LedgerEntry<'_> {
             }
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
+            ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),
+            ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
             ExtendedCommand::Invoice(request) => self.request_invoice(request),
             ExtendedCommand::Recovery(command) => self.apply_recovery(command).map(from_base),

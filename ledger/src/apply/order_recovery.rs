@@ -32,7 +32,7 @@ impl LedgerEntry<'_> {
             let words = "the hall has another seat map than when the order was placed";
             return Err(Refusal::Invalid(words.to_owned()).into());
         }
-        if lost.order.replacement().is_some() || lost.order.has_exchanges() {
+        if lost.order.replacement().is_some() || lost.order.has_other_orders() {
             return Err(ExchangeRefusal::NotImportable.into());
         }
         // The command lacks the old barcodes. Repeating the import restores them with the order.

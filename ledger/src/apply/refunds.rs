@@ -52,6 +52,17 @@ impl LedgerEntry<'_> {
                     tickets.iter().map(index).collect::<Option<Vec<_>>>().ok_or(Refusal::UnknownTicket)?;
                 self.refund_order(*order, *amount, &indices, &Cause::account(reason, *by, Actor::System))
             }
+            RefundCommand::Lines { order, lines, amount, reason, by } => {
+                let mut order = self.load_order(*order)?;
+                order.permits_line_refund()?;
+                self.check_refunds_open(&order)?;
+                let change = PurchaseChange::RefundLines { amount: *amount, lines };
+                let cause = Cause::account(reason, *by, Actor::System);
+                let Refunded { refund, amount } =
+                    self.commit_refund(&mut order, change, SeatRelease::All, &cause)?;
+                self.save_order(&mut order)?;
+                Ok(Outcome::Refunding { refund, amount: Money { amount, currency: order.currency } })
+            }
         }
     }
 
@@ -168,7 +179,7 @@ impl LedgerEntry<'_> {
         order: &mut Order,
         reason: &str,
     ) -> Result<(), FatalError> {
-        if order.status != OrderStatus::Cancelled || !order.has_exchanges() {
+        if order.status != OrderStatus::Cancelled || !order.has_other_orders() {
             return Ok(());
         }
         let has_add_on =

@@ -104,7 +104,7 @@ impl LedgerEntry<'_> {
     /// Rejects returning money for an online payment while sales are paused. The gateway may already have
     /// refunded it, which the ledger learns only from a reconciliation.
     pub(super) fn check_refunds_open(&self, order: &Order) -> Result<(), ApplyError> {
-        if order.total == 0 || (order.is_paid_without_gateway() && !order.has_exchanges()) {
+        if order.total == 0 || (order.is_paid_without_gateway() && !order.has_other_orders()) {
             return Ok(());
         }
         Ok(self.check_sales_open(order.performance.partition())?)

@@ -174,9 +174,31 @@ impl LedgerEntry<'_> {
             claim = self.derive_stock_claim(&mut stock, &Claimant::from_order(order))?;
         }
         let Some(claim) = claim else { return Ok(()) };
-        let claim = claim.sold_in(&*self.tables.offices, order)?;
+        let mut claim = claim.sold_in(&*self.tables.offices, order)?;
+        self.steps.drop_refunded_add_ons(self, &stock, order, &mut claim)?;
         self.replace_stock_claim(order.performance, &mut stock, order.id.0, Some(&claim))?;
         self.save_stock(order.performance, &stock)
+    }
+
+    /// Removes the add-ons that have ended for good from an order's claim.
+    pub(super) fn drop_refunded_add_ons(
+        &self,
+        stock: &Stock,
+        order: &Order,
+        claim: &mut StockClaim,
+    ) -> Result<(), FatalError> {
+        if !order.has_detached_extras() {
+            return Ok(());
+        }
+        for (ordered, line) in order.lines().iter().zip(self.order_account(order)?.lines) {
+            if let Some((key, _units)) = ordered.add_on()
+                && !line.is_sold
+                && line.charged_back.is_none()
+            {
+                claim.remove_add_on(stock, key);
+            }
+        }
+        Ok(())
     }
 
     /// Returns whether an order can still have its tiers and add-ons. Its `hold` may be gone or repriced.
@@ -271,7 +293,8 @@ impl LedgerEntry<'_> {
         }
         for order in chain.iter().rev() {
             if let Some(claim) = self.derive_stock_claim(stock, &Claimant::from_order(order))? {
-                let claim = claim.sold_in(&*self.tables.offices, order)?;
+                let mut claim = claim.sold_in(&*self.tables.offices, order)?;
+                self.steps.drop_refunded_add_ons(self, stock, order, &mut claim)?;
                 self.replace_stock_claim(performance, stock, order.id.0, Some(&claim))?;
             }
         }

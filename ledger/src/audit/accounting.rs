@@ -83,7 +83,8 @@ fn totals(order: &Order, purchase: &Purchase, account: &OrderAccount) -> Transac
     }
     let payments = purchase.payments.iter().filter(|payment| payment.order == order.id);
     sum.movements.extend(payments.map(|payment| Movement::new(payment.tender, payment.held)));
-    let rounding = order.till_payments().iter().map(|payment| payment.rounding).sum();
+    let rounding =
+        order.till_payments().iter().map(|payment| payment.rounding).sum::<i64>() + account.cash_rounding;
     sum.movements.push(Movement { rounding, ..Movement::new(Tender::Cash, 0) });
     sum.platform_fee = order.withheld_platform_fee();
     sum.balances = Balances {

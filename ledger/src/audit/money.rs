@@ -86,11 +86,11 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     // are limited. After an exchange, a dropped refund can mean that this has happened to another payment.
     let is_crossed = order.refunds.iter().any(|refund| {
         refund.status.gateway_state().is_some()
-            || (refund.status == RefundStatus::Dropped && order.has_exchanges())
+            || (refund.status == RefundStatus::Dropped && order.has_other_orders())
     });
     // A bank transfer that replaces a failed dashboard refund can draw on another payment of the purchase.
     let failed = refunds(|status| status.gateway_state() == Some(GatewayRefundState::RefundFailed));
-    let replaced = if order.has_exchanges() { failed.min(paid_otherwise) } else { 0 };
+    let replaced = if order.has_other_orders() { failed.min(paid_otherwise) } else { 0 };
     let own = refunds(|status| *status == RefundStatus::Settled)
         + (paid_otherwise - replaced)
         + if is_crossed { 0 } else { owed };
@@ -104,7 +104,7 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     check(voided.max(own - voided) <= captured + transferred, "more goes back than came");
 
     check(
-        order.has_exchanges() || order.balance(PostingAccount::Exchange) == 0,
+        order.has_other_orders() || order.balance(PostingAccount::Exchange) == 0,
         "it has exchange credit without an exchange",
     );
     check(
@@ -114,6 +114,12 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
 
     let all = |wanted: TicketStatus| order.tickets.iter().all(|ticket| ticket.status == wanted);
     let is_paid = match order.payment_state() {
+        // After a reversal, a transfer is an invoice, which cancellations can settle too.
+        state @ (PaymentState::Paid | PaymentState::Invoiced)
+            if order.is_paid_by_transfer() && order.has_reversed_payment() =>
+        {
+            state == PaymentState::Invoiced || order.receivable() == 0
+        }
         PaymentState::Paid if order.is_paid_by_transfer() => is_transfer_settled(order),
         PaymentState::Paid | PaymentState::Invoiced => {
             captured + first_line(PostingAccount::Receivable) == order.amount_due()

@@ -7,7 +7,9 @@ use crate::order::{GatewayRefundState, Order};
 
 /// Describes each inconsistency between an order and the other orders of its purchase.
 pub(super) fn find_violations(order: &Order, load: impl Fn(OrderId) -> Option<Order>) -> Vec<String> {
-    let Some(part) = order.purchase.as_ref().filter(|_part| order.has_exchanges()) else { return Vec::new() };
+    let Some(part) = order.purchase.as_ref().filter(|_part| order.has_other_orders()) else {
+        return Vec::new();
+    };
     let missing = |id| FatalError::contradiction(format!("{id} does not exist"));
     let others = match order.other_orders(|id| load(id).ok_or_else(|| missing(id))) {
         Ok(others) => others,

@@ -90,6 +90,7 @@ impl OrderAccount {
             bad_debt: 0,
             forfeited: 0,
             keeps_remainder: false,
+            cash_rounding: 0,
         }
     }
 

@@ -27,6 +27,7 @@ impl Purchase {
         };
         self.accounts.len() == orders.len()
             && self.payments.iter().all(is_valid)
+            && self.accounts.iter().all(|account| (-AMOUNT_MAX..=AMOUNT_MAX).contains(&account.cash_rounding))
             && orders.iter().zip(&derived.accounts).all(|(order, expected)| {
                 self.accounts[0].order == order.purchase_id()
                     && held(self, order) == held(&derived, order)
@@ -48,7 +49,9 @@ impl Purchase {
             |amount: fn(&Order) -> i64| amount(order) - stored.map_or(0, |(_purchase, old)| amount(old));
 
         let rounding =
-            change(|order| order.posted_till_payments().iter().map(|payment| payment.rounding).sum());
+            change(|order| order.posted_till_payments().iter().map(|payment| payment.rounding).sum())
+                + after.cash_rounding
+                - before.cash_rounding;
         let mut moved = BTreeMap::from([(Tender::Cash, 0)]);
         for payment in self.payments_of(order) {
             *moved.entry(payment.tender).or_default() += payment.held;

@@ -11,6 +11,7 @@ mod imported_tax;
 mod plan;
 mod purchase;
 mod refund_command;
+mod settlement;
 mod state;
 mod statement;
 mod transaction;
@@ -22,8 +23,9 @@ pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::refund_command::RefundCommand;
+pub use self::settlement::{PaymentReversal, TillSettlement};
 pub use self::state::PurchaseState;
-pub(crate) use self::state::{read_account, read_purchase};
+pub(crate) use self::state::{read_account, read_other_orders, read_purchase};
 pub use self::statement::{
     StatementCommand, StatementEntry, StatementItem, StatementItemKind, StatementRefusal,
 };

@@ -44,6 +44,10 @@ pub struct OrderAccount {
     #[stored(since = 15)]
     #[serde(default)]
     pub keeps_remainder: bool,
+    /// The cash rounding of [till settlements](super::TillSettlement). Unlike the other amounts, it may be negative.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub cash_rounding: i64,
 }
 
 /// The sums of one line's charges. No amount is negative.

@@ -5,6 +5,8 @@ use serde::Deserialize;
 
 use crate::command::Cancellation;
 use crate::ids::{AccountId, OrderId, TicketId};
+use crate::order::Order;
+use crate::rules::{Party, Prohibition};
 
 /// Arguments of [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund). Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -32,6 +34,20 @@ pub enum RefundCommand {
         /// The account that grants the refund.
         by: Option<AccountId>,
     },
+    /// See [`PurchaseChange::RefundLines`](super::PurchaseChange::RefundLines).
+    #[stored(since = 20, fields = 5)]
+    Lines {
+        /// The order that contains the lines.
+        order: OrderId,
+        /// Indices of the order's lines.
+        lines: Vec<u16>,
+        /// `None` for the lines' whole open amount.
+        amount: Option<i64>,
+        /// Free text that the buyer sees.
+        reason: String,
+        /// The account that grants the refund.
+        by: Option<AccountId>,
+    },
 }
 
 impl RefundCommand {
@@ -40,7 +56,14 @@ impl RefundCommand {
     pub const fn order(&self) -> OrderId {
         match self {
             Self::Cancel { cancellation, .. } => cancellation.order,
-            Self::Reduce { order, .. } => *order,
+            Self::Reduce { order, .. } | Self::Lines { order, .. } => *order,
         }
+    }
+}
+
+impl Order {
+    /// Like [`permits_refund`](Self::permits_refund) for the seller, who may also take a line off an unpaid invoice.
+    pub(crate) fn permits_line_refund(&self) -> Result<(), Prohibition> {
+        if self.has_unpaid_invoice() { Ok(()) } else { self.permits_refund(Party::Seller) }
     }
 }

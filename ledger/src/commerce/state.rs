@@ -154,6 +154,18 @@ pub(crate) fn read_purchase(rows: &impl OfficeRows, order: &Order) -> Result<Opt
     rows.one(order.performance.office().0, order.purchase_id().0)
 }
 
+/// Loads the other orders of the purchase of `order`.
+pub(crate) fn read_other_orders(
+    rows: Option<&impl OfficeRows>,
+    order: &Order,
+    load: impl Fn(OrderId) -> Result<Order, FatalError>,
+) -> Result<Vec<Order>, FatalError> {
+    let Some(purchase) = rows.map(|rows| read_purchase(rows, order)).transpose()?.flatten() else {
+        return order.other_orders(load);
+    };
+    purchase.accounts.iter().map(|account| account.order).filter(|id| *id != order.id).map(load).collect()
+}
+
 /// See [`Reader::order_account`].
 pub(crate) fn read_account(rows: &impl OfficeRows, order: &Order) -> Result<OrderAccount, FatalError> {
     let mut stored = read_purchase(rows, order)?.into_iter().flat_map(|purchase| purchase.accounts);

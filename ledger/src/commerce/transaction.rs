@@ -47,6 +47,11 @@ pub struct Transaction {
     #[stored(since = 15)]
     #[serde(default)]
     pub value_at_ms: Option<u64>,
+    /// Whether another system sold the order, so that its charges are not deferred. Older rows lack the mark, which
+    /// keeps the figures of closed periods.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub is_imported: bool,
 }
 
 /// The seller of a purchase.
@@ -299,7 +304,12 @@ impl Transaction {
             platform_fee: 0,
             balances: Balances::default(),
             value_at_ms: None,
+            is_imported: false,
         }
+    }
+
+    pub(crate) fn mark_imported(&mut self, order: &Order) {
+        self.is_imported = order.is_imported();
     }
 
     /// Returns the sum of the charges, with tax.

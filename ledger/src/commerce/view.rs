@@ -8,9 +8,10 @@ use super::{
     ChangeContext, ChargeKind, Item, OrderAccount, Plan, Purchase, PurchaseChange, PurchaseState, Seller,
     plan,
 };
+use crate::apply::legacy::Steps;
 use crate::command::CancellingParty;
 use crate::error::FatalError;
-use crate::history::Actor;
+use crate::hold::Hold;
 use crate::levels;
 use crate::order::{Order, TicketStatus};
 use crate::pricing::{LineRefund, OrderLine};
@@ -26,6 +27,7 @@ pub struct PurchaseView<'o> {
     /// `None` without plans, and if the order alone describes the purchase.
     state: Option<PurchaseState>,
     uses_plans: bool,
+    level: Level,
 }
 
 /// The expected result of a cancellation or refund.
@@ -54,10 +56,10 @@ impl<'o> PurchaseView<'o> {
     ) -> Result<Self, E> {
         let uses_plans = level >= levels::TRANSACTIONS;
         if !uses_plans || is_unchanged(order) {
-            return Ok(Self { order, state: None, uses_plans });
+            return Ok(Self { order, state: None, uses_plans, level });
         }
         let state = read()?.filter(|state| describes(state, order));
-        Ok(Self { order, uses_plans: state.is_some(), state })
+        Ok(Self { order, uses_plans: state.is_some(), state, level })
     }
 
     /// Returns the order.
@@ -115,8 +117,13 @@ impl<'o> PurchaseView<'o> {
             0
         } else if self.uses_plans {
             let change = PurchaseChange::Cancel { tickets, party, refund: None };
-            quote_change(self.to_state(), self.order.id, change, ChangeContext::new(&Actor::System, now_ms))
-                .map_or(0, |quote| quote.amount)
+            quote_change(
+                self.to_state(),
+                self.order.id,
+                change,
+                ChangeContext::for_quote(Steps::at(self.level), now_ms),
+            )
+            .map_or(0, |quote| quote.amount)
         } else {
             refund_quote(self.order, tickets, party, now_ms).amount
         }
@@ -146,6 +153,76 @@ impl<'o> PurchaseView<'o> {
         self.preview_refund(None, tickets).map_or(0, |preview| preview.quote.amount)
     }
 
+    /// Previews a [refund of lines](PurchaseChange::RefundLines).
+    ///
+    /// # Errors
+    /// If the order is neither paid nor invoiced, a line is unknown, or `amount` is impossible.
+    pub fn preview_line_refund(&self, amount: Option<i64>, lines: &[u16]) -> Result<RefundPreview, Refusal> {
+        self.order.permits_line_refund()?;
+        self.preview(PurchaseChange::RefundLines { amount, lines }, 0)
+    }
+
+    /// Returns the index and open amount of each fee, add-on and donation that staff can refund by itself.
+    #[must_use]
+    pub fn refundable_extras(&self) -> Vec<(u16, i64)> {
+        if !self.allows_corrections() || self.order.permits_line_refund().is_err() {
+            return Vec::new();
+        }
+        let account = self.account().cloned().unwrap_or_else(|| OrderAccount::from_order(self.order));
+        (0..=u16::MAX)
+            .zip(account.lines)
+            .filter(|(_index, line)| line.item != Item::Ticket && line.open().gross() > 0)
+            .map(|(index, line)| (index, line.open().gross()))
+            .collect()
+    }
+
+    /// Returns whether the line at `index` is an extra that has ended although the order has valid tickets.
+    #[must_use]
+    pub fn is_line_refunded(&self, index: usize) -> bool {
+        let line = self.account().and_then(|account| account.lines.get(index));
+        line.is_some_and(|line| line.ticket.is_none() && !line.is_sold)
+            && self.order.valid_tickets().next().is_some()
+    }
+
+    /// Returns the most that a [`PaymentReversal`](super::PaymentReversal) can take back.
+    #[must_use]
+    pub fn reversible_payment(&self) -> i64 {
+        let state = self.state().filter(|_state| self.allows_corrections());
+        state.map_or(0, |state| state.reversible_payment(self.order))
+    }
+
+    /// Returns the most that a [`TillSettlement`](super::TillSettlement) can take for an invoice or bank transfer.
+    #[must_use]
+    pub fn due_at_till(&self) -> i64 {
+        if self.allows_corrections() { self.order.open_amount() } else { 0 }
+    }
+
+    /// Returns the amount that a [`TillSettlement`](super::TillSettlement) pays out.
+    #[must_use]
+    pub fn owed_at_till(&self) -> i64 {
+        if self.allows_corrections() { self.order.owed_at_till() } else { 0 }
+    }
+
+    /// Returns the name and open amount of each add-on that ends if `hold` replaces tickets of this order.
+    #[must_use]
+    pub fn add_ons_ended_by(&self, hold: &Hold) -> Vec<(String, i64)> {
+        let state = self.to_state();
+        let index = state.orders.iter().position(|order| order.id == self.order.id);
+        let (Some(index), Some(replacement), Some(pricing)) = (index, &hold.exchange, &hold.pricing) else {
+            return Vec::new();
+        };
+        let lines =
+            Steps::at(self.level).exchanged_lines(&state, index, &replacement.indices(), hold.performance);
+        let describe = |id| {
+            Some((state.missing_add_on(id, &pricing.lines)?.name.clone(), state.line(id).open().gross()))
+        };
+        lines.into_iter().filter_map(describe).collect()
+    }
+
+    fn allows_corrections(&self) -> bool {
+        self.uses_plans && self.level >= levels::PURCHASE_CORRECTIONS
+    }
+
     fn to_state(&self) -> PurchaseState {
         self.state.clone().unwrap_or_else(|| {
             let orders = vec![self.order.clone()];
@@ -157,7 +234,8 @@ impl<'o> PurchaseView<'o> {
     fn preview(&self, change: PurchaseChange<'_>, now_ms: u64) -> Result<RefundPreview, Refusal> {
         let state = self.to_state();
         let before = withheld(&state);
-        let planned = plan(state, self.order.id, change, ChangeContext::new(&Actor::System, now_ms))?;
+        let planned =
+            plan(state, self.order.id, change, ChangeContext::for_quote(Steps::at(self.level), now_ms))?;
         Ok(RefundPreview::from_plan(&planned, (withheld(&planned.state) - before).max(0)))
     }
 }
@@ -189,6 +267,26 @@ impl RefundPreview {
 }
 
 impl Reader<'_> {
+    /// Returns the extras that come with the order's valid tickets: its own that were not refunded, and the
+    /// [inherited](Self::inherited_extras) ones.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn sold_extras(&self, order: &Order) -> Result<Vec<OrderLine>, FatalError> {
+        let mut extras = Vec::new();
+        if order.valid_tickets().next().is_some() {
+            let account = order.has_detached_extras().then(|| self.order_account(order)).transpose()?;
+            for (index, line) in order.lines().iter().enumerate() {
+                let booked = account.as_ref().and_then(|account| account.lines.get(index));
+                if line.ticket().is_none() && booked.is_none_or(|booked| booked.is_sold) {
+                    extras.push(line.clone());
+                }
+            }
+            extras.extend(self.inherited_extras(order)?);
+        }
+        Ok(extras)
+    }
+
     /// Returns the add-ons and donations that outlive the tickets of their own order, and are shown with this one. Each
     /// goes to the oldest order of the purchase whose tickets keep it sold.
     ///
@@ -196,7 +294,7 @@ impl Reader<'_> {
     /// Fails on a storage error or a corrupt record.
     pub fn inherited_extras(&self, order: &Order) -> Result<Vec<OrderLine>, FatalError> {
         let mut extras = Vec::new();
-        let state = if order.has_exchanges() { self.purchase_state(order.id)? } else { None };
+        let state = if order.has_other_orders() { self.purchase_state(order.id)? } else { None };
         let Some(state) = state else { return Ok(extras) };
         let has_ticket = |order: &Order| order.valid_tickets().next().is_some();
         for (ended, account) in state.orders.iter().zip(&state.purchase.accounts) {

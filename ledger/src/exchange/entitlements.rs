@@ -1,7 +1,7 @@
 //! The money and discounts that replaced tickets bring into an exchange.
 
 use super::ReplacedTicket;
-use super::source::ExchangeSource;
+use super::source::{ExchangeSource, ExchangeTarget};
 use crate::apply::legacy::Steps;
 use crate::commerce::{Item, Line, OrderAccount, PurchaseState};
 use crate::error::FatalError;
@@ -10,11 +10,14 @@ use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::pricing::{LineKind, LineRefund, OrderLine};
 use crate::promo_codes::{PromoCode, code_key, event_scope, find_code};
+use crate::terms::Terms;
 
 pub(super) struct Entitlements {
     pub(super) tickets: Vec<OldTicket>,
-    /// The order fees, add-ons and donation that move with the order's last ticket, at their open amounts.
+    /// The order fees, add-ons and donation that move to the new order, at their open amounts.
     pub(super) extras: Vec<OrderLine>,
+    /// The add-ons that end instead, because the new performance does not offer them.
+    pub(super) ended_add_ons: Vec<OrderLine>,
     /// The price of all lines that the exchange reverses.
     pub(super) price: i64,
     /// The part of `price` that no reduction has returned.
@@ -61,16 +64,22 @@ impl Entitlements {
     pub(super) fn read(
         source: &ExchangeSource,
         state: &PurchaseState,
+        target: ExchangeTarget<'_>,
         rows: Option<&impl OfficeRows>,
     ) -> Result<Self, FatalError> {
         let (order, indices) = (&source.order, source.indices());
         let missing = || FatalError::contradiction(format!("the purchase of {} lacks its lines", order.id));
         let account = state.purchase.account(order.id).ok_or_else(missing)?;
-        let reversed: Vec<usize> = account.exchanged_lines(&indices).collect();
+        let position = state.orders.iter().position(|other| other.id == order.id).ok_or_else(missing)?;
+        let reversed = source.steps.exchanged_lines(state, position, &indices, target.performance);
         let open_lines = |ticket: Option<u8>| -> Vec<OrderLine> {
-            let own = reversed.iter().filter(|index| account.lines[**index].ticket == ticket);
-            own.map(|index| open_line(order.lines().get(*index), &account.lines[*index])).collect()
+            let own = reversed.iter().filter(|id| state.line(**id).ticket == ticket);
+            own.map(|id| open_line(state.orders[id.0].lines().get(id.1), state.line(*id))).collect()
         };
+        let (ended_add_ons, extras): (Vec<OrderLine>, Vec<OrderLine>) =
+            open_lines(None).into_iter().partition(|line| {
+                target.performance != order.performance && source.steps.lacks_add_on(target.terms, line)
+            });
         let discounts = code_discounts(state, order, source.steps);
         let describe = |ticket: &ReplacedTicket| OldTicket {
             state: *ticket,
@@ -87,13 +96,22 @@ impl Entitlements {
             tickets,
             order_fees: sum_sold(state, Item::OrderFee, |line| line.list_price),
             other_tickets: sum_sold(state, Item::Ticket, OrderLine::amount) - replaced,
-            extras: open_lines(None),
-            price: reversed.iter().map(|index| account.lines[*index].price.gross()).sum(),
-            open: reversed.iter().map(|index| account.lines[*index].open().gross()).sum(),
+            extras,
+            ended_add_ons,
+            price: reversed.iter().map(|id| state.line(*id).price.gross()).sum(),
+            open: reversed.iter().map(|id| state.line(*id).open().gross()).sum(),
             code: rows.map(|rows| PurchaseCode::read(state, rows)).transpose()?.flatten(),
             is_stored: state.is_stored,
             group: group_part(state, order, indices.len()),
         })
+    }
+}
+
+impl Terms {
+    /// Returns whether `line` is an add-on that the performance does not offer.
+    pub(crate) fn lacks_add_on(&self, line: &OrderLine) -> bool {
+        line.add_on()
+            .is_some_and(|(key, _units)| self.rules().add_ons.iter().all(|offered| offered.key != key))
     }
 }
 

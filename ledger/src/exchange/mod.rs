@@ -61,7 +61,7 @@ pub struct Replacement {
     pub tickets: Vec<ReplacedTicket>,
     /// The person who asked for the exchange.
     pub by: Actor,
-    /// The price of the replaced tickets, with the order's extras if no valid ticket remains. It exceeds the sum of
+    /// The price of the replaced tickets, with the extras that move or end with them. It exceeds the sum of
     /// the other amounts by what earlier refunds have returned.
     pub price: i64,
     /// The part of `price` that pays for the new order.

@@ -5,6 +5,7 @@
 //!    reductions and nonrefundable fees.
 //! 3. A group that forbids partial returns is priced again as a whole. Its buyer can only reseat a part of it.
 //! 4. A purchase pays its order fees once. If the old order loses its last ticket, its extras move to the new one.
+//!    An add-on that the new performance does not offer ends as in a cancellation.
 //! 5. The open amount of the old lines pays for the new ones. The seller refunds any surplus. A buyer gets only so
 //!    much of it that canceling the new tickets leaves the seller what canceling the old ones would have.
 
@@ -47,7 +48,8 @@ pub(crate) struct Pair<'e> {
 
 impl<'e> ExchangePricer<'e> {
     pub(super) fn price(&self, seats: &mut [PricedSeat]) -> Result<(Pricing, Replacement), PricingRefusal> {
-        let (pairs, open) = (self.pair(seats), self.entitlements.open);
+        let pairs = self.pair(seats);
+        let open = self.entitlements.open - total(&self.entitlements.ended_add_ons);
         let mut pricing = self.price_tickets(&pairs)?;
         pricing.lines.extend(self.entitlements.extras.iter().map(|line| self.at_new_rate(line)));
         if self.exchange.waives_difference {
@@ -69,15 +71,16 @@ impl<'e> ExchangePricer<'e> {
         if !pricing.is_consistent_with(seats.iter().map(|seat| seat.price), pricing.total()) {
             return Err(PricingRefusal::OrderTooLarge);
         }
-        let credit = open.min(pricing.total());
-        let fee = self.apply_refund_policy(&mut pricing.lines, open - credit);
+        let surplus = (open - pricing.total()).max(0);
+        let fee = self.apply_refund_policy(&mut pricing.lines, surplus) + self.fee_for_ended_add_ons();
+        let credit = (self.entitlements.open - fee).min(pricing.total());
         let replacement = Replacement {
             order: self.source.order.id,
             tickets: pairs.iter().map(|pair| pair.old.state).collect(),
             by: self.exchange.by.clone(),
             price: self.entitlements.price,
             credit,
-            refund: open - credit - fee,
+            refund: self.entitlements.open - credit - fee,
             fee,
         };
         Ok((pricing, replacement))
@@ -302,17 +305,11 @@ impl<'e> ExchangePricer<'e> {
     /// Returns the part of `surplus` that the seller keeps. If it is too small, the new fees that are always refunded
     /// fall under the refund policy, because money that was not refundable pays for them.
     fn apply_refund_policy(&self, lines: &mut [OrderLine], surplus: i64) -> i64 {
-        if self.exchange.by != Actor::Buyer || self.has_full_refund() {
+        if !self.follows_refund_policy() {
             return 0;
         }
         let order = &self.source.order;
-        let retained = |line: &OrderLine| match line.refund {
-            LineRefund::ByPolicy => {
-                line.amount() - order.refund_for_price(line.amount(), self.exchange.now_ms)
-            }
-            LineRefund::Refunded => 0,
-            LineRefund::Retained => line.amount(),
-        };
+        let retained = |line: &OrderLine| self.retained_by_policy(line);
         let old = self.entitlements.tickets.iter().flat_map(|ticket| &ticket.lines);
         let before: i64 = old.chain(&self.entitlements.extras).map(retained).sum();
         let shortfall = |lines: &[OrderLine]| (before - lines.iter().map(retained).sum::<i64>()).max(0);
@@ -326,6 +323,28 @@ impl<'e> ExchangePricer<'e> {
         // Rounding the refund up would pay the buyer for each exchange.
         let step = order.currency.price_step();
         surplus - (surplus - shortfall(lines)).max(0) / step * step
+    }
+
+    fn fee_for_ended_add_ons(&self) -> i64 {
+        if !self.follows_refund_policy() {
+            return 0;
+        }
+        let fee: i64 = self.entitlements.ended_add_ons.iter().map(|line| self.retained_by_policy(line)).sum();
+        fee - fee % self.source.order.currency.price_step()
+    }
+
+    fn retained_by_policy(&self, line: &OrderLine) -> i64 {
+        match line.refund {
+            LineRefund::ByPolicy => {
+                line.amount() - self.source.order.refund_for_price(line.amount(), self.exchange.now_ms)
+            }
+            LineRefund::Refunded => 0,
+            LineRefund::Retained => line.amount(),
+        }
+    }
+
+    fn follows_refund_policy(&self) -> bool {
+        self.exchange.by == Actor::Buyer && !self.has_full_refund()
     }
 
     /// Returns whether a rescheduling lets the buyer get everything back.

@@ -33,6 +33,13 @@ pub(crate) struct ExchangeSource {
     pub(super) steps: Steps,
 }
 
+/// The performance of the new tickets.
+#[derive(Clone, Copy)]
+pub(crate) struct ExchangeTarget<'t> {
+    pub(crate) performance: PerformanceId,
+    pub(crate) terms: &'t Terms,
+}
+
 /// The circumstances of an exchange that affect its price.
 pub(crate) struct ExchangeTerms<'t> {
     pub(crate) performance: PerformanceId,
@@ -54,6 +61,7 @@ impl ExchangeSource {
         order: Order,
         mut tickets: Vec<ReplacedTicket>,
         terms: Terms,
+        target: ExchangeTarget<'_>,
         rows: Option<&impl OfficeRows>,
         load: impl Fn(OrderId) -> Result<Order, FatalError>,
     ) -> Result<Self, FatalError> {
@@ -62,7 +70,7 @@ impl ExchangeSource {
         let mut source = Self { order, tickets, terms, entitlements: None, steps: Steps::at(level) };
         if level >= levels::TRANSACTIONS {
             let state = PurchaseState::read(rows, &source.order, load)?;
-            source.entitlements = Some(Entitlements::read(&source, &state, rows)?);
+            source.entitlements = Some(Entitlements::read(&source, &state, target, rows)?);
         }
         Ok(source)
     }

@@ -124,6 +124,6 @@ impl Order {
 }
 
 /// Rounds an amount that is not negative to the nearest multiple of `increment`. Halves round up.
-const fn round_cash(amount: i64, increment: i64) -> i64 {
+pub(crate) const fn round_cash(amount: i64, increment: i64) -> i64 {
     if increment > 1 { (amount + increment / 2) / increment * increment } else { amount }
 }

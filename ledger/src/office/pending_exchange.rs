@@ -10,6 +10,7 @@ use super::allotment::CounterSale;
 use super::till::ReceiptLines;
 use super::till_exchange::PricedReturn;
 use super::till_tax::TaxShares;
+use crate::apply::legacy::Steps;
 use crate::commerce::PurchaseState;
 use crate::error::FatalError;
 use crate::exchange::Replacement;
@@ -46,11 +47,12 @@ impl PendingExchange {
         state: PurchaseState,
         new: Order,
         imported_rate: Option<Percent>,
+        steps: Steps,
     ) -> Option<TaxShares> {
         let mut tax = TaxShares::of_lines(new.lines());
         let credit = ReceiptLines { amount: self.replacement.credit, ..ReceiptLines::for_tickets(&new, &[]) };
         let mut back = PricedReturn::without_payout(credit);
-        back.plan_exchange(state, new, imported_rate, 0).ok()?;
+        back.plan_exchange(state, new, imported_rate, 0, steps).ok()?;
         tax.subtract(&back.tax?);
         Some(tax)
     }

@@ -205,11 +205,20 @@ impl Receipt {
         tender.totals(self.amount, sold.iter().chain(returned).flat_map(|lines| &lines.payments))
     }
 
+    /// Returns the order whose invoice or bank transfer the receipt pays, if any.
+    #[must_use]
+    pub fn paid_order_id(&self) -> Option<OrderId> {
+        let ReceiptEvent::Traded { sold: Some(paid), .. } = &self.event else { return None };
+        paid.places.is_empty().then_some(paid.order)
+    }
+
     /// Returns the order whose tickets are handed out with this receipt, if any.
     #[must_use]
     pub fn ticket_order_id(&self) -> Option<OrderId> {
         match &self.event {
-            ReceiptEvent::Traded { sold, .. } => sold.as_ref().map(|sold| sold.order),
+            ReceiptEvent::Traded { sold, .. } => {
+                sold.as_ref().filter(|sold| !sold.places.is_empty()).map(|sold| sold.order)
+            }
             ReceiptEvent::HandedOut { order } => Some(*order),
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } | ReceiptEvent::Closed { .. } => None,
         }
@@ -263,7 +272,7 @@ pub struct ReceiptLines {
     pub order: OrderId,
     /// The performance that the tickets are for.
     pub performance: PerformanceId,
-    /// The tickets' seats and prices. Empty if the receipt only pays out a refund that was owed, or voids an exchange
+    /// The tickets' seats and prices. Empty if the receipt only settles an invoice or owed refund, or voids an exchange
     /// that has not taken effect.
     pub places: Vec<PricedSeat>,
     /// Amount that passes through the till, in minor units. An order paid online is refunded through its

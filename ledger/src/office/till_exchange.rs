@@ -11,9 +11,9 @@ use super::till_plan::EarlierRefund;
 use super::till_tax::TaxShares;
 use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
-use crate::commerce::PurchaseState;
+use crate::commerce::{PurchaseState, read_other_orders};
 use crate::error::FatalError;
-use crate::exchange::source::{ExchangeSource, ExchangeTerms};
+use crate::exchange::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ReplacedTicket, Replacement};
 use crate::history::Actor;
 use crate::ids::{OfficeId, OrderId, PerformanceId};
@@ -45,7 +45,7 @@ pub struct PricedReturn {
 pub(crate) enum RefundSource {
     /// Below feature level 15: the postings of the order and of its [`Order::other_orders`].
     Postings(Vec<Order>),
-    Purchase(Box<PurchaseState>),
+    Purchase(Box<PurchaseState>, Steps),
 }
 
 /// The money side of an exchange at a till. The customer pays the sale's total minus the amount of the return.
@@ -82,7 +82,9 @@ impl PricedReturn {
     ) -> Result<Self, Refusal> {
         match source {
             RefundSource::Postings(others) => Ok(Self::from_postings(order, &others, tickets, increment)),
-            RefundSource::Purchase(state) => Self::plan_return(order, *state, tickets, increment),
+            RefundSource::Purchase(state, steps) => {
+                Self::plan_return(order, *state, tickets, increment, steps)
+            }
         }
     }
 
@@ -177,7 +179,7 @@ impl PricedExchange {
             RefundSource::Postings(others) => {
                 back.add_payouts(&till_shares(order, &others, replacement.refund), cash_increment);
             }
-            RefundSource::Purchase(state) => {
+            RefundSource::Purchase(state, steps) => {
                 // The order has no id yet, and only its amounts matter.
                 let draft = CounterSale {
                     order: OrderId(0),
@@ -195,7 +197,7 @@ impl PricedExchange {
                 let mut new = draft.to_order(performance, terms);
                 new.purchase_part().replaces = Some(replacement.clone());
                 let old_rate = source.terms.rules().tax.map(|tax| tax.rate);
-                back.plan_exchange(*state, new, old_rate, cash_increment)?;
+                back.plan_exchange(*state, new, old_rate, cash_increment, steps)?;
             }
         }
         Ok(Self { sale, payments, back, replacement })
@@ -255,7 +257,7 @@ impl Reader<'_> {
         else {
             return Ok(Err(Refusal::UnknownPerformance));
         };
-        let others = self.other_orders(&order)?;
+        let others = read_other_orders(self.open_office_table()?, &order, |id| self.linked_order(id))?;
         let refund_source = self.refund_source(level, &order)?;
         let check = |index: &usize| order.permits(Action::Exchange, Party::Seller, *index, false);
         if let Err(prohibition) = tickets.iter().try_for_each(check) {
@@ -264,8 +266,9 @@ impl Reader<'_> {
         // The cast is safe: an order has at most 200 tickets. Only the index affects the amounts.
         let describe = |index: &usize| ReplacedTicket { index: *index as u8, serial: 0, is_used: false };
         let (tickets, rows) = (tickets.iter().map(describe).collect(), self.open_office_table()?);
+        let target = ExchangeTarget { performance: query.performance, terms: &new.terms };
         let source =
-            ExchangeSource::read(level, order, tickets, old.terms, rows, |id| self.linked_order(id))?;
+            ExchangeSource::read(level, order, tickets, old.terms, target, rows, |id| self.linked_order(id))?;
         let available = &source.replaced().available(rows, query.performance)?;
         let order = &source.order;
         let price = || -> Result<PricedExchange, Refusal> {
@@ -304,7 +307,7 @@ impl Reader<'_> {
     fn refund_source(&self, level: Level, order: &Order) -> Result<RefundSource, FatalError> {
         let state = if level < levels::TRANSACTIONS { None } else { self.purchase_state(order.id)? };
         Ok(match state {
-            Some(state) => RefundSource::Purchase(Box::new(state)),
+            Some(state) => RefundSource::Purchase(Box::new(state), Steps::at(level)),
             None => RefundSource::Postings(self.other_orders(order)?),
         })
     }

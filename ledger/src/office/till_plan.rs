@@ -4,9 +4,9 @@ use super::payments::SPLIT_METHOD;
 use super::till::{INVOICE_METHOD, ReceiptLines};
 use super::till_exchange::PricedReturn;
 use super::till_tax::TaxShares;
+use crate::apply::legacy::Steps;
 use crate::command::CancellingParty;
 use crate::commerce::{ChangeContext, ChargeKind, Plan, PurchaseChange, PurchaseState, Tender, plan};
-use crate::history::Actor;
 use crate::ids::OrderId;
 use crate::order::{Order, RefundId, RefundStatus};
 use crate::pricing::Percent;
@@ -30,6 +30,7 @@ impl PricedReturn {
         mut state: PurchaseState,
         tickets: &[usize],
         increment: i64,
+        steps: Steps,
     ) -> Result<Self, Refusal> {
         // A receipt cannot combine a credit to a reseller with cash or a card.
         let is_on_account = order.payout() == Payout::BoxOffice && !is_in_till(order);
@@ -41,14 +42,14 @@ impl PricedReturn {
         back.tax = Some(TaxShares::default());
         if !tickets.is_empty() {
             let change = PurchaseChange::Cancel { tickets, party: CancellingParty::Seller, refund: None };
-            let cancellation = plan_at_till(state, order.id, change)?;
+            let cancellation = plan_at_till(state, order.id, change, steps)?;
             back.lines.amount = cancellation.quote.credited;
             back.read_charges(&cancellation, &payers);
             state = cancellation.state;
         }
         for payer in payers {
             if state.orders.iter().any(|known| known.id == payer && unpaid_refunds(known).next().is_some()) {
-                state = back.plan_payout(state, payer, None, increment)?;
+                state = back.plan_payout(state, payer, None, increment, steps)?;
             }
         }
         back.payers.retain(|(payer, _amount)| *payer != order.id);
@@ -68,18 +69,18 @@ impl PricedReturn {
         new: Order,
         imported_rate: Option<Percent>,
         increment: i64,
+        steps: Steps,
     ) -> Result<(), Refusal> {
         let payers: Vec<OrderId> =
             state.orders.iter().filter(|payer| is_in_till(payer)).map(|payer| payer.id).collect();
         let id = new.id;
         state.orders.push(new);
-        let actor = Actor::System;
-        let context = ChangeContext { imported_rate, ..ChangeContext::new(&actor, 0) };
+        let context = ChangeContext { imported_rate, ..ChangeContext::for_quote(steps, 0) };
         let exchange = plan(state, id, PurchaseChange::Sale, context)?;
         self.read_charges(&exchange, &payers);
         state = exchange.state;
         for refund in exchange.refunds.iter().filter(|refund| payers.contains(&refund.order)) {
-            state = self.plan_payout(state, refund.order, Some(refund.id), increment)?;
+            state = self.plan_payout(state, refund.order, Some(refund.id), increment, steps)?;
         }
         self.method = self.payout_method().map(str::to_owned);
         Ok(())
@@ -107,8 +108,9 @@ impl PricedReturn {
         payer: OrderId,
         refund: Option<RefundId>,
         cash_increment: i64,
+        steps: Steps,
     ) -> Result<PurchaseState, Refusal> {
-        let payout = plan_at_till(state, payer, PurchaseChange::PayOut { refund, cash_increment })?;
+        let payout = plan_at_till(state, payer, PurchaseChange::PayOut { refund, cash_increment }, steps)?;
         let mut paid = 0;
         for movement in payout.transactions.iter().flat_map(|transaction| &transaction.movements) {
             let (amount, rounding) = (movement.amount, movement.rounding);
@@ -126,8 +128,13 @@ impl PricedReturn {
 }
 
 /// No amount at a till depends on the clerk or the time, because the refund policy does not apply.
-fn plan_at_till(state: PurchaseState, order: OrderId, change: PurchaseChange<'_>) -> Result<Plan, Refusal> {
-    plan(state, order, change, ChangeContext::new(&Actor::System, 0))
+fn plan_at_till(
+    state: PurchaseState,
+    order: OrderId,
+    change: PurchaseChange<'_>,
+    steps: Steps,
+) -> Result<Plan, Refusal> {
+    plan(state, order, change, ChangeContext::for_quote(steps, 0))
 }
 
 fn earlier_refunds(state: &PurchaseState, payers: &[OrderId]) -> Vec<EarlierRefund> {

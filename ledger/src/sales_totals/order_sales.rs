@@ -154,7 +154,7 @@ impl Order {
         }
         postings <= 1
             && sold_at_ms(self) == now_ms
-            && !self.has_exchanges()
+            && !self.has_other_orders()
             && self.tickets.iter().all(|ticket| ticket.status == TicketStatus::Valid)
     }
 

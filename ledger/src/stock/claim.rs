@@ -64,9 +64,15 @@ impl StockClaim {
             order.tickets.iter().map(|ticket| ticket.status == TicketStatus::Valid).collect();
         let outlives_tickets = !self.add_ons.is_empty()
             && !live.contains(&true)
-            && order.has_exchanges()
+            && order.has_other_orders()
             && read_account(rows, order)?.lines.iter().any(|line| line.item == Item::AddOn && line.is_sold);
         Ok(Self { live, is_sold: true, outlives_tickets, ..self })
+    }
+
+    pub(crate) fn remove_add_on(&mut self, stock: &Stock, key: &str) {
+        let counter = stock.counters.iter().position(|counter| counter.is(StockKind::AddOn, key));
+        self.add_ons.retain(|(index, _units)| Some(*index as usize) != counter);
+        self.outlives_tickets &= !self.add_ons.is_empty();
     }
 
     /// Returns the claim of the tickets at `indices`, in that order.

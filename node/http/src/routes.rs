@@ -146,6 +146,7 @@ routes! {
     POST   "/v1/tills/{id}/opening"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_OPENING;
     POST   "/v1/tills/{id}/movements"                             Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_MOVEMENTS;
     POST   "/v1/tills/{id}/trades"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_TRADES;
+    POST   "/v1/tills/{id}/settlements"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_SETTLEMENTS;
     POST   "/v1/tills/{id}/quotes"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_QUOTES;
     POST   "/v1/tills/{id}/handouts"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_HANDOUTS;
     POST   "/v1/tills/{id}/closing"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_CLOSING;
@@ -478,6 +479,7 @@ routes! {
     POST   "/v1/bookings/{id}/refunds"                            Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.refunds.create") => BOOKING_REFUNDS;
     POST   "/v1/bookings/{id}/refunds/{refund}/settlement"        Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refunds.settlement.create") => BOOKING_REFUND_SETTLEMENT;
     POST   "/v1/bookings/{id}/invoice-payments"                   Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-payments.create") => BOOKING_INVOICE_PAYMENTS;
+    POST   "/v1/bookings/{id}/payment-reversals"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.payment-reversals.create") => BOOKING_PAYMENT_REVERSALS;
     POST   "/v1/bookings/{id}/invoice-write-off"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-write-off.create") => BOOKING_INVOICE_WRITE_OFF;
     GET    "/v1/venues/{id}/open-balances"                        Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.open-balances.view") => VENUE_OPEN_BALANCES;
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;

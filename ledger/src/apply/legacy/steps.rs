@@ -21,7 +21,7 @@ use crate::exchange::pricing::{ExchangePricer, Pair};
 use crate::exchange::source::ExchangeSource;
 use crate::exchange::{ReplacedTicket, Replacement};
 use crate::hold::Hold;
-use crate::ids::{HoldId, OrderId, OrganizationId, TillId};
+use crate::ids::{HoldId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::lost_payments::{GatewayRefund, PaymentRecovery, PurchaseHistory};
 use crate::office::allotment::{Allotment, CounterSale, SalesLogEntry};
 use crate::office::pending_exchange::PendingExchange;
@@ -33,6 +33,7 @@ use crate::promo_codes::PromoRefusal;
 use crate::purchase::TillPayment;
 use crate::refusal::Refusal;
 use crate::rules::Party;
+use crate::stock::{Stock, StockClaim};
 use crate::terms::Terms;
 use crate::{levels, tables};
 
@@ -46,6 +47,21 @@ impl Steps {
 
     pub(crate) const fn at(level: Level) -> Self {
         Self(level)
+    }
+
+    /// Returns the steps of quotes and till receipts. Up to feature level 19, those never ran a frozen step.
+    pub(crate) fn for_quotes(self) -> Self {
+        if self.0 < levels::RECOVERED_EXTRAS { Self(levels::RECOVERED_EXTRAS) } else { self }
+    }
+
+    /// The current rules include these add-ons in the exchange itself.
+    pub(in crate::apply) fn end_stranded_add_ons(
+        self,
+        entry: &mut LedgerEntry<'_>,
+        order: &mut Order,
+    ) -> Result<bool, FatalError> {
+        let applies = (levels::STRANDED_ADD_ONS..levels::PURCHASE_CORRECTIONS).contains(&self.0);
+        if applies { entry.end_stranded_add_ons(order) } else { Ok(false) }
     }
 
     /// The current rules check instead, while pricing, that the code covers each unlocked seat.
@@ -139,6 +155,15 @@ steps! {
         is_final(account: &OrderAccount, order: &Order) -> bool = false;
         limit_lost_fee(draft: &Draft<'_>, payer: usize, paid: &[&GatewayRefund], lines: &[LineId], fee: i64) -> i64 = fee;
     }
+    below PURCHASE_CORRECTIONS {
+        payers_of(draft: &Draft<'_>, order: usize) -> Vec<usize> = Vec::new();
+        exchanged_lines(state: &PurchaseState, order: usize, tickets: &[usize], target: PerformanceId) -> Vec<LineId>
+            = state.own_exchanged_lines(order, tickets);
+        lacks_add_on(terms: &Terms, line: &OrderLine) -> bool = false;
+        spread_exchange_fee(draft: &Draft<'_>, old: usize, new: usize, lines: &[LineId], fee: i64) -> Vec<i64>
+            = draft.spread_retained(lines, fee);
+        mark_imported(transaction: &mut Transaction, order: &Order) = ();
+    }
 }
 
 // Steps of the command handlers.
@@ -212,7 +237,11 @@ steps! {
             -> Result<(), FatalError> = Ok(());
     }
     below STRANDED_ADD_ONS {
-        end_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order) -> Result<bool, FatalError> = Ok(false);
         refund_stranded_add_ons(entry: &mut LedgerEntry<'_>, order: &mut Order, reason: &str) -> Result<(), FatalError> = Ok(());
+    }
+    below PURCHASE_CORRECTIONS {
+        max_replaced_price(entry: &LedgerEntry<'_>, old: &Order) -> Result<i64, FatalError> = Ok(old.total);
+        drop_refunded_add_ons(entry: &LedgerEntry<'_>, stock: &Stock, order: &Order, claim: &mut StockClaim)
+            -> Result<(), FatalError> = Ok(());
     }
 }

@@ -37,7 +37,7 @@ impl LedgerEntry<'_> {
                 Ok(Outcome::Done)
             };
         }
-        if order.has_exchanges() {
+        if order.has_other_orders() {
             return Err(ExchangeRefusal::NotImportable.into());
         }
         self.check_adoptable(adoption, &valid_seats(order))?;

@@ -10,6 +10,7 @@ mod members;
 mod payouts;
 mod sale_pricing;
 mod service_desk;
+mod settlements;
 mod till_transactions;
 mod tills;
 

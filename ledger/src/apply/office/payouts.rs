@@ -40,7 +40,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(in crate::apply) fn refund_by_plan(&self, order: &Order) -> Result<RefundSource, FatalError> {
-        Ok(RefundSource::Purchase(Box::new(self.load_purchase(order)?)))
+        Ok(RefundSource::Purchase(Box::new(self.load_purchase(order)?), self.steps))
     }
 
     pub(in crate::apply) fn commit_payout(

@@ -6,7 +6,7 @@ mod exchanges;
 use marquee_schema::Level;
 
 use super::branches::ConsignmentStock;
-use super::tills::{Clerk, check_drawer_balance};
+use super::tills::{Clerk, check_currency, check_drawer_balance};
 use super::{check_same_venue, invalid_refusal};
 use crate::apply::history::Cause;
 use crate::apply::refunds::resolve_ticket_indices;
@@ -404,12 +404,7 @@ fn validate_tender(
         return Err(Refusal::EmptySelection.into());
     }
     let mut currencies = sale.map(|sale| sale.currency).into_iter().chain(back.map(|back| back.currency));
-    if let Some(other) = currencies.find(|currency| *currency != session.currency) {
-        return Err(invalid_refusal(format!(
-            "this till counts {}: open another one for {other}",
-            session.currency
-        )));
-    }
+    currencies.try_for_each(|currency| check_currency(session, currency))?;
     if let Some(method) = back.and_then(|back| back.priced.method.as_ref())
         && method != trade.tender.method()
     {

@@ -7,6 +7,7 @@ use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::ids::{OfficeId, OrderId, TillId};
+use crate::money::Currency;
 use crate::office::member::{ClerkPermission, ClerkPermissions};
 use crate::office::payments::MAX_CASH_INCREMENT;
 use crate::office::rows::{BranchOrder, OfficeRows};
@@ -66,11 +67,7 @@ impl LedgerEntry<'_> {
         operation: &Operation,
         job: &DeviceJob,
     ) -> CommandResult {
-        if let Some(rollback) = self.latest_rollback(id.partition()) {
-            // Start a new series, because lost receipts had the next numbers of the current one.
-            till.receipts = till.receipts.max(rollback.next_counter);
-        }
-        let number = till.receipts + 1;
+        let number = self.next_receipt_number(id, &mut till);
         let actor = Actor::Clerk { name: name.to_owned(), receipt: Some((id, number)) };
         let clerk = Clerk { actor, permissions };
         let cash_increment =
@@ -135,16 +132,36 @@ impl LedgerEntry<'_> {
             original_hash: None,
             cash_increment,
         };
+        self.issue_receipt(id, till, &receipt, job)
+    }
+
+    pub(super) fn next_receipt_number(&self, id: TillId, till: &mut Till) -> u64 {
+        if let Some(rollback) = self.latest_rollback(id.partition()) {
+            // Start a new series, because lost receipts had the next numbers of the current one.
+            till.receipts = till.receipts.max(rollback.next_counter);
+        }
+        till.receipts + 1
+    }
+
+    /// Stores a receipt, adds it to the session, and queues it for the till's devices.
+    pub(super) fn issue_receipt(
+        &mut self,
+        id: TillId,
+        till: Till,
+        receipt: &Receipt,
+        job: &DeviceJob,
+    ) -> CommandResult {
+        let number = receipt.number;
         let till = Till {
             receipts: number,
             hash: receipt.hash(),
-            session: Session::apply_receipt(till.session, &receipt),
+            session: Session::apply_receipt(till.session, receipt),
             ..till
         };
-        self.tables.offices.put_record(id.0, number.into(), &receipt)?;
+        self.tables.offices.put_record(id.0, number.into(), receipt)?;
         self.tables.offices.put_record(id.office().0, id.number().into(), &till)?;
         if id.office().is_venue_office() {
-            self.steps.journal_drawer(self, id, &receipt)?;
+            self.steps.journal_drawer(self, id, receipt)?;
         }
         self.update_device_job(id, number, |known| known.clone_from(job))?;
         Ok(OfficeOutcome::Receipt(number).into())
@@ -223,6 +240,13 @@ impl LedgerEntry<'_> {
 pub(super) const fn check_drawer_balance(session: &Session, change: i64) -> Result<(), OfficeRefusal> {
     let cash = session.drawer_balance();
     if cash.saturating_add(change) < 0 { Err(OfficeRefusal::DrawerShort { cash }) } else { Ok(()) }
+}
+
+pub(super) fn check_currency(session: &Session, currency: Currency) -> Result<(), ApplyError> {
+    if currency == session.currency {
+        return Ok(());
+    }
+    Err(invalid_refusal(format!("this till counts {}: open another one for {currency}", session.currency)))
 }
 
 fn check_cash_amount(amount: i64) -> Result<i64, ApplyError> {

@@ -136,7 +136,7 @@ impl Draft<'_> {
         let reserved = take(&mut rest, &mut pending);
         let tickets = self.tickets_to_charge_back(payer, rest);
         if !tickets.is_empty() {
-            let lines = self.lines_ended_by(&tickets);
+            let lines = self.state.lines_ended_by(&tickets);
             let retained = self.spread_retained(&lines, self.open_total(&lines) - rest);
             for ((id, open), retained) in lines.iter().zip(self.open_amounts(&lines)).zip(&retained) {
                 self.line_mut(*id).charged_back = Some(open - retained);
@@ -184,7 +184,7 @@ impl Draft<'_> {
     }
 
     /// Returns `payer` and the orders that descend from it by exchanges.
-    fn orders_paid_by(&self, payer: usize) -> Vec<usize> {
+    pub(super) fn orders_paid_by(&self, payer: usize) -> Vec<usize> {
         let mut orders = vec![payer];
         for later in payer + 1..self.changes.len() {
             let replaced = self.order(later).replacement().map(|replacement| replacement.order);

@@ -32,6 +32,8 @@ pub(crate) struct Draft<'c> {
 pub(super) struct OrderChange {
     /// The part of the price that replaced tickets pay. It is negative for their order.
     pub(super) exchange_credit: i64,
+    /// The money with which a till settled a balance. Postings have it under `Bank`, like every manual settlement.
+    pub(super) settled_at_till: i64,
     charges: Vec<Charge>,
     movements: Vec<Movement>,
     remarks: Vec<AuditRemark>,
@@ -100,8 +102,8 @@ impl<'c> Draft<'c> {
         &mut self.state.purchase.accounts[order]
     }
 
-    pub(super) fn line(&self, (order, line): LineId) -> &Line {
-        &self.state.purchase.accounts[order].lines[line]
+    pub(super) fn line(&self, id: LineId) -> &Line {
+        self.state.line(id)
     }
 
     pub(super) fn line_mut(&mut self, (order, line): LineId) -> &mut Line {
@@ -196,8 +198,9 @@ impl<'c> Draft<'c> {
             let mut transaction = Transaction { charges, movements, balances, ..blank(cause, context.actor) };
             transaction.balances.shared = transaction.charged() - transaction.moved() - balances.total();
             transaction.reverse_imported_tax(order, context.imported_rate);
+            context.steps.mark_imported(&mut transaction, order);
 
-            add_postings(order, &transaction, change.exchange_credit);
+            add_postings(order, &transaction, change.exchange_credit, change.settled_at_till);
             let remarks = change.remarks.into_iter();
             order.postings.extend(remarks.map(|remark| Posting {
                 at_ms,
@@ -240,7 +243,7 @@ fn balances(order: &Order, account: &OrderAccount) -> Balances {
 }
 
 /// Adds a transaction to [`Order::postings`], which older programs read.
-fn add_postings(order: &mut Order, transaction: &Transaction, exchange_credit: i64) {
+fn add_postings(order: &mut Order, transaction: &Transaction, exchange_credit: i64, settled_at_till: i64) {
     use PostingAccount::{Bank, Chargebacks, Exchange, Fees, Gateway, Goodwill, Owed, Receivable, Sales};
     let charged = |kinds: &[ChargeKind]| -> i64 {
         let charges = transaction.charges.iter().filter(|charge| kinds.contains(&charge.kind));
@@ -249,7 +252,7 @@ fn add_postings(order: &mut Order, transaction: &Transaction, exchange_credit: i
     let (sales, fees) =
         (charged(&[ChargeKind::Sale, ChargeKind::Reversal]), charged(&[ChargeKind::Retained]));
     let by_bank = transaction.movements.iter().filter(|movement| movement.tender == Tender::Bank);
-    let bank: i64 = by_bank.map(|movement| movement.amount).sum();
+    let bank = by_bank.map(|movement| movement.amount).sum::<i64>() + settled_at_till;
     let Balances { receivable, charged_back, owed, shared } = transaction.balances;
     // Beside a sale or reversal, the `Exchange` account has only the credit. Other shared money gets its own posting.
     let drawn = if sales == 0 { 0 } else { shared - exchange_credit };

@@ -4,16 +4,56 @@ use std::collections::BTreeSet;
 
 use super::draft::{Draft, LineId};
 use crate::commerce::amount::spread;
-use crate::commerce::{Item, Line};
-use crate::pricing::LineRefund;
+use crate::commerce::{Item, Line, PurchaseState};
+use crate::ids::PerformanceId;
+use crate::pricing::{LineRefund, OrderLine};
 
 /// The index of an order, and of one of its tickets.
 pub(crate) type TicketIndex = (usize, usize);
 
-impl Draft<'_> {
-    /// Returns the lines that `filter` accepts, given their order.
-    pub(super) fn lines_where(&self, filter: impl Fn(usize, &Line) -> bool) -> Vec<LineId> {
-        let accounts = self.state.purchase.accounts.iter().enumerate();
+impl PurchaseState {
+    pub(crate) fn line(&self, (order, line): LineId) -> &Line {
+        &self.purchase.accounts[order].lines[line]
+    }
+
+    /// Returns the lines that an exchange of `tickets` for seats of `target` reverses, in ascending order. Add-ons leave
+    /// their performance only with the purchase's last ticket for it.
+    pub(crate) fn exchanged_lines(
+        &self,
+        order: usize,
+        tickets: &[usize],
+        target: PerformanceId,
+    ) -> Vec<LineId> {
+        let mut lines = self.own_exchanged_lines(order, tickets);
+        let performance = self.orders[order].performance;
+        if target != performance {
+            let is_add_on = |id: &LineId| {
+                self.line(*id).item == Item::AddOn && self.orders[id.0].performance == performance
+            };
+            let tickets: Vec<TicketIndex> = tickets.iter().map(|ticket| (order, *ticket)).collect();
+            lines.retain(|id| !is_add_on(id));
+            lines.extend(self.lines_ended_by(&tickets).into_iter().filter(is_add_on));
+            lines.sort_unstable();
+        }
+        lines
+    }
+
+    /// Returns the sold lines of `tickets`, and with the order's last ticket all of its others.
+    pub(crate) fn own_exchanged_lines(&self, order: usize, tickets: &[usize]) -> Vec<LineId> {
+        let is_chosen = |line: &Line| line.ticket.is_some_and(|index| tickets.contains(&index.into()));
+        let own = &self.purchase.accounts[order].lines;
+        let is_last = own.iter().all(|line| !line.is_sold || line.item != Item::Ticket || is_chosen(line));
+        self.lines_where(|other, line| other == order && line.is_sold && (is_last || is_chosen(line)))
+    }
+
+    /// Returns the order line of `id` if it is an add-on that the `new` lines of an exchange lack.
+    pub(crate) fn missing_add_on(&self, id: LineId, new: &[OrderLine]) -> Option<&OrderLine> {
+        let old = self.orders[id.0].lines().get(id.1)?;
+        (old.add_on().is_some() && new.iter().all(|line| line.kind != old.kind)).then_some(old)
+    }
+
+    fn lines_where(&self, filter: impl Fn(usize, &Line) -> bool) -> Vec<LineId> {
+        let accounts = self.purchase.accounts.iter().enumerate();
         let ids =
             accounts.flat_map(|(order, account)| (0..account.lines.len()).map(move |line| (order, line)));
         ids.filter(|id| filter(id.0, self.line(*id))).collect()
@@ -26,15 +66,22 @@ impl Draft<'_> {
             |order, line: &Line| line.ticket.is_some_and(|index| tickets.contains(&(order, index.into())));
         let kept = self
             .lines_where(|order, line| line.is_sold && line.item == Item::Ticket && !is_chosen(order, line));
-        let has_ticket = |performance| kept.iter().any(|id| self.order(id.0).performance == performance);
+        let has_ticket = |performance| kept.iter().any(|id| self.orders[id.0].performance == performance);
         self.lines_where(|order, line| {
             line.is_sold
                 && match line.item {
                     Item::Ticket | Item::TicketFee => is_chosen(order, line),
-                    Item::AddOn => !has_ticket(self.order(order).performance),
+                    Item::AddOn => !has_ticket(self.orders[order].performance),
                     Item::OrderFee | Item::Donation => kept.is_empty(),
                 }
         })
+    }
+}
+
+impl Draft<'_> {
+    /// Returns the lines that `filter` accepts, given their order.
+    pub(super) fn lines_where(&self, filter: impl Fn(usize, &Line) -> bool) -> Vec<LineId> {
+        self.state.lines_where(filter)
     }
 
     pub(super) fn open_amounts(&self, lines: &[LineId]) -> Vec<i64> {
@@ -62,7 +109,12 @@ impl Draft<'_> {
     }
 
     /// Spreads `amount` over the open amounts of `lines`. A line gets a share only once all lower ranks are exhausted.
-    fn spread_by_rank(&self, amount: i64, lines: &[LineId], rank: impl Fn(LineId) -> u8) -> Vec<i64> {
+    pub(super) fn spread_by_rank(
+        &self,
+        amount: i64,
+        lines: &[LineId],
+        rank: impl Fn(LineId) -> u8,
+    ) -> Vec<i64> {
         let mut shares = vec![0; lines.len()];
         for current in 0..=lines.iter().copied().map(&rank).max().unwrap_or(0) {
             let limit = |id: &LineId| if rank(*id) == current { self.line(*id).open().gross() } else { 0 };
@@ -113,7 +165,7 @@ impl Draft<'_> {
     }
 
     /// Divides an amount that the seller keeps among `lines`, starting with those that buyers never get back.
-    pub(super) fn spread_retained(&self, lines: &[LineId], amount: i64) -> Vec<i64> {
+    pub(crate) fn spread_retained(&self, lines: &[LineId], amount: i64) -> Vec<i64> {
         self.spread_by_rank(amount, lines, |id| match self.refund_rule(id) {
             LineRefund::Retained => 0,
             LineRefund::ByPolicy => 1,

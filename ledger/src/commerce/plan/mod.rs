@@ -3,7 +3,7 @@
 //! 1. A reversal returns at most a line's open amount. A reduction lowers that amount.
 //! 2. An exchange is a reversal plus a sale.
 //! 3. Money that is due to the buyer first settles what the buyer has not paid. The rest is refunded from the payments,
-//!    newest first.
+//!    starting with those that paid for the order.
 //! 4. A chargeback never causes a refund.
 //!
 //! Whether the party may make the change is decided by the [rules](crate::rules).
@@ -15,6 +15,7 @@ mod lines;
 mod recovery;
 mod refunds;
 mod sales;
+mod settlements;
 
 pub(crate) use self::draft::{Draft, LineId};
 pub(crate) use self::lines::TicketIndex;
@@ -27,6 +28,7 @@ use crate::ids::OrderId;
 use crate::lost_payments::{GatewayRefund, PurchaseHistory};
 use crate::order::{GatewayRefundState, RefundId};
 use crate::pricing::Percent;
+use crate::purchase::TillPayment;
 use crate::quote::{Payout, RefundQuote};
 use crate::refusal::Refusal;
 
@@ -104,6 +106,17 @@ pub enum PurchaseChange<'c> {
         /// The orders whose charged-back tickets can have their seats again.
         restorable: &'c [OrderId],
     },
+    /// Lowers some lines and credits the difference. An add-on or donation that is refunded in full ends.
+    RefundLines {
+        /// `None` for the lines' whole open amount.
+        amount: Option<i64>,
+        /// Indices of the order's lines.
+        lines: &'c [u16],
+    },
+    /// Takes back this much of the recorded bank payments. It drops owed refunds first, and the rest becomes receivable.
+    ReversePayment(i64),
+    /// Records that a till took a payment for an invoice or bank transfer, or paid out the order's debts.
+    SettleAtTill(TillPayment),
 }
 
 /// The actor, time and reason of a change.
@@ -213,6 +226,11 @@ fn draft_change<'c>(
         }
         PurchaseChange::Reduce { amount, tickets } => draft.reduce(index, amount, tickets).and(Ok(Reduction)),
         PurchaseChange::Payment { tender, amount } => draft.receive(index, tender, amount).and(Ok(Payment)),
+        PurchaseChange::RefundLines { amount, lines } => {
+            draft.refund_lines(index, amount, lines).and(Ok(Reduction))
+        }
+        PurchaseChange::ReversePayment(amount) => draft.reverse_payment(index, amount).and(Ok(Payment)),
+        PurchaseChange::SettleAtTill(payment) => draft.settle_at_till(index, payment),
         PurchaseChange::WriteOff => draft.write_off(index).and(Ok(WriteOff)),
         PurchaseChange::RefundResult(id, result) => draft.finish_refund(index, id, result).and(Ok(Refund)),
         PurchaseChange::RetryRefund(id) => draft.retry_refund(index, id).and(Ok(Refund)),
@@ -242,6 +260,12 @@ impl<'c> ChangeContext<'c> {
     #[must_use]
     pub const fn new(actor: &'c Actor, now_ms: u64) -> Self {
         Self { actor, now_ms, reason: "", epoch: 0, steps: Steps::CURRENT, imported_rate: None }
+    }
+
+    /// Creates the context of a quote or till receipt in a group that runs `steps`.
+    pub(crate) fn for_quote(steps: Steps, now_ms: u64) -> Self {
+        static SYSTEM: Actor = Actor::System;
+        Self { steps: steps.for_quotes(), ..Self::new(&SYSTEM, now_ms) }
     }
 }
 

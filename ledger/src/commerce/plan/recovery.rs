@@ -39,7 +39,7 @@ impl Draft<'_> {
             not_exchanged.into_iter().for_each(|order| self.notify(order, OrderNotice::Reissued));
         }
 
-        let mut lines = if tickets.is_empty() { Vec::new() } else { self.lines_ended_by(&tickets) };
+        let mut lines = if tickets.is_empty() { Vec::new() } else { self.state.lines_ended_by(&tickets) };
         self.context.steps.add_marked_extras(self, &mut lines, &paid, history);
         self.assign_gateway_refunds(&lines, amount.min(self.open_total(&lines)));
         let fee = self.context.steps.limit_lost_fee(self, payer, &paid, &lines, fee);
@@ -325,7 +325,7 @@ impl Draft<'_> {
                 .filter_map(|refund| refund.key)
                 .any(|(number, _epoch)| usize::from(number.0) >= entries);
         let upgrades: i64 = self.replacing_orders(is_named).map(Order::amount_due).sum();
-        let mut lines = self.lines_ended_by(&tickets);
+        let mut lines = self.state.lines_ended_by(&tickets);
         self.context.steps.remove_kept_extras(self, &mut lines, payer, is_named);
         let is_exchange = !has_other_entry && amount + fee + upgrades < self.open_total(&lines);
         (if is_exchange { Vec::new() } else { tickets }, fee)

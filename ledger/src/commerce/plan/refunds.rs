@@ -37,14 +37,29 @@ impl Draft<'_> {
         amount
     }
 
-    /// Refunds `amount` for `order` from the purchase's payments, newest first.
-    pub(super) fn refund(&mut self, order: usize, mut amount: i64, reason: &str) {
-        for payer in (0..self.changes.len()).rev() {
-            let (id, part) = (self.order(payer).id, amount.min(self.state.funds(self.order(payer))));
-            if part <= 0 || self.state.surrendered.contains(&id) {
-                continue;
+    /// Returns the orders whose payments paid for `order`, newest first.
+    pub(crate) fn payers_of(&self, order: usize) -> Vec<usize> {
+        (0..=order).rev().filter(|payer| self.orders_paid_by(*payer).contains(&order)).collect()
+    }
+
+    /// Refunds `amount` for `order`, starting with the payments that paid for it.
+    pub(super) fn refund(&mut self, order: usize, amount: i64, reason: &str) {
+        let payers = self.context.steps.payers_of(self, order);
+        self.refund_from(&payers, order, amount, reason);
+    }
+
+    /// Refunds `amount` for `order` from the payments of `payers`, and then from the purchase's others, newest first.
+    pub(super) fn refund_from(&mut self, payers: &[usize], order: usize, mut amount: i64, reason: &str) {
+        let mut parts = vec![0_i64; self.changes.len()];
+        let others = (0..self.changes.len()).rev().filter(|other| !payers.contains(other));
+        for payer in payers.iter().copied().chain(others) {
+            if !self.state.surrendered.contains(&self.order(payer).id) {
+                parts[payer] = amount.min(self.state.funds(self.order(payer))).max(0);
+                amount -= parts[payer];
             }
-            amount -= part;
+        }
+        for (payer, part) in parts.into_iter().enumerate().rev().filter(|(_payer, part)| *part > 0) {
+            let id = self.order(payer).id;
             self.request_refund(payer, part, reason);
             if payer != order {
                 self.add_remark(order, OrderAction::RefundedThrough { order: id, amount: part }, reason);
@@ -322,11 +337,17 @@ impl Draft<'_> {
     }
 
     pub(super) fn pay_otherwise(&mut self, payer: usize, id: RefundId) -> Result<(), Refusal> {
-        let (_kind, amount) = self.close_debt(payer, id, RefundStatus::PaidOtherwise)?;
+        let amount = self.mark_paid_otherwise(payer, id)?;
         self.move_money(payer, Movement::new(Tender::Bank, -amount));
+        Ok(())
+    }
+
+    /// Closes a debt and returns its amount. The caller must move the money.
+    pub(super) fn mark_paid_otherwise(&mut self, payer: usize, id: RefundId) -> Result<i64, Refusal> {
+        let (_kind, amount) = self.close_debt(payer, id, RefundStatus::PaidOtherwise)?;
         self.add_remark(payer, OrderAction::RefundPaidOtherwise(id), self.context.reason);
         self.notify(payer, OrderNotice::RefundSent { refund: id });
-        Ok(())
+        Ok(amount)
     }
 
     pub(super) fn forfeit_refund(&mut self, payer: usize, id: RefundId) -> Result<(), Refusal> {

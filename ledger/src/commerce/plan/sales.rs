@@ -1,5 +1,7 @@
 //! Sales, exchanges, cancellations and reductions.
 
+use std::collections::BTreeMap;
+
 use super::Effect;
 use super::draft::{Draft, LineId};
 use crate::change::OrderNotice;
@@ -7,7 +9,7 @@ use crate::command::CancellingParty;
 use crate::commerce::amount::round_to_steps;
 use crate::commerce::{Item, Line, Movement, Tender, TransactionCause};
 use crate::exchange::{Replacement, Successor};
-use crate::history::OrderAction;
+use crate::history::{MAX_REMARKS, OrderAction};
 use crate::order::{PaymentStatus, REFUNDS_MAX, RefundStatus};
 use crate::pricing::LineRefund;
 use crate::refusal::Refusal;
@@ -46,13 +48,14 @@ impl Draft<'_> {
     fn replace(&mut self, new: usize, replacement: &Replacement) -> Result<(), Refusal> {
         let old = self.state.orders.iter().position(|order| order.id == replacement.order);
         let (old, tickets) = (old.ok_or(Refusal::UnknownOrder)?, replacement.indices());
-        let mut lines: Vec<LineId> =
-            self.account(old).exchanged_lines(&tickets).map(|line| (old, line)).collect();
-        lines.extend(self.context.steps.extras_of_lost_exchange(self, old, &lines, replacement.price));
+        let steps = self.context.steps;
+        let mut lines = steps.exchanged_lines(&self.state, old, &tickets, self.order(new).performance);
+        lines.extend(steps.extras_of_lost_exchange(self, old, &lines, replacement.price));
         let Replacement { credit, fee, .. } = *replacement;
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);
-        let released = self.reverse(&lines, &self.spread_retained(&lines, fee.min(surplus)));
+        let retained = steps.spread_exchange_fee(self, old, new, &lines, fee.min(surplus));
+        let released = self.reverse(&lines, &retained);
         // An exchange that was priced below feature level 15 ignored reductions. They stay with the tickets.
         self.reduce_lines(&self.lines_where(|order, _line| order == new), -surplus);
         (self.changes[new].exchange_credit, self.changes[old].exchange_credit) = (credit, -credit);
@@ -76,10 +79,28 @@ impl Draft<'_> {
         Ok(())
     }
 
+    /// Divides the `fee` of an exchange among the replaced `lines`. Add-ons that end bear their own share. The rest is
+    /// for cheaper tickets, because the other extras and the nonrefundable fees move to the order `new`.
+    pub(crate) fn spread_exchange_fee(&self, old: usize, new: usize, lines: &[LineId], fee: i64) -> Vec<i64> {
+        let (ended, replaced): (Vec<LineId>, Vec<LineId>) = lines
+            .iter()
+            .copied()
+            .partition(|id| self.state.missing_add_on(*id, self.order(new).lines()).is_some());
+        let of_ended = self.spread(fee, &self.retained_by_policy(old, &ended));
+        let rest = fee - of_ended.iter().sum::<i64>();
+        let of_replaced =
+            self.spread_by_rank(rest, &replaced, |id| u8::from(self.line(id).item != Item::Ticket));
+        let shares: BTreeMap<LineId, i64> =
+            ended.into_iter().zip(of_ended).chain(replaced.into_iter().zip(of_replaced)).collect();
+        lines.iter().map(|id| shares[id]).collect()
+    }
+
     /// Returns the extras of the order `old` if an exchange's `price` covers them besides `lines`. A lost exchange took
     /// them along if a chargeback, which is replayed later, had canceled the other tickets.
     pub(crate) fn extras_of_lost_exchange(&self, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> {
-        let extras = self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
+        let mut extras =
+            self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
+        extras.retain(|id| !lines.contains(id));
         let sum = |lines: &[LineId]| lines.iter().map(|id| self.line(*id).price.gross()).sum::<i64>();
         if sum(&extras) > 0 && sum(lines) + sum(&extras) == price { extras } else { Vec::new() }
     }
@@ -107,7 +128,8 @@ impl Draft<'_> {
         refund: Option<i64>,
     ) -> Result<(), Refusal> {
         self.check_tickets(order, tickets)?;
-        let lines = self.lines_ended_by(&tickets.iter().map(|ticket| (order, *ticket)).collect::<Vec<_>>());
+        let lines =
+            self.state.lines_ended_by(&tickets.iter().map(|ticket| (order, *ticket)).collect::<Vec<_>>());
         if let Some(amount) = refund.filter(|amount| *amount != 0) {
             self.check_refund(amount, self.open_total(&lines))?;
         }
@@ -195,14 +217,58 @@ impl Draft<'_> {
         let max = funds.min(self.open_total(&lines) + forfeited);
         let amount = amount.unwrap_or(max);
         self.check_refund(amount, max)?;
-        if self.state.orders.iter().any(|payer| payer.refunds.len() >= REFUNDS_MAX) {
-            return Err(Refusal::Invalid(format!("an order has at most {REFUNDS_MAX} refunds")));
-        }
+        self.check_refund_count()?;
         let reduced: i64 = self.reduce_lines(&lines, amount).iter().sum();
         self.add_forfeited(order, reduced - amount);
         self.quote.price = amount;
         self.refund(order, amount, self.context.reason);
         self.announce_refunds(None);
+        Ok(())
+    }
+
+    pub(super) fn refund_lines(
+        &mut self,
+        order: usize,
+        amount: Option<i64>,
+        indices: &[u16],
+    ) -> Result<(), Refusal> {
+        let mut lines: Vec<LineId> = indices.iter().map(|index| (order, usize::from(*index))).collect();
+        lines.sort_unstable();
+        lines.dedup();
+        if lines.last().ok_or(Refusal::EmptySelection)?.1 >= self.account(order).lines.len() {
+            return Err(Refusal::UnknownTicket);
+        }
+        let max = self.open_total(&lines);
+        let amount = amount.unwrap_or(max);
+        self.check_refund(amount, max)?;
+        self.check_refund_count()?;
+        // Lowering an unpaid invoice adds a posting, but no refund.
+        if self.order(order).postings.len() >= MAX_REMARKS {
+            return Err(Refusal::HistoryFull);
+        }
+        let is_optional = |line: &Line| matches!(line.item, Item::AddOn | Item::Donation);
+        let mut payers = self.payers_of(order);
+        if lines.iter().all(|id| is_optional(self.line(*id))) {
+            // An exchange only carries these along, so its own payment was for the tickets.
+            payers.reverse();
+        }
+        let (ended, lowered): (Vec<LineId>, Vec<LineId>) = lines.into_iter().partition(|id| {
+            let line = self.line(*id);
+            amount == max && is_optional(line) && line.is_sold && line.open().gross() > 0
+        });
+        let reduction = amount - self.reverse(&ended, &vec![0; ended.len()]);
+        self.reduce_lines(&lowered, reduction);
+        self.quote.price += reduction;
+        let rest = self.settle_unpaid(order, amount);
+        self.refund_from(&payers, order, rest, self.context.reason);
+        self.announce_refunds(None);
+        Ok(())
+    }
+
+    fn check_refund_count(&self) -> Result<(), Refusal> {
+        if self.state.orders.iter().any(|payer| payer.refunds.len() >= REFUNDS_MAX) {
+            return Err(Refusal::Invalid(format!("an order has at most {REFUNDS_MAX} refunds")));
+        }
         Ok(())
     }
 
@@ -224,17 +290,5 @@ impl Draft<'_> {
         } else {
             Ok(())
         }
-    }
-}
-
-impl crate::commerce::OrderAccount {
-    /// Returns the indices of the lines that an exchange of `tickets` reverses: their own, and with the order's last
-    /// ticket all others, which move to the new order.
-    pub(crate) fn exchanged_lines<'a>(&'a self, tickets: &'a [usize]) -> impl Iterator<Item = usize> + 'a {
-        let is_chosen = |line: &Line| line.ticket.is_some_and(|index| tickets.contains(&index.into()));
-        let is_last =
-            self.lines.iter().all(|line| !line.is_sold || line.item != Item::Ticket || is_chosen(line));
-        (0..self.lines.len())
-            .filter(move |index| self.lines[*index].is_sold && (is_last || is_chosen(&self.lines[*index])))
     }
 }

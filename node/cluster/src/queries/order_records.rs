@@ -100,7 +100,7 @@ impl OrderRecords {
 /// Returns whether an order has exchanges or split payments.
 #[must_use]
 pub fn has_purchase_record(order: &Order) -> bool {
-    order.purchase.as_ref().is_some_and(|part| order.has_exchanges() || !part.till_payments.is_empty())
+    order.purchase.as_ref().is_some_and(|part| order.has_other_orders() || !part.till_payments.is_empty())
 }
 
 /// Reads the entries and exits of each of an order's tickets.

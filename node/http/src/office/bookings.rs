@@ -303,7 +303,7 @@ impl OfficeBooking {
             is_disputed: order.dispute_state() != DisputeState::Undisputed,
             note: note.text,
             answers: DoorAnswer::list(order),
-            add_ons: DoorAddOn::list(order, &app.selling.inherited_extras(order)?),
+            add_ons: DoorAddOn::list(&app.selling.sold_extras(order)?),
             is_blocked: note.is_blocked,
             tickets,
         })

@@ -173,7 +173,7 @@ impl TicketHolderInfo {
         order: &Order,
         index: u8,
         note: &DoorNote,
-        inherited: &[OrderLine],
+        extras: &[OrderLine],
         texts: Texts,
     ) -> Option<Self> {
         let ticket = order.tickets.get(usize::from(index))?;
@@ -185,7 +185,7 @@ impl TicketHolderInfo {
             category: ticket.place.category,
             note: note.text.clone(),
             answers: DoorAnswer::list(order),
-            add_ons: DoorAddOn::list(order, inherited),
+            add_ons: DoorAddOn::list(extras),
         })
     }
 }
@@ -201,7 +201,7 @@ impl ScannedTicket {
         let known = read_ledger(&app.replica, |ledger| {
             ledger
                 .order(id.order())?
-                .map(|order| Ok((ledger.door_note(&order)?, ledger.inherited_extras(&order)?, order)))
+                .map(|order| Ok((ledger.door_note(&order)?, ledger.sold_extras(&order)?, order)))
                 .transpose()
         })?;
         let shop = SeatResolver::for_published_or_draft(app, performance_id)?;
@@ -211,8 +211,8 @@ impl ScannedTicket {
             performance_id,
             title: showing.event.facts.title.clone(),
             starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
-            bearer: known.and_then(|(note, inherited, order)| {
-                TicketHolderInfo::new(&shop, &order, id.index()?, &note, &inherited, texts)
+            bearer: known.and_then(|(note, extras, order)| {
+                TicketHolderInfo::new(&shop, &order, id.index()?, &note, &extras, texts)
             }),
         }))
     }

@@ -366,12 +366,12 @@ async fn list_encrypted_holders(
         let mut items = Vec::new();
         for order in &orders {
             let note = read_ledger(&app.replica, |ledger| ledger.door_note(order))?;
-            let inherited = app.selling.inherited_extras(order)?;
+            let extras = app.selling.sold_extras(order)?;
             for (index, ticket) in order.valid_tickets() {
                 // The cast is safe, because an order has at most 200 tickets.
                 let index = index as u8;
                 let content =
-                    serde_json::to_vec(&TicketHolderInfo::new(&shop, order, index, &note, &inherited, texts))
+                    serde_json::to_vec(&TicketHolderInfo::new(&shop, order, index, &note, &extras, texts))
                         .map_err(|error| Problem::internal(&error))?;
                 let claims = |starts_at_ms| TicketClaims {
                     ticket: order.id.ticket(index),

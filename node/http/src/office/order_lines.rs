@@ -110,12 +110,11 @@ impl DoorAnswer {
 }
 
 impl DoorAddOn {
-    /// `inherited` has the lines that outlive the tickets of another order of the purchase.
-    pub(super) fn list(order: &Order, inherited: &[OrderLine]) -> Vec<Self> {
+    pub(super) fn list(extras: &[OrderLine]) -> Vec<Self> {
         let add_on = |line: &OrderLine| {
             let LineKind::AddOn { quantity, .. } = line.kind else { return None };
             Some(Self { name: line.name.clone(), quantity })
         };
-        order.live_lines().chain(inherited).filter_map(add_on).collect()
+        extras.iter().filter_map(add_on).collect()
     }
 }

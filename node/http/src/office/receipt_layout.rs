@@ -64,13 +64,14 @@ fn difference_line(
 }
 
 /// Names the seller of a receipt's tickets. A return and a sale on one receipt can have two.
-fn seller_names(app: &App, till: TillId, receipt: &TillReceiptBody) -> Result<String, Problem> {
+fn seller_names(app: &App, till: TillId, receipt: &Receipt) -> Result<String, Problem> {
     let mut names = Vec::new();
-    for traded in receipt.returned.iter().chain(&receipt.sold) {
-        let order =
-            read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), traded.booking_id))?;
-        if let Some(details) = app.selling.performance_details_or_draft(traded.performance_id) {
-            names.push(app.selling.legal_seller(&details, order.as_ref()).name);
+    if let ReceiptEvent::Traded { sold, returned, .. } = &receipt.event {
+        for traded in returned.iter().chain(sold) {
+            let order = read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), traded.order))?;
+            if let Some(details) = app.selling.performance_details_or_draft(traded.performance) {
+                names.push(app.selling.legal_seller(&details, order.as_ref()).name);
+            }
         }
     }
     names.dedup();
@@ -89,7 +90,7 @@ fn layout_receipt(
     let money = |amount| texts.money(amount, receipt.currency);
     let pair = |key: &str, value: String| PrintoutLine::Pair(texts.t(key).into_owned(), value);
     let title = texts.word("slip-kind", body.kind);
-    let sellers = Some(seller_names(app, till, &body)?).filter(|names| *names != venue.facts.name);
+    let sellers = Some(seller_names(app, till, receipt)?).filter(|names| *names != venue.facts.name);
     let mut lines = vec![
         PrintoutLine::Heading(venue.facts.name.clone()),
         PrintoutLine::Text(marquee_formats::calendar::format_street_address(&venue.facts)),

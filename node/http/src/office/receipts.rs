@@ -56,7 +56,8 @@ pub(super) struct TillReceiptBody {
     at: String,
     /// The member's name, or the account id of the venue's manager.
     pub(super) clerk: String,
-    /// `opening`, `movement`, `sale`, `return`, `exchange`, `handout` or `closing`.
+    /// `opening`, `movement`, `sale`, `return`, `exchange`, `payment` (of an invoice or bank transfer), `handout` or
+    /// `closing`.
     pub(super) kind: &'static str,
     #[schema(value_type = String)]
     currency: Currency,
@@ -223,6 +224,7 @@ impl TillReceiptBody {
         let hash = HEXLOWER.encode(&receipt.hash());
         let PaymentTotals { cash, card: by_card, rounding } = receipt.payment_totals();
         let is_exchange_pending = is_exchange_pending(app, till, &receipt)?;
+        let paid_order = receipt.paid_order_id();
         let Receipt { session, at_ms, clerk, currency, amount, event, .. } = receipt;
         let body = Self {
             till_id: till,
@@ -279,6 +281,10 @@ impl TillReceiptBody {
                     Tender::Card => (None, ""),
                     Tender::Invoice { to: note } | Tender::Free { reason: note } => (None, note.as_str()),
                 };
+                if let Some(order) = paid_order {
+                    let note = BookingNumber::from(order).to_string();
+                    return Ok(Self { kind: "payment", tender: Some(tender.method()), change, note, ..body });
+                }
                 let notes: Vec<&str> =
                     [&reason, note].into_iter().filter(|words| !words.is_empty()).collect();
                 let kind = match (&sold, &returned) {

@@ -3,6 +3,7 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use marquee_ledger::commerce::TillSettlement;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::order::Buyer;
@@ -10,7 +11,7 @@ use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
 use marquee_services::office::read_ledger;
 use marquee_services::office::tills::{self, Clerk};
-use marquee_services::organizations::shares::withheld_permissions;
+use marquee_services::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -33,6 +34,7 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::TILL_OPENING, routes!(open_till))
         .api_route(&routes::TILL_MOVEMENTS, routes!(move_cash))
         .api_route(&routes::TILL_TRADES, routes!(record_transaction))
+        .api_route(&routes::TILL_SETTLEMENTS, routes!(settle_at_till))
         .api_route(&routes::TILL_HANDOUTS, routes!(hand_out_tickets))
         .api_route(&routes::TILL_CLOSING, routes!(close_till))
 }
@@ -89,6 +91,21 @@ struct CashMovementForm {
 struct CloseTillForm {
     /// Cash counted in the drawer, in minor units.
     counted: i64,
+}
+
+/// A payment for an invoice or bank transfer, or the payout of owed refunds.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TillSettlementForm {
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// Minor units, before cash rounding. A payment can be a part of the open amount. A payout is negative, and must
+    /// equal the whole amount owed.
+    amount: i64,
+    /// `cash` or `card`.
+    tender: TenderType,
+    /// Cash received from the customer, in minor units.
+    given: Option<i64>,
 }
 
 /// The booking whose tickets to print.
@@ -417,6 +434,40 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
         (trade.back.as_ref().map(|back| back.order), trade.sale.as_ref().map(|sale| sale.performance));
     exchanged_order(&at.app, at.till.office(), order, performance)?;
     at.submit_operation(Operation::Exchange(trade), shop).await
+}
+
+/// Settle a booking's balance
+///
+/// Takes a payment for an invoice or bank transfer, or pays out the refunds that are owed for a booking that was not
+/// paid at its sale at a till. A payout needs the permission `refund`. A branch can do neither.
+///
+/// With `card`, send the request once the terminal has approved the amount. The node does not contact the terminal.
+#[utoipa::path(
+    post, path = routes::TILL_SETTLEMENTS.path, tag = "box office", request_body = TillSettlementForm,
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 201, description = "The receipt", body = TillReceiptBody)),
+)]
+async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -> ReceiptResponse {
+    let TillContext { app, till, clerk, key, texts } = at;
+    if !matches!(form.tender, TenderType::Cash | TenderType::Card) {
+        return Err(Problem::invalid("/tender", "must be \"cash\" or \"card\""));
+    }
+    let tender = form.tender.to_tender(None, form.given, String::new())?;
+    let settlement =
+        TillSettlement::new(till, form.booking_id, form.amount, tender, clerk.name, clerk.permissions);
+    let devices = configured_devices(&app, till);
+    let result =
+        tills::submit_settlement(&app.replica, key.key(), settlement, devices, texts.language().tag())
+            .await
+            .map_err(Problem::from);
+    if result.as_ref().is_err_and(|problem| problem.code() == "permission-required")
+        && lacks_refund_consent(&app.replica, form.booking_id)?
+    {
+        return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
+    }
+    let number = result?;
+    app.devices.wake_workers();
+    Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load(&app, till, number, texts)?)))
 }
 
 /// Print a booking's tickets

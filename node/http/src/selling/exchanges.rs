@@ -61,7 +61,8 @@ pub(super) struct ExchangeBody {
     credit: MoneyBody,
     /// The amount that the buyer pays. It is negative if the buyer gets a refund.
     difference: MoneyBody,
-    /// The part of a lower price that the seller keeps under the refund policy.
+    /// The amount that the seller keeps under the refund policy: of a lower price, and of add-ons that end because the
+    /// new performance does not offer them.
     retained: MoneyBody,
 }
 

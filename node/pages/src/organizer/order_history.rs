@@ -195,6 +195,9 @@ impl OrderHistory<'_> {
                 self.with_refund("org-history-paid-otherwise", refund)
             }
             OrderAction::RefundWrittenOff(refund) => self.with_refund("org-history-written-off", refund),
+            OrderAction::InvoicePaid(amount) if amount < 0 => {
+                self.with_amount("org-history-payment-reversed", -amount)
+            }
             OrderAction::InvoicePaid(amount)
                 if self.order.intent.is_some() && !self.order.is_on_invoice() =>
             {

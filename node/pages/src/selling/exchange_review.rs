@@ -82,11 +82,17 @@ impl ExchangeReview {
         let texts = page_context.texts();
         let money = |amount: i64| texts.money(amount, old.currency);
         let row = |key: &str, amount: String| SummaryRow { label: texts.t(key).into_owned(), amount };
-        let value = replacement.credit + replacement.refund + replacement.fee;
+        let ended = page_context.app.selling.purchase_view(&old)?.add_ons_ended_by(hold);
+        let value = replacement.credit + replacement.refund + replacement.fee
+            - ended.iter().map(|(_name, amount)| amount).sum::<i64>();
         let mut rows = vec![
             row("exchange-new-total", money(hold.total())),
             row("exchange-credit", format!("−{}", money(value))),
         ];
+        rows.extend(ended.iter().map(|(name, amount)| SummaryRow {
+            label: texts.with("exchange-add-on-ends", "name", name),
+            amount: format!("−{}", money(*amount)),
+        }));
         if replacement.fee > 0 {
             rows.push(row("exchange-retained", money(replacement.fee)));
         }

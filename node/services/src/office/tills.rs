@@ -3,14 +3,15 @@
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::{TerminalKind, TillDevices};
-use marquee_ledger::office::member::ClerkPermissions;
+use marquee_ledger::commerce::TillSettlement;
+use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions};
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{Money, RequestKey, TillId};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Money, Outcome, RequestKey, TillId};
 
 use super::terminal::{self, CardResult};
 use super::{has_after_sales_rules, read_ledger, submit_action};
-use crate::organizations::shares::withheld_permissions;
+use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use crate::selling::{SalesError, unexpected_outcome};
 
 /// The clerk who performs an operation.
@@ -47,10 +48,7 @@ pub async fn submit_operation(
     devices: Option<&TillDevices>,
     language: &str,
 ) -> Result<u64, SalesError> {
-    let job = devices.map_or_else(DeviceJob::default, |devices| DeviceJob {
-        signs: devices.signer.is_some(),
-        prints: devices.printer.map(|_address| language.to_owned()),
-    });
+    let job = device_job(devices, language);
     // The ledger then rejects a new operation, but still answers the retry of one that had the guest's consent.
     let withheld = withheld_permissions(replica, till.office(), &operation)?;
     clerk.permissions =
@@ -68,6 +66,36 @@ pub async fn submit_operation(
         submit_action(replica, key, till.office(), OfficeCommand::Till(till.number(), ring)).await?;
     let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(unexpected_outcome(&outcome)) };
     Ok(number)
+}
+
+/// Like [`submit_operation`], for the payment of an invoice or the payout of owed refunds.
+#[compile_once]
+pub async fn submit_settlement(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    settlement: TillSettlement,
+    devices: Option<&TillDevices>,
+    language: &str,
+) -> Result<u64, SalesError> {
+    let mut settlement = Box::new(settlement);
+    settlement.job = device_job(devices, language);
+    if lacks_refund_consent(replica, settlement.order)? {
+        settlement.permissions = settlement
+            .permissions
+            .iter()
+            .filter(|permission| *permission != ClerkPermission::Refund)
+            .collect();
+    }
+    let result = replica.submit_extended(key, ExtendedCommand::SettleAtTill(settlement)).await?.result;
+    if let Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) = &result
+        && let OfficeOutcome::Receipt(number) = **outcome
+    {
+        return Ok(number);
+    }
+    match result {
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+        other => Err(unexpected_outcome(&other)),
+    }
 }
 
 /// Returns the pending card amount of a receipt in minor units; negative for a refund.
@@ -130,4 +158,11 @@ pub async fn mark_printed(replica: &Replica, till: TillId, number: u64) -> Resul
 
 async fn record(replica: &Replica, till: TillId, command: TillCommand) -> Result<(), SalesError> {
     submit_action(replica, None, till.office(), OfficeCommand::Till(till.number(), command)).await.map(drop)
+}
+
+fn device_job(devices: Option<&TillDevices>, language: &str) -> DeviceJob {
+    devices.map_or_else(DeviceJob::default, |devices| DeviceJob {
+        signs: devices.signer.is_some(),
+        prints: devices.printer.map(|_address| language.to_owned()),
+    })
 }

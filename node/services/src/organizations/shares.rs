@@ -5,7 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::office::member::ClerkPermission;
 use marquee_ledger::office::till::{Operation, Tender};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OfficeId, Order, OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::{OfficeId, Order, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::Performance;
@@ -93,31 +93,37 @@ pub fn withheld_permissions(
 ) -> Result<Vec<ClerkPermission>, Failure> {
     let mut withheld = Vec::new();
     let (Operation::Trade(trade) | Operation::Exchange(trade)) = operation else { return Ok(withheld) };
-    let consent = |id: PerformanceId| {
-        let catalog = replica.catalog_cache().read();
-        let (venue, guest) =
-            (catalog.performance_or_draft(id)?.venue, Resource::Performance(id).organization(&catalog)?);
-        Some(share_terms(&catalog, VenueShare { venue, guest }).consent)
-    };
     if let (Some(sale), Tender::Free { .. }) = (&trade.sale, &trade.tender)
-        && consent(sale.performance).is_some_and(|consent| !consent.comps)
+        && terms_of_performance(replica, sale.performance).is_some_and(|terms| !terms.consent.comps)
     {
         withheld.push(ClerkPermission::Comp);
     }
     // A branch can return only its own sales.
     if let Some(back) =
         trade.back.as_ref().filter(|back| office == OfficeId::for_venue(back.order.partition()))
-        && let Some(purchase) = read_ledger(replica, |ledger| ledger.purchase(back.order))?
+        && lacks_refund_consent(replica, back.order)?
     {
-        // After an exchange, a refund can draw on any payment of the purchase.
-        let needs_consent = |order: &Order| {
-            !order.is_paid_at_counter() && consent(order.performance).is_some_and(|consent| !consent.refunds)
-        };
-        if purchase.orders.iter().any(needs_consent) {
-            withheld.extend([ClerkPermission::Refund, ClerkPermission::Void]);
-        }
+        withheld.extend([ClerkPermission::Refund, ClerkPermission::Void]);
     }
     Ok(withheld)
+}
+
+/// Returns whether a till's refund for the order needs a consent that its guest seller has not given.
+pub fn lacks_refund_consent(replica: &Replica, id: OrderId) -> Result<bool, Failure> {
+    let needs_consent = |order: &Order| {
+        !order.is_paid_at_counter()
+            && terms_of_performance(replica, order.performance).is_some_and(|terms| !terms.consent.refunds)
+    };
+    // After an exchange, a refund can draw on any payment of the purchase.
+    let purchase = read_ledger(replica, |ledger| ledger.purchase(id))?;
+    Ok(purchase.is_some_and(|purchase| purchase.orders.iter().any(needs_consent)))
+}
+
+fn terms_of_performance(replica: &Replica, id: PerformanceId) -> Option<ShareTerms> {
+    let catalog = replica.catalog_cache().read();
+    let venue = catalog.performance_or_draft(id)?.venue;
+    let guest = Resource::Performance(id).organization(&catalog)?;
+    Some(share_terms(&catalog, VenueShare { venue, guest }))
 }
 
 /// Checks the start and `shares_hall` of a new or changed performance against the host's terms.

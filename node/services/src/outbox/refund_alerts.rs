@@ -87,7 +87,7 @@ impl Outbox {
         else {
             return Ok(Vec::new());
         };
-        let payer = orders.get(&order).filter(|payer| payer.has_exchanges());
+        let payer = orders.get(&order).filter(|payer| payer.has_other_orders());
         let entry = payer.and_then(|payer| payer.refunds.get(usize::from(refund.0)));
         if entry.and_then(|entry| entry.status.gateway_state()) != Some(GatewayRefundState::Refunded) {
             return Ok(Vec::new());

@@ -113,7 +113,7 @@ impl Outbox {
             return Ok(false);
         }
         let mut orders = vec![order.clone()];
-        if order.has_exchanges() {
+        if order.has_other_orders() {
             let Ok(linked) = self.fetch_purchase(order.purchase_id()).await else { return Ok(false) };
             orders.extend(
                 linked

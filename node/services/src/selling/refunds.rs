@@ -25,10 +25,21 @@ impl SalesService {
     /// # Errors
     /// If storage fails.
     pub fn inherited_extras(&self, order: &Order) -> Result<Vec<OrderLine>, Failure> {
-        if !order.has_exchanges() {
+        if !order.has_other_orders() {
             return Ok(Vec::new());
         }
         self.read_purchase(order, |ledger| ledger.inherited_extras(order))
+    }
+
+    /// See [`Reader::sold_extras`].
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn sold_extras(&self, order: &Order) -> Result<Vec<OrderLine>, Failure> {
+        if order.has_other_orders() || order.has_detached_extras() {
+            return self.read_purchase(order, |ledger| ledger.sold_extras(order));
+        }
+        Ok(order.live_lines().filter(|line| line.ticket().is_none()).cloned().collect())
     }
 
     pub(super) fn order_level(&self, order: &Order) -> Level {

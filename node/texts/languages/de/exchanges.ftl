@@ -49,6 +49,7 @@ exchange-old = Bisherige Tickets
 exchange-new = Neue Tickets
 exchange-new-total = Summe der neuen Buchung
 exchange-credit = Guthaben für die bisherigen Tickets
+exchange-add-on-ends = Storniert, da bei der neuen Vorstellung nicht angeboten: { $name }
 exchange-retained = Einbehalt gemäß den Erstattungsbedingungen
 exchange-you-pay = Sie zahlen { $amount }
 exchange-buyer-pays = Der Käufer zahlt { $amount }

@@ -376,6 +376,7 @@ org-history-paid-otherwise = Eine Erstattung von { $amount } wurde auf anderem W
 org-history-written-off = Eine Erstattung von { $amount } wurde ausgebucht.
 org-history-dropped = Eine Erstattung von { $amount } entfällt, weil der Käufer das Geld bereits erhalten hat.
 org-history-invoiced = { $amount } wurden in Rechnung gestellt.
+org-history-payment-reversed = Eine erfasste Zahlung von { $amount } wurde zurückgenommen.
 org-history-invoice-paid = Für die Rechnung wurde eine Zahlung von { $amount } erfasst.
 org-history-invoice-written-off = { $amount } der Rechnung wurden ausgebucht.
 org-history-disputed = Der Käufer hat { $amount } bei seiner Bank angefochten.

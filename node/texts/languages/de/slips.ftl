@@ -3,6 +3,7 @@ slip-kind-movement = Einlage oder Entnahme
 slip-kind-sale = Kassenbeleg
 slip-kind-return = Erstattung
 slip-kind-exchange = Umtausch
+slip-kind-payment = Rechnungszahlung
 slip-kind-handout = Tickets ausgegeben
 slip-kind-closing = Kassenabschluss
 slip-tender-cash = Bar

@@ -49,6 +49,7 @@ exchange-old = Current tickets
 exchange-new = New tickets
 exchange-new-total = Total of the new booking
 exchange-credit = Credit for the current tickets
+exchange-add-on-ends = Canceled, because the new performance does not offer it: { $name }
 exchange-retained = Kept under the refund policy
 exchange-you-pay = You pay { $amount }
 exchange-buyer-pays = The buyer pays { $amount }

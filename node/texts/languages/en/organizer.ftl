@@ -376,6 +376,7 @@ org-history-paid-otherwise = A refund of { $amount } was paid another way.
 org-history-written-off = A refund of { $amount } was written off.
 org-history-dropped = A refund of { $amount } was not sent, because the buyer already has the money.
 org-history-invoiced = { $amount } was invoiced.
+org-history-payment-reversed = A recorded payment of { $amount } was reversed.
 org-history-invoice-paid = A payment of { $amount } was recorded for the invoice.
 org-history-invoice-written-off = { $amount } of the invoice was written off.
 org-history-disputed = The buyer disputed { $amount } with their bank.

@@ -3,6 +3,7 @@ slip-kind-movement = Cash in or out
 slip-kind-sale = Receipt
 slip-kind-return = Refund
 slip-kind-exchange = Exchange
+slip-kind-payment = Invoice payment
 slip-kind-handout = Ticket pickup
 slip-kind-closing = Closing
 slip-tender-cash = Cash

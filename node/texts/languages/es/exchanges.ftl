@@ -49,6 +49,7 @@ exchange-old = Entradas actuales
 exchange-new = Entradas nuevas
 exchange-new-total = Total de la reserva nueva
 exchange-credit = Saldo de las entradas actuales
+exchange-add-on-ends = Se cancela porque la nueva función no lo ofrece: { $name }
 exchange-retained = Retenido según la política de reembolso
 exchange-you-pay = Usted paga { $amount }
 exchange-buyer-pays = El comprador paga { $amount }

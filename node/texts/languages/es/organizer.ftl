@@ -376,6 +376,7 @@ org-history-paid-otherwise = Se pagó por otro medio una devolución de { $amoun
 org-history-written-off = Se dio de baja una devolución de { $amount }.
 org-history-dropped = No se envió una devolución de { $amount } porque el comprador ya tiene el dinero.
 org-history-invoiced = Se facturaron { $amount }.
+org-history-payment-reversed = Se anuló un pago registrado de { $amount }.
 org-history-invoice-paid = Se registró un pago de { $amount } para la factura.
 org-history-invoice-written-off = Se dieron de baja { $amount } de la factura.
 org-history-disputed = El comprador impugnó { $amount } ante su banco.

@@ -3,6 +3,7 @@ slip-kind-movement = Movimiento de efectivo
 slip-kind-sale = Recibo
 slip-kind-return = Devolución
 slip-kind-exchange = Cambio de entradas
+slip-kind-payment = Pago de factura
 slip-kind-handout = Entrega de entradas
 slip-kind-closing = Cierre de caja
 slip-tender-cash = Efectivo

@@ -256,7 +256,7 @@ impl LedgerEntry<'_> {
     ) -> Result<bool, FatalError> {
         let old = self.load_linked_order(pending.replacement.order)?;
         let (state, imported_rate) = (self.load_purchase(&old)?, self.imported_rate(&old)?);
-        Ok(pending.current_tax(state, new, imported_rate).is_some_and(|tax| tax == pending.tax))
+        Ok(pending.current_tax(state, new, imported_rate, self.steps).is_some_and(|tax| tax == pending.tax))
     }
 
     /// Books the new order for the old order's buyer, and swaps the tickets.

@@ -25,6 +25,7 @@ pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::BOOKING_REFUND_SETTLEMENT, routes!(settle_refund))
         .api_route(&routes::BOOKING_INVOICE_PAYMENTS, routes!(record_invoice_payment))
+        .api_route(&routes::BOOKING_PAYMENT_REVERSALS, routes!(reverse_payment))
         .api_route(&routes::BOOKING_INVOICE_WRITE_OFF, routes!(write_off_invoice))
         .api_route(&routes::VENUE_OPEN_BALANCES, routes!(list_open_balances))
         .api_route(&routes::VENUE_USED_RETURNS, routes!(list_used_returns))
@@ -64,6 +65,17 @@ struct InvoicePaymentForm {
     #[schema(value_type = Option<String>, format = Date)]
     value_date: Option<String>,
     /// A note that only staff see, such as the reference of the bank transfer.
+    reason: String,
+}
+
+/// The correction of a payment that was recorded by mistake.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = PaymentReversal)]
+struct PaymentReversalForm {
+    /// Amount in minor units. Defaults to all that can be reversed.
+    amount: Option<i64>,
+    /// A note that only staff see.
     reason: String,
 }
 
@@ -198,6 +210,28 @@ async fn record_invoice_payment(
         &form.reason,
     )
     .await?;
+    order_response(&app, id, &context)
+}
+
+/// Reverse a recorded payment
+///
+/// For the event's organizer and support. Takes back up to the sum of the bank payments that were recorded for an
+/// invoice or bank transfer, except money that has since been paid out or has paid for an exchange. Refunds that are
+/// still owed are dropped first, and the rest is due again. Issued tickets stay valid, and the buyer is not notified.
+#[utoipa::path(
+    post, operation_id = "reverse_payment", path = routes::BOOKING_PAYMENT_REVERSALS.path, tag = "organizing",
+    params(("id" = String, Path, description = "The order")),
+    request_body = PaymentReversalForm,
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+async fn reverse_payment(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+    idempotency: IdempotencyKey,
+    Json(form): Json<PaymentReversalForm>,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    use_cases::reverse_payment(&context, idempotency.key(), id, form.amount, &form.reason).await?;
     order_response(&app, id, &context)
 }
 

@@ -26,6 +26,7 @@ pub(super) struct HistoryEntryBody {
     /// `attendance_confirmed`, `door_note_changed`, `transfer_offered`, `transfer_accepted`,
     /// `transfer_withdrawn`, `entered`, `exited`, `scan_undone`, `refund`, `paid_out`, `refund_failed`,
     /// `refund_paid_otherwise`, `refund_written_off`, `dispute`, `tickets_reissued`, `invoice_paid`,
+    /// `payment_reversed` (with a negative amount),
     /// `exchanged_for`, `exchanged_from`, `refunded_through`, `payment_requested`, `comped`,
     /// `invoice_written_off`, `answers_changed` or `marketing_consent_withdrawn`.
     #[schema(example = "refund")]
@@ -247,6 +248,7 @@ pub(super) const fn action_name(action: OrderAction) -> &'static str {
         OrderAction::RefundFailed(_) => "refund_failed",
         OrderAction::RefundPaidOtherwise(_) => "refund_paid_otherwise",
         OrderAction::RefundWrittenOff(_) => "refund_written_off",
+        OrderAction::InvoicePaid(..0) => "payment_reversed",
         OrderAction::InvoicePaid(_) => "invoice_paid",
         OrderAction::PaymentRequested { .. } => "payment_requested",
         OrderAction::Comped => "comped",

@@ -197,6 +197,9 @@ struct RefundForm {
     /// Ids of the tickets whose price the refund lowers, or whose retained amount it returns. Defaults to the whole order.
     #[schema(value_type = Option<Vec<String>>)]
     tickets: Option<Vec<TicketId>>,
+    /// Instead of `tickets`: indices into the booking's `lines`, starting at 0. An add-on or donation that is refunded in
+    /// full ends. An unpaid invoice is lowered instead of refunded.
+    lines: Option<Vec<u16>>,
     /// The reason shown to the buyer.
     reason: String,
 }
@@ -391,7 +394,16 @@ async fn refund_booking(
     idempotency: IdempotencyKey,
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    use_cases::refund(&context, idempotency.key(), id, body.amount, body.tickets, &body.reason).await?;
+    let RefundForm { amount, tickets, lines, reason } = body;
+    match (lines, tickets) {
+        (Some(_), Some(_)) => return Err(Problem::invalid("/lines", "cannot be combined with \"tickets\"")),
+        (Some(lines), None) => {
+            use_cases::refund_lines(&context, idempotency.key(), id, amount, lines, &reason).await?
+        }
+        (None, tickets) => {
+            use_cases::refund(&context, idempotency.key(), id, amount, tickets, &reason).await?
+        }
+    }
     order_response(&app, id, &context)
 }
 

@@ -102,6 +102,32 @@ pub async fn refund(
     Ok(context.selling().submit_refund(key, command).await?)
 }
 
+/// Refunds an amount, by default all that is open, for the order lines with these indices. No ticket is canceled, but
+/// an add-on or donation that is refunded in full ends.
+///
+/// # Errors
+/// If the caller is not authorized, a line or the reason is invalid, or the ledger rejects the refund.
+#[compile_once]
+pub async fn refund_lines(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    amount: Option<i64>,
+    lines: Vec<u16>,
+    reason: &str,
+) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
+    let count = order.lines().len();
+    if !(1..=count).contains(&lines.len()) || lines.iter().any(|index| usize::from(*index) >= count) {
+        let detail =
+            format!("must list at least one of the booking's {count} lines by its index, starting at 0");
+        return Err(Problem::invalid("/lines", &detail));
+    }
+    let reason = validate_reason(reason)?;
+    let command = RefundCommand::Lines { order: id, lines, amount, reason, by: context.account_id() };
+    Ok(context.selling().submit_refund(key, command).await?)
+}
+
 /// A change of an order's buyer by staff. Fields that are `None` keep their values.
 #[derive(Default)]
 #[non_exhaustive]

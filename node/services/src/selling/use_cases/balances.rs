@@ -4,7 +4,7 @@ use jiff::civil::Date;
 use marquee_cluster::reports::revenue::for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::bank_transfer::BankPayment;
-use marquee_ledger::commerce::OrderAccount;
+use marquee_ledger::commerce::{OrderAccount, PaymentReversal};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{
     ExtendedCommand, ExtendedRefusal, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId,
@@ -72,6 +72,36 @@ pub async fn record_payment(
         Err(ExtendedRefusal::InvalidValueDate) => Err(out_of_range()),
         Err(ExtendedRefusal::Base(refusal)) => Err(SalesError::from(refusal).into()),
         Err(other) => Err(SalesError::from(Refusal::Invalid(other.to_string())).into()),
+    }
+}
+
+/// Takes back recorded payments of an invoice or bank transfer, by default as much as possible.
+///
+/// # Errors
+/// If the caller is not authorized, or the reason or amount is invalid.
+#[compile_once]
+pub async fn reverse_payment(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    amount: Option<i64>,
+    reason: &str,
+) -> Result<(), Problem> {
+    let by = context.account()?.account;
+    authorize_order(context, id, ActingAs::Seller, &[Permission::SettleBalances])?;
+    let reversal = PaymentReversal::new(id, amount, validate_required_reason(reason)?, by);
+    let command = ExtendedCommand::ReversePayment(Box::new(reversal));
+    context.replica().context().traces.record(id);
+    match context.replica().submit_extended(key, command).await?.result {
+        Ok(_done) => Ok(()),
+        Err(ExtendedRefusal::InvalidReversal(0)) => {
+            Err(Problem::invalid("/amount", "the booking has no recorded payment that can be reversed"))
+        }
+        Err(ExtendedRefusal::InvalidReversal(max)) => {
+            Err(Problem::invalid("/amount", &format!("must be from 1 to {max}")))
+        }
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+        Err(other) => Err(Problem::unexpected(&other)),
     }
 }
 

@@ -116,18 +116,17 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
     if order.lines().iter().all(|line| line.add_on().is_none()) {
         return;
     }
-    // An exchange of the last ticket moves the add-ons. After its cancellation, only the purchase knows their state.
-    let may_outlive_tickets = order.valid_tickets().next().is_none()
-        && order.has_exchanges()
-        && order.exchanged_ticket_count() < order.tickets.len();
+    // After an exchange or the refund of a line, only the purchase knows which add-ons are sold.
+    let needs_purchase =
+        order.has_detached_extras() || (order.valid_tickets().next().is_none() && order.has_other_orders());
     for prefix in [performance, event].map(Subject::prefix) {
-        for line in order.live_lines() {
+        for line in order.live_lines().filter(|_line| !needs_purchase) {
             if let Some((key, units)) = line.add_on() {
                 let key: [&[u8]; 4] = [&prefix, key.as_bytes(), &[SEPARATOR], line.name.as_bytes()];
                 entries.add(View::AddOns, scope, &key, &[i64::from(units)]);
             }
         }
-        if may_outlive_tickets {
+        if needs_purchase {
             let key: [&[u8]; 2] = [&prefix, &order.id.0.to_be_bytes()];
             entries.post(View::EndedAddOnOrders, scope, &key, Vec::new());
         }

@@ -1,0 +1,47 @@
+//! Reversing a recorded payment, and settling a balance at a till.
+
+use super::draft::Draft;
+use crate::commerce::{Movement, Tender, TransactionCause};
+use crate::history::OrderAction;
+use crate::order::PaymentStatus;
+use crate::purchase::TillPayment;
+use crate::refusal::Refusal;
+
+impl Draft<'_> {
+    pub(super) fn reverse_payment(&mut self, order: usize, amount: i64) -> Result<(), Refusal> {
+        if !(1..=self.state.reversible_payment(self.order(order))).contains(&amount) {
+            return Err(Refusal::AmountMismatch);
+        }
+        self.move_money(order, Movement::new(Tender::Bank, -amount));
+        self.add_remark(order, OrderAction::InvoicePaid(-amount), self.context.reason);
+        let unpaid = self.drop_refunds(order, amount);
+        self.account(order).receivable += unpaid;
+        if unpaid > 0 && self.order(order).was_booked() {
+            self.order_mut(order).payment = PaymentStatus::Invoiced;
+        }
+        Ok(())
+    }
+
+    pub(super) fn settle_at_till(
+        &mut self,
+        order: usize,
+        payment: TillPayment,
+    ) -> Result<TransactionCause, Refusal> {
+        let cause = if (1..=self.account(order).receivable).contains(&payment.amount) {
+            self.account(order).receivable -= payment.amount;
+            self.add_remark(order, OrderAction::InvoicePaid(payment.amount), "");
+            TransactionCause::Payment
+        } else if payment.amount < 0 && payment.amount == -self.order(order).owed_at_till() {
+            for debt in self.order(order).debts_for_till() {
+                self.mark_paid_otherwise(order, debt.refund)?;
+            }
+            TransactionCause::Refund
+        } else {
+            return Err(Refusal::AmountMismatch);
+        };
+        self.move_money(order, Movement::from(&payment));
+        self.account(order).cash_rounding += payment.rounding;
+        self.changes[order].settled_at_till = payment.amount;
+        Ok(cause)
+    }
+}

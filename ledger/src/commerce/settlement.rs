@@ -1,0 +1,115 @@
+//! The commands that reverse a recorded payment or settle a balance at a till, and their limits.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::PurchaseState;
+use crate::debts::Debt;
+use crate::history::{Actor, OrderAction};
+use crate::ids::{AccountId, OrderId, TillId};
+use crate::office::member::ClerkPermissions;
+use crate::office::till::{DeviceJob, Tender};
+use crate::order::{Order, RefundStatus};
+use crate::quote::Payout;
+use crate::rules::DisputeState;
+
+/// Arguments of [`ExtendedCommand::ReversePayment`](crate::ExtendedCommand::ReversePayment).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+pub struct PaymentReversal {
+    pub(crate) order: OrderId,
+    pub(crate) amount: Option<i64>,
+    pub(crate) reason: String,
+    pub(crate) by: AccountId,
+}
+
+/// Arguments of [`ExtendedCommand::SettleAtTill`](crate::ExtendedCommand::SettleAtTill).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 7)]
+#[non_exhaustive]
+pub struct TillSettlement {
+    /// An open till of the venue's own office.
+    pub till: TillId,
+    /// The order that has the balance.
+    pub order: OrderId,
+    /// Minor units, before cash rounding. A payout is negative, and must cover all that a till can pay.
+    pub amount: i64,
+    /// Cash, or a card that the terminal has already approved.
+    pub tender: Tender,
+    /// Name of the clerk.
+    pub clerk: String,
+    /// The clerk's permissions. A payout needs the one for refunds.
+    pub permissions: ClerkPermissions,
+    /// Signing and printing to queue for the receipt.
+    pub job: DeviceJob,
+}
+
+impl PaymentReversal {
+    /// `amount` is in minor units, or `None` for as much as possible.
+    #[must_use]
+    pub const fn new(order: OrderId, amount: Option<i64>, reason: String, by: AccountId) -> Self {
+        Self { order, amount, reason, by }
+    }
+}
+
+impl TillSettlement {
+    /// Creates a settlement whose receipt is neither signed nor printed.
+    #[must_use]
+    pub fn new(
+        till: TillId,
+        order: OrderId,
+        amount: i64,
+        tender: Tender,
+        clerk: String,
+        permissions: ClerkPermissions,
+    ) -> Self {
+        Self { till, order, amount, tender, clerk, permissions, job: DeviceJob::default() }
+    }
+}
+
+impl PurchaseState {
+    /// Returns the bank payments that staff recorded for an invoice or transfer, except money that has since been paid
+    /// out or has paid for an exchange.
+    pub(crate) fn reversible_payment(&self, order: &Order) -> i64 {
+        let Some(account) = self.purchase.account(order.id).filter(|_account| order.is_on_invoice()) else {
+            return 0;
+        };
+        let recorded = order.remarks().filter_map(|(_at_ms, remark)| {
+            let OrderAction::InvoicePaid(amount) = remark.deed else { return None };
+            (!matches!(remark.actor, Some(Actor::Clerk { .. }))).then_some(amount)
+        });
+        let paid = (account.open().gross() - account.receivable - account.bad_debt).max(0);
+        recorded.sum::<i64>().min(order.owed() + paid.min(self.funds(order))).max(0)
+    }
+}
+
+impl Order {
+    /// Returns the debts that a [`TillSettlement`] pays. A return pays those of a till's own sales.
+    pub(crate) fn debts_for_till(&self) -> Vec<Debt> {
+        if self.payout() == Payout::BoxOffice || self.dispute_state() == DisputeState::Open {
+            return Vec::new();
+        }
+        let mut debts = self.debts();
+        debts.retain(|debt| {
+            let refund = &self.refunds[usize::from(debt.refund.0)];
+            matches!(refund.status, RefundStatus::Requested | RefundStatus::Unpaid { .. })
+                && !refund.is_unconfirmed()
+        });
+        debts
+    }
+
+    pub(crate) fn owed_at_till(&self) -> i64 {
+        self.debts_for_till().iter().map(|debt| debt.amount).sum()
+    }
+
+    pub(crate) fn has_reversed_payment(&self) -> bool {
+        self.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::InvoicePaid(..0)))
+    }
+
+    /// Returns whether a till took a payment for the order's invoice or bank transfer.
+    pub(crate) fn has_invoice_payment_at_till(&self) -> bool {
+        self.remarks().any(|(_at_ms, remark)| {
+            matches!((remark.deed, &remark.actor), (OrderAction::InvoicePaid(_), Some(Actor::Clerk { .. })))
+        })
+    }
+}
