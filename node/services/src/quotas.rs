@@ -39,7 +39,7 @@ const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
 /// Maximum number of imported orders that one organization may e-mail per day.
 pub(crate) const IMPORT_EMAILS_PER_SELLER: u32 = 10_000;
-/// Maximum number of those e-mails to one mailbox.
+/// Maximum number of e-mails about its imported orders that one organization may send to one mailbox per day.
 const IMPORT_EMAILS_PER_RECIPIENT: u32 = 20;
 /// Maximum number of orders by bank transfer per mailbox and day.
 const BANK_TRANSFERS_PER_PERSON: u32 = 10;
@@ -242,16 +242,36 @@ impl<'a> Quotas<'a> {
         all
     }
 
-    /// Returns the recipient's quota for e-mailing one imported order.
+    /// Returns the recipient's quota for the confirmation of one imported order. It lets an import report the orders
+    /// that it does not e-mail.
     pub(crate) fn for_imported_order(
         node: &'a dyn NodeServices,
+        seller: OrganizationId,
+        email: &str,
+    ) -> Self {
+        Self::for_imported_recipient(node, "import_emails_per_recipient", seller, email)
+    }
+
+    /// Returns the recipient's quota for delivering any e-mail about an imported order.
+    #[must_use]
+    pub fn for_imported_delivery(
+        node: &'a dyn NodeServices,
+        seller: OrganizationId,
+        to: &EmailAddress,
+    ) -> Self {
+        Self::for_imported_recipient(node, "deliveries_per_imported_recipient", seller, &to.folded())
+    }
+
+    fn for_imported_recipient(
+        node: &'a dyn NodeServices,
+        name: &'static str,
         seller: OrganizationId,
         email: &str,
     ) -> Self {
         let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
         if node.settings().cluster.mail.is_enabled() {
             let subject = format!("{} {}", seller.0, person::mailbox(email));
-            all.add(kind, "import_emails_per_recipient", subject.as_bytes(), 1, IMPORT_EMAILS_PER_RECIPIENT);
+            all.add(kind, name, subject.as_bytes(), 1, IMPORT_EMAILS_PER_RECIPIENT);
         }
         all
     }

@@ -17,12 +17,13 @@ use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
 use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::rules::{Action, Party};
-use marquee_ledger::{BookingNumber, ConversationId, Order, OrderId};
+use marquee_ledger::{BookingNumber, ConversationId, Order, OrderId, RequestKey};
 use marquee_mail::{Attachment, Email};
 use marquee_print::ticket::PaperFormat;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::bounces::BounceToken;
 use marquee_services::messaging::email_delivery::{ComposeError, EmailComposer, EmailWithSender};
+use marquee_services::quotas::Quotas;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::imported_buyers::find_imported_orders;
 use marquee_services::selling::permissions::CallerCredentials;
@@ -177,9 +178,29 @@ impl EmailComposer for MessageComposer {
         };
         async move { letter.await.map_err(|problem: Problem| ComposeError(problem.message())) }.boxed()
     }
+
+    fn admit<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<bool, ComposeError>> {
+        let counted = self.count_if_imported(&message.draft);
+        counted.map(|result| result.map_err(|problem| ComposeError(problem.message()))).boxed()
+    }
 }
 
 impl MessageComposer {
+    /// Returns `false` if the e-mail is about an imported order and exceeds its recipient's quota. Only the seller
+    /// vouches for such an e-mail address. A retry counts once.
+    async fn count_if_imported(&self, draft: &MessageDraft) -> Result<bool, Problem> {
+        // The order of a dismissal is lost, and its venue may be too.
+        let is_dismissal = matches!(draft.about, MessageSubject::Order { notice: DISMISSAL_NOTICE, .. });
+        let Some(id) = draft.about.order().filter(|_id| !is_dismissal) else { return Ok(true) };
+        let imported = self.fetch_orders(vec![id]).await?.pop().filter(Order::is_imported);
+        let seller = imported.and_then(|order| {
+            Resource::Performance(order.performance).organization(&self.0.replica.catalog_cache().read())
+        });
+        let Some(seller) = seller else { return Ok(true) };
+        let quotas = Quotas::for_imported_delivery(&self.0, seller, &draft.to);
+        Ok(quotas.count(Some(RequestKey { id: draft.id.0, body: 0 })).await.is_ok())
+    }
+
     fn render_email(
         &self,
         draft: &MessageDraft,

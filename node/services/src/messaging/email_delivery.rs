@@ -89,6 +89,11 @@ pub trait EmailComposer: Send + Sync {
     ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
         Box::pin(async move { self.compose(message).await.map(|email| email.map(|email| (email, None))) })
     }
+
+    /// Counts a rendered message toward its recipient's daily limit, and returns whether it may be sent.
+    fn admit<'m>(&'m self, _message: &'m Message) -> BoxFuture<'m, Result<bool, ComposeError>> {
+        Box::pin(async { Ok(true) })
+    }
 }
 
 /// An e-mail and its sender's display name. `None` means the name in `cluster.mail.from`.
@@ -380,7 +385,13 @@ async fn send_email(
         );
     }
     let composed = match composer.compose_with_sender(message).await {
-        Ok(Some((email, sender_name))) => post.send_as(&email, sender_name.as_deref()).await,
+        Ok(Some((email, sender_name))) => match composer.admit(message).await {
+            Ok(true) => post.send_as(&email, sender_name.as_deref()).await,
+            Ok(false) => {
+                Err(SendError::Never { because: "the recipient's daily limit is reached".to_owned() })
+            }
+            Err(ComposeError(because)) => Err(SendError::Now { because }),
+        },
         Ok(None) => {
             let order = message.draft.about.order().map(tracing::field::display);
             tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.draft.id, "skipped an obsolete e-mail");
