@@ -18,6 +18,7 @@ pub(crate) mod verdicts;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+pub use self::verdicts::EarlierOrder;
 use crate::command::{SeatOrArea, Secret};
 pub use crate::ids::ImportId;
 use crate::ids::{AccountId, OrganizationId, PerformanceId, TicketId};
@@ -184,6 +185,10 @@ pub struct ImportRecord {
     pub canceled_tickets: u64,
     /// Number of orders that the undo left in place, because they were [touched](crate::read::Reader::touched_orders).
     pub kept_orders: u64,
+    /// Number of orders created with an e-mail address, from feature level 20 on.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub emails: u64,
 }
 
 /// Whether an import has been undone.

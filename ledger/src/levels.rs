@@ -117,6 +117,9 @@ pub const IMPORTED_ORDERS: Level = Level(18);
 /// From this feature level on, an order records the campaign that its buyer came from.
 pub const CAMPAIGNS: Level = Level(18);
 
+/// From this feature level on, an import counts its e-mail addresses, and does not restore an erased buyer.
+pub(crate) const IMPORT_GUARDS: Level = Level(20);
+
 /// From this feature level on, an order can have an extension record, and a reservation can have a payment link.
 pub const ORDER_EXTENSIONS: Level = Level(20);
 

@@ -17,8 +17,8 @@ use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, OrderAction};
 use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::imported_orders::records::{
-    CHECK_IN_KEY, OrderOrigin, ReferencedOrders, UndoableOrder, barcode_key, is_touched, reference_key,
-    seller_scope,
+    CHECK_IN_KEY, ErasedReference, OrderOrigin, ReferencedOrders, UndoableOrder, barcode_key, is_touched,
+    reference_key, seller_scope,
 };
 use crate::imported_orders::verdicts::{ImportTarget, PendingRows, RowDecision};
 use crate::imported_orders::{
@@ -27,6 +27,7 @@ use crate::imported_orders::{
     UNDONE_GATEWAY,
 };
 use crate::inventory::Inventory;
+use crate::levels;
 use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
 use crate::office::door::{GatePassage, TicketAttendance, Visitors};
@@ -57,6 +58,7 @@ impl LedgerEntry<'_> {
             tickets: 0,
             canceled_tickets: 0,
             kept_orders: 0,
+            emails: 0,
         });
         if record.status != ImportStatus::Imported {
             return Ok(Err(ExtendedRefusal::Import(ImportRefusal::Undone)));
@@ -65,7 +67,8 @@ impl LedgerEntry<'_> {
         let (mut verdicts, earlier_orders) = (Vec::with_capacity(batch.orders.len()), record.orders);
         for order in &batch.orders {
             let decisions = self.decide_rows(order)?;
-            self.apply_rows(batch, order, &decisions, &mut record)?;
+            let anonymous = self.without_erased_buyer(order)?;
+            self.apply_rows(batch, anonymous.as_ref().unwrap_or(order), &decisions, &mut record)?;
             verdicts.push(decisions.iter().map(|decision| decision.verdict).collect());
         }
         // The cast is safe: a batch creates at most one order per ticket.
@@ -143,6 +146,20 @@ impl LedgerEntry<'_> {
         rows.delete_record::<OrderOrigin>(order.performance.office().0, order.id.0)
     }
 
+    /// Keeps later imports from restoring the buyer of an order, who is about to be erased.
+    pub(super) fn mark_erased_reference(&mut self, order: &Order) -> Result<(), FatalError> {
+        if self.level >= levels::IMPORT_GUARDS
+            && order.is_imported()
+            && order.buyer.is_identified()
+            && let Some(reference) = &order.intent
+        {
+            for (scope, item) in ErasedReference::keys(order.performance, reference, &order.buyer.email) {
+                self.tables.offices.put_record(scope, item, &ErasedReference)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the tax rate that an imported order's prices are taken to include, and `None` for any other order.
     pub(super) fn imported_rate(&self, order: &Order) -> Result<Option<Percent>, FatalError> {
         if !order.is_imported() {
@@ -162,6 +179,20 @@ impl LedgerEntry<'_> {
         rows.pack_records::<OrderOrigin>(office, orders)?;
         rows.pack_records::<CampaignOrder>(office, orders)?;
         rows.pack_records::<UndoableOrder>(import.orders_scope(), orders)
+    }
+
+    /// Returns the order without its buyer, if that buyer was erased.
+    fn without_erased_buyer(&self, order: &ImportedOrder) -> Result<Option<ImportedOrder>, FatalError> {
+        for (scope, item) in ErasedReference::keys(order.performance, &order.reference, &order.buyer.email) {
+            if self.tables.offices.one::<ErasedReference>(scope, item)?.is_some() {
+                return Ok(Some(ImportedOrder {
+                    buyer: Buyer::default(),
+                    has_consent: false,
+                    ..order.clone()
+                }));
+            }
+        }
+        Ok(None)
     }
 
     fn decide_rows(&mut self, order: &ImportedOrder) -> Result<Vec<RowDecision>, FatalError> {
@@ -221,6 +252,8 @@ impl LedgerEntry<'_> {
         for rows in new.chunks(TICKETS_PER_ORDER_MAX) {
             self.book_imported_order(batch, imported, rows)?;
             record.orders += 1;
+            record.emails +=
+                u64::from(self.level >= levels::IMPORT_GUARDS && !imported.buyer.email.is_empty());
             record.tickets += rows.len() as u64;
         }
         Ok(())

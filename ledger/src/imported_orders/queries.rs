@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use super::records::{UndoableOrder, barcode_key, is_touched, seller_scope};
-use super::verdicts::{ImportTarget, PendingRows};
+use super::records::{ReferencedOrders, UndoableOrder, barcode_key, is_touched, seller_scope};
+use super::verdicts::{EarlierOrder, ImportTarget, KnownTicket, PendingRows};
 use super::{ImportId, ImportKey, ImportRecord, ImportedOrder, OldBarcode, RowVerdict};
 use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
@@ -45,6 +45,45 @@ impl Reader<'_> {
             verdicts.push(target.decide(order, pending)?.iter().map(|decision| decision.verdict).collect());
         }
         Ok(verdicts)
+    }
+
+    /// Returns the imported orders of `performances`, which must be sorted, after an [`EarlierOrder::cursor`]. The page
+    /// ends with the order that reaches `tickets_max` tickets, and is empty after the last order.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn earlier_orders(
+        &self,
+        performances: &[PerformanceId],
+        after: Option<(PerformanceId, u128)>,
+        tickets_max: usize,
+    ) -> Result<Vec<EarlierOrder>, FatalError> {
+        let mut page = Vec::new();
+        let Some(rows) = self.open_office_table()? else { return Ok(page) };
+        let mut tickets = 0;
+        for &performance in performances {
+            let first = match after {
+                Some((last, _key)) if performance < last => None,
+                Some((last, key)) if performance == last => key.checked_add(1),
+                Some(_) | None => Some(0),
+            };
+            let Some(first) = first else { continue };
+            for (key, ReferencedOrders(ids)) in rows.some(performance.0, first, tickets_max)? {
+                let mut earlier =
+                    EarlierOrder { performance, reference: String::new(), key, tickets: Vec::new() };
+                for id in ids {
+                    let Some(order) = self.order(id)? else { continue };
+                    earlier.tickets.extend(KnownTicket::read_all(rows, &order)?);
+                    earlier.reference = order.intent.unwrap_or_default();
+                }
+                tickets += earlier.tickets.len().max(1);
+                page.push(earlier);
+                if tickets >= tickets_max {
+                    return Ok(page);
+                }
+            }
+        }
+        Ok(page)
     }
 
     /// Returns an import, or `None` if it has changed no ticket at the venue.

@@ -5,10 +5,11 @@ use serde::Deserialize;
 
 use super::{ImportKey, OLD_BARCODE_SERIAL};
 use crate::error::FatalError;
-use crate::ids::{OrderId, OrganizationId, pack};
+use crate::ids::{OrderId, OrganizationId, PerformanceId, pack};
 use crate::office::door::TicketAttendance;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, RefundStatus, TicketStatus};
+use crate::person;
 
 /// The [scan key](crate::office::door::Scan::key) of an imported check-in.
 pub(crate) const CHECK_IN_KEY: u128 = u128::from_be_bytes(*b"imported checkin");
@@ -33,6 +34,22 @@ pub(crate) struct OrderOrigin {
     pub(crate) barcodes: Vec<String>,
     /// The indices of the tickets that a later import canceled.
     pub(crate) canceled: Vec<u8>,
+}
+
+/// Marks a reference whose buyer was erased. It outlasts an undo.
+#[derive(Stored, Deserialize)]
+#[stored(since = 20)]
+pub(crate) struct ErasedReference;
+
+impl ErasedReference {
+    /// Returns the scope and item of two marks: one for the performance, and one for the whole venue, in case the
+    /// ticket moves. Other files can use the same reference for other people, so the second includes one byte of the
+    /// mailbox's hash, which is too little to identify anyone.
+    pub(crate) fn keys(performance: PerformanceId, reference: &str, email: &str) -> [(u128, u128); 2] {
+        let key = reference_key(reference);
+        let check = digest(person::mailbox(&email.to_ascii_lowercase()).as_bytes()) & 0xff;
+        [(performance.0, key), (performance.office().0, key ^ check)]
+    }
 }
 
 impl OrderOrigin {

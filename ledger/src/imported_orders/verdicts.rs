@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 use super::records::{OrderOrigin, ReferencedOrders, barcode_key, reference_key};
 use super::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS, MAX_TEXT_BYTES, OldBarcode, RowVerdict};
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
-use crate::ids::{OrderId, TicketId};
+use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::office::door::TicketAttendance;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, TicketStatus};
@@ -37,8 +39,20 @@ pub(crate) struct RowDecision {
     pub(crate) ticket: Option<TicketId>,
 }
 
+/// The tickets that earlier imports created under one reference for one performance.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct EarlierOrder {
+    /// The performance of all its tickets.
+    pub performance: PerformanceId,
+    /// The other system's order number.
+    pub reference: String,
+    pub(super) key: u128,
+    pub(super) tickets: Vec<KnownTicket>,
+}
+
 /// A ticket that an earlier import created.
-struct KnownTicket {
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct KnownTicket {
     id: TicketId,
     barcode: String,
     place: SeatOrArea,
@@ -48,7 +62,7 @@ struct KnownTicket {
 }
 
 /// Rows without a barcode are matched in this order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum KnownState {
     Exchanged,
     /// Valid, but its refund could draw on a payment for the exchange of another ticket.
@@ -77,10 +91,10 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
         {
             return Ok(for_all(RowVerdict::Invalid));
         }
-        let known = self.known_tickets(order)?;
+        let mut known = self.known_tickets(order)?;
         let (mut count, mut decisions) = (known.len(), for_all(RowVerdict::Skipped));
         // Known tickets come first, because a cancellation can free the seat of a new row.
-        for (index, known) in match_rows(&order.tickets, known) {
+        for (index, known) in match_rows(&order.tickets, &mut known) {
             let verdict = known.verdict(&order.tickets[index]);
             if verdict == RowVerdict::Canceled && known.frees_seat() {
                 *pending.taken.entry(known.place).or_default() -= 1;
@@ -143,30 +157,55 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
         for id in orders.0 {
             let order = (self.load_order)(id)?
                 .ok_or_else(|| FatalError::contradiction(format!("{id} was imported, but does not exist")))?;
-            let origin = OrderOrigin::read(self.rows, &order)?;
-            for ((index, ticket), barcode) in (0..=u8::MAX).zip(&order.tickets).zip(origin.barcodes) {
-                let state = match ticket.status == TicketStatus::Valid {
-                    true if order.has_exchanges() => KnownState::ValidBesideExchange,
-                    true => KnownState::Valid,
-                    false if order.exchanged_for(index.into()).is_some() => KnownState::Exchanged,
-                    false if origin.canceled.contains(&index) => KnownState::CanceledByImport,
-                    false => KnownState::Canceled,
-                };
-                known.push(KnownTicket {
-                    id: id.ticket(index),
-                    barcode,
-                    place: ticket.place.place,
-                    concession: ticket.place.concession,
-                    state,
-                    attendance: self.rows.one(scope, id.ticket(index).0)?,
-                });
-            }
+            known.extend(KnownTicket::read_all(self.rows, &order)?);
         }
         Ok(known)
     }
 }
 
+impl EarlierOrder {
+    /// Returns the position after which [the next page](crate::read::Reader::earlier_orders) starts.
+    #[must_use]
+    pub const fn cursor(&self) -> (PerformanceId, u128) {
+        (self.performance, self.key)
+    }
+
+    /// Returns the valid tickets that an import would match with none of `rows`.
+    #[must_use]
+    pub fn tickets_missing_from(mut self, rows: &[ImportedTicket]) -> Vec<OldBarcode> {
+        match_rows(rows, &mut self.tickets);
+        self.tickets
+            .into_iter()
+            .filter(|known| matches!(known.state, KnownState::Valid | KnownState::ValidBesideExchange))
+            .map(|known| OldBarcode { barcode: known.barcode, ticket: known.id })
+            .collect()
+    }
+}
+
 impl KnownTicket {
+    pub(super) fn read_all(rows: &impl OfficeRows, order: &Order) -> Result<Vec<Self>, FatalError> {
+        let mut known = Vec::new();
+        let origin = OrderOrigin::read(rows, order)?;
+        for ((index, ticket), barcode) in (0..=u8::MAX).zip(&order.tickets).zip(origin.barcodes) {
+            let state = match ticket.status == TicketStatus::Valid {
+                true if order.has_exchanges() => KnownState::ValidBesideExchange,
+                true => KnownState::Valid,
+                false if order.exchanged_for(index.into()).is_some() => KnownState::Exchanged,
+                false if origin.canceled.contains(&index) => KnownState::CanceledByImport,
+                false => KnownState::Canceled,
+            };
+            known.push(Self {
+                id: order.id.ticket(index),
+                barcode,
+                place: ticket.place.place,
+                concession: ticket.place.concession,
+                state,
+                attendance: rows.one(order.performance.0, order.id.ticket(index).0)?,
+            });
+        }
+        Ok(known)
+    }
+
     fn verdict(&self, row: &ImportedTicket) -> RowVerdict {
         use KnownState::{Canceled, CanceledByImport, Exchanged, Valid, ValidBesideExchange};
         let adds_check_in = row.checked_in_at_ms.is_some() && self.attendance.is_none();
@@ -201,7 +240,8 @@ impl KnownTicket {
 }
 
 /// Pairs the indices of rows with their tickets. Both are sorted alike, so the sequence of the rows does not matter.
-fn match_rows(rows: &[ImportedTicket], mut known: Vec<KnownTicket>) -> Vec<(usize, KnownTicket)> {
+/// The tickets without a row remain in `known`.
+fn match_rows(rows: &[ImportedTicket], known: &mut Vec<KnownTicket>) -> Vec<(usize, KnownTicket)> {
     known.sort_by_key(|ticket| (ticket.state, ticket.attendance.is_none()));
     let (mut unmatched, mut pairs): (Vec<usize>, _) = ((0..rows.len()).collect(), Vec::new());
     unmatched.sort_by_key(|index| (!rows[*index].is_valid, rows[*index].checked_in_at_ms.is_none()));

@@ -29,7 +29,7 @@ use crate::erasure::{DeferredErasures, ExchangeOrders, RetentionCursor};
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, PerformanceId, TicketId, pack};
-use crate::imported_orders::records::{OrderOrigin, ReferencedOrders, UndoableOrder};
+use crate::imported_orders::records::{ErasedReference, OrderOrigin, ReferencedOrders, UndoableOrder};
 use crate::imported_orders::{ImportRecord, OldBarcode};
 use crate::lost_payments::TaskHistories;
 use crate::migration::{TrackedTable, venue_from_key};
@@ -128,6 +128,7 @@ kinds! {
     202 Keep ReferencedOrders; // performance, `reference_key`
     203 Keep OrderOrigin; // own office, order
     204 Keep OldBarcode; // performance, `barcode_key`
+    205 Keep ErasedReference; // `ErasedReference::keys`
     35 Remove OnSaleRecord; // `group_scope`, `record_item`
     40 Keep Rollback; // `group_scope`, epoch
     185 Keep LastSandboxCounter; // performance, 0

@@ -102,6 +102,37 @@ fn a_later_export_cancels_and_checks_in_and_an_older_one_restores_nothing() {
 }
 
 #[test]
+fn an_import_does_not_restore_an_erased_buyer() {
+    let mut ledger = open();
+    ledger.level = marquee_schema::Level(20);
+    let other = PerformanceId(PERFORMANCE.0 + 256);
+    ledger
+        .apply_command(Command::OpenPerformance { performance: other, terms: fixture::default_terms() })
+        .unwrap();
+    let mut file = vec![order("1", vec![row(Seat(0), "a")]), order("2", vec![row(Seat(1), "b")])];
+    for entry in &mut file {
+        entry.buyer = fixture::guest_buyer("ada");
+        entry.has_consent = true;
+    }
+    import(&mut ledger, 1, file.clone());
+    let erased = ticket(&ledger, "a").unwrap().order();
+    ledger.apply_command(Command::Anonymise { orders: vec![erased], account: None, erasure: None }).unwrap();
+    undo(&mut ledger);
+    let mut moved = file[0].clone();
+    moved.performance = other;
+    file.push(moved);
+    assert_eq!(import(&mut ledger, 2, file), [Imported; 3]);
+    for (performance, barcode, has_buyer) in
+        [(PERFORMANCE, "a", false), (other, "a", false), (PERFORMANCE, "b", true)]
+    {
+        let id =
+            ledger.read(|reader| reader.ticket_by_barcode(performance, barcode)).unwrap().unwrap().order();
+        let stored = ledger.read(|reader| reader.order(id)).unwrap().unwrap();
+        assert_eq!([stored.buyer != Buyer::default(), stored.choice.marketing.is_some()], [has_buyer; 2]);
+    }
+}
+
+#[test]
 fn an_old_barcode_admits_once_per_performance_until_its_ticket_is_transferred() {
     let (mut ledger, performance) = (open(), PerformanceId(PERFORMANCE.0 + 256));
     ledger.apply_command(Command::OpenPerformance { performance, terms: fixture::default_terms() }).unwrap();

@@ -169,6 +169,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Stock(_)
             | ExtendedQuery::ImportPreview(_)
             | ExtendedQuery::Imports(_)
+            | ExtendedQuery::EarlierOrders(_)
             | ExtendedQuery::TouchedOrders(_)
             | ExtendedQuery::OrderList(_)
             | ExtendedQuery::OrderRecords(_)

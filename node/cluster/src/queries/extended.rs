@@ -80,6 +80,7 @@ extended_queries! {
     LatestReviews(super::reviews::LatestReviewsQuery),
     ImportPreview(super::order_imports::ImportPreviewQuery),
     Imports(super::order_imports::ImportsQuery),
+    EarlierOrders(super::order_imports::EarlierOrdersQuery),
     TouchedOrders(super::order_imports::TouchedOrdersQuery),
     OrderList(super::order_list::IndexedOrderList),
     OrderRecords(super::order_records::OrderRecordsQuery),

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::imported_orders::{ImportId, ImportKey, ImportRecord, ImportedOrder, RowVerdict};
+use marquee_ledger::imported_orders::{
+    EarlierOrder, ImportId, ImportKey, ImportRecord, ImportedOrder, RowVerdict,
+};
 use marquee_ledger::{OrderId, OrganizationId, PerformanceId};
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +13,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// The number of orders that a [`TouchedOrdersQuery`] returns as examples.
 const TOUCHED_EXAMPLES: usize = 10;
+/// The number of tickets after which the result of an [`EarlierOrdersQuery`] ends.
+const PAGE_TICKETS: usize = 2_000;
 
 /// Previews the import of orders at one venue.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -38,6 +42,21 @@ pub struct ImportsQuery {
 /// Finds some of the orders that prevent the undo of an import.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TouchedOrdersQuery(ImportKey);
+
+/// Reads a page of the orders that were imported for some performances of one venue.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct EarlierOrdersQuery {
+    performances: Vec<PerformanceId>,
+    after: Option<(PerformanceId, u128)>,
+}
+
+impl EarlierOrdersQuery {
+    /// The performances must be sorted. `after` is the [cursor](EarlierOrder::cursor) of the previous page's last order.
+    #[must_use]
+    pub const fn new(performances: Vec<PerformanceId>, after: Option<(PerformanceId, u128)>) -> Self {
+        Self { performances, after }
+    }
+}
 
 impl ImportPreviewQuery {
     /// The orders must be grouped by performance.
@@ -79,6 +98,20 @@ impl ReadQuery for ImportPreviewQuery {
             areas.extend(ledger.availability(id)?.map(|availability| (id, availability.areas)));
         }
         Ok(ImportPreview { verdicts: ledger.preview_import(&self.0)?, areas })
+    }
+}
+
+impl ReadQuery for EarlierOrdersQuery {
+    type Answer = Vec<EarlierOrder>;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        distinct_venues(self.performances.iter().map(|id| id.partition()))
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.ledger()?.earlier_orders(&self.performances, self.after, PAGE_TICKETS)?)
     }
 }
 
