@@ -73,6 +73,10 @@ extended_settings! {
     "cluster.catalog.signed_up_size" => signed_up_catalog_size: ByteSize = ByteSize::mib(32);
     /// The same quota before approval.
     "cluster.catalog.applicant_size" => applicant_catalog_size: ByteSize = ByteSize::kib(256);
+    /// The allowance of imported orders with an e-mail address, for an organizer account. 0 means no limit.
+    "cluster.catalog.imported_emails" => imported_emails: u64 = 500_000;
+    /// The same allowance for an organization that was created by sign-up.
+    "cluster.catalog.signed_up_imported_emails" => signed_up_imported_emails: u64 = 25_000;
     /// Whether an organization that was created by sign-up needs a connected account for paid online sales.
     "cluster.organizations.require_connected_account" => require_connected_account: bool = false;
     /// When the operator pays sellers without a connected account, in the operator's own words.

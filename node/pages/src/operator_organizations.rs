@@ -59,6 +59,7 @@ struct OrganizationRow {
     catalog_kib: u64,
     /// The organization's own quota with its unit, or empty.
     quota: String,
+    imported_emails: String,
     /// The id and title of each event that is taken down.
     taken_down: Vec<(EventId, String)>,
 }
@@ -83,6 +84,7 @@ pub(crate) struct ChangeForm {
     exports_frozen: Option<String>,
     may_use_operator_account: Option<String>,
     quota: String,
+    imported_emails: String,
 }
 
 /// Lists the organizations that match the search: pending ones first, oldest first.
@@ -156,6 +158,11 @@ fn parse_controls(form: &ChangeForm) -> Result<OperatorControls, Problem> {
         let size =
             form.quota.parse::<ByteSize>().map_err(|error| Problem::invalid("/quota", &error.to_string()))?;
         controls.catalog_bytes_max = Some(size.as_u64());
+    }
+    if !form.imported_emails.trim().is_empty() {
+        let max = form.imported_emails.trim().parse::<u64>();
+        controls.imported_emails_max =
+            Some(max.map_err(|_invalid| Problem::invalid("/imported_emails", "must be a whole number"))?);
     }
     Ok(controls)
 }
@@ -247,6 +254,11 @@ async fn build_row(page_context: &PageContext, record: &Organization) -> Organiz
             .controls
             .catalog_bytes_max
             .map(|max| ByteSize::bytes(max).to_string())
+            .unwrap_or_default(),
+        imported_emails: extension
+            .controls
+            .imported_emails_max
+            .map(|max| max.to_string())
             .unwrap_or_default(),
         taken_down: taken_down.map(|event| (event.id, event.facts.title.clone())).collect(),
     }

@@ -94,6 +94,16 @@ fn error_positions(result: &Value) -> Value {
         .collect()
 }
 
+/// Returns each value of a kind with its number of rows and its target.
+fn targets(result: &Value, kind: &str) -> Value {
+    let values = result["values"].as_array().unwrap().iter().filter(|item| item["kind"] == kind);
+    values.map(|item| json!([item["value"], item["rows"], item["target"]])).collect()
+}
+
+fn values_query(values: &Value) -> String {
+    form_urlencoded::Serializer::new(String::new()).append_pair("values", &values.to_string()).finish()
+}
+
 /// Converts [`FILE`] to a workbook. Prices are numbers, and the other cells are shared strings.
 fn file_as_workbook() -> Vec<u8> {
     const PRICE_COLUMN: usize = 2;
@@ -167,7 +177,7 @@ async fn unknown_column_names_are_rejected_until_they_are_mapped() {
     let file = format!("Sale,Chair,Charge,Stage,Contact,Token\n{}", FILE.split_once('\n').unwrap().1);
     let rejected = send(&show, ORGANIZER, "POST", &format!("?performance={}", show.performance), &file).await;
     let problem = rejected.assert_problem(422, "invalid");
-    assert_eq!(error_positions(&problem), json!([[1, "order"], [1, "price"], [1, "status"]]));
+    assert_eq!(error_positions(&problem), json!([[1, "order"], [1, "status"]]));
     let detail = problem["errors"][0]["detail"].as_str().unwrap();
     assert!(detail.contains("the column with the order reference"), "{problem}");
     assert_eq!(show.seat_statuses().await, unsold);
@@ -370,7 +380,7 @@ async fn german_pretix_export_keeps_its_dates_and_check_ins_and_skips_other_prod
         Q7,1,bezahlt,2020-03-01,10:15:00,Karte,45.00,P1,k1,A,1,,Ada Roth,\n\
         Q7,2,bezahlt,2020-03-01,10:15:00,Sekt,6.00,P2,k2,,,1,Ada Roth,\n\
         Q7,3,bezahlt,2020-03-01,10:15:00,T-Shirt,20.00,P3,k3,,,,Ada Roth,\n\
-        Q8,1,Freigabe ausstehend,2020-03-02,11:00:00,Karte,45.00,P4,k4,A,2,,,\n";
+        Q8,1,storniert,2020-03-02,11:00:00,Karte,45.00,P4,k4,A,2,,,\n";
     let import = upload(&show, "skip_types=t-shirt", file).await;
     assert_eq!(import["source"], "pretix", "{import}");
     assert_eq!((&import["tickets"]["imported"], &import["tickets"]["skipped"]), (&json!(1), &json!(3)));
@@ -380,6 +390,91 @@ async fn german_pretix_export_keeps_its_dates_and_check_ins_and_skips_other_prod
     assert!(format_local_time(order.placed_at_ms, &details.zone).starts_with("2020-03-01T10:15"));
     let later = upload(&show, "skip_types=t-shirt", &file.replace("Roth,", "Roth,Einlass")).await;
     assert_eq!(later["tickets"]["checked_in"], 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn unpaid_rows_need_a_decision_and_products_can_be_mapped() {
+    let show = SalesFixture::open().await;
+    let unsold = show.seat_statuses().await;
+    let file =
+        "order,seat,status,product,add_on_to\n1,,paid,Package,\n1,A1,paid,Entry,1\n2,A2,pending,Entry,\n";
+    assert_eq!(error_positions(&upload(&show, "", file).await), json!([[4, "status"]]));
+    assert_eq!(show.seat_statuses().await, unsold);
+    let preview = upload(&show, "dry_run=true", file).await;
+    assert_eq!(targets(&preview, "status"), json!([["paid", 2, "import"], ["pending", 1, null]]));
+    assert_eq!(targets(&preview, "add_on"), json!([["Entry", 1, ""]]));
+
+    let ticket_type = targets(&preview, "product")[0][2].take();
+    let values = json!({"status": {"pending": "import"}, "product": {"Package": ""}, "add_on": {"Entry": ticket_type}});
+    let import = upload(&show, &values_query(&values), file).await;
+    assert_eq!(import["amounts"][0]["decimal"], "0.00", "{import}");
+    assert_eq!(show.seat_statuses().await, (format!("bb{}", &unsold.0[2..]), unsold.1));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn past_dates_are_left_out_and_a_contradicting_date_needs_a_decision() {
+    let show = SalesFixture::open().await;
+    let file = "order,status,product,start\n1,paid,General,2001-02-03 19:30\n";
+    let past = send(&show, ORGANIZER, "POST", "", file).await.json();
+    assert_eq!(targets(&past, "performance"), json!([["2001-02-03 19:30", 1, ""]]));
+    assert_eq!(error_positions(&upload(&show, "", file).await), json!([[2, "performance"]]));
+    let values = json!({"performance": {"2001-02-03 19:30": show.performance}, "area": {"General": "Floor"}});
+    assert_eq!(upload(&show, &values_query(&values), file).await["tickets"]["imported"], 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn newer_export_reports_the_tickets_that_it_no_longer_lists() {
+    let show = SalesFixture::open().await;
+    upload(&show, "", FILE).await;
+    assert_eq!(upload(&show, "dry_run=true", FILE).await["unlisted"]["count"], 0);
+    let ticket = json!({"order_id": order_of(&show, "003").id, "reference": "8", "barcode": "003"});
+    for newer in [FILE.replace("003", "103"), FILE.replace("8,,15,paid,,003\n", "")] {
+        assert_eq!(
+            upload(&show, "dry_run=true", &newer).await["unlisted"],
+            json!({"count": 1, "tickets": [ticket]})
+        );
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn orders_beyond_the_allowance_lose_only_their_email_address() {
+    let show = SalesFixture::open().await;
+    let path = format!("/v1/organizations/{}/controls", OrganizationId::from_owner(ORGANIZER));
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let controls = json!({"imported_emails_max": 1});
+    assert_eq!(show.send("PUT", &path, &[("authorization", operator.as_str())], &controls).await.status, 200);
+    assert_eq!(upload(&show, "", FILE).await["over_allowance"], 0);
+    let newer = format!("{FILE}10,B1,45,paid,bo@example.com,005\n");
+    assert_eq!(upload(&show, "", &newer).await["over_allowance"], 1);
+    assert_eq!(["001", "005"].map(|barcode| order_of(&show, barcode).buyer.email), ["ada@example.com", ""]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn imported_recipient_gets_twenty_emails_a_day() {
+    let (show, catcher) = start_with_mail().await;
+    let rows: Vec<String> = (1..=22).map(|number| format!("{number},paid,Floor,ada@example.com")).collect();
+    upload(&show, "", &format!("order,status,area,email\n{}", rows.join("\n"))).await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let path = format!("/v1/performances/{}/cancellation", show.performance);
+    let canceled = show.post(&path, &[("authorization", bearer.as_str())], &json!({"reason": "Storm"})).await;
+    assert!(canceled.status.is_success(), "{canceled:?}");
+    let is_settled = || {
+        let snapshot = show.house.app.replica.snapshot().unwrap();
+        let queued = snapshot.messages().orders(&"ada@example.com".parse().unwrap(), 100).unwrap();
+        queued.len() == rows.len() && snapshot.messages().pending_count().unwrap() == 0
+    };
+    let settled = async {
+        while !is_settled() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    with_timeout("all cancellation e-mails are processed", settled).await;
+    assert_eq!(catcher.messages().iter().filter(|message| message.to == ["ada@example.com"]).count(), 20);
     show.close().await;
 }
 

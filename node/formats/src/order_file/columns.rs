@@ -88,7 +88,12 @@ static EXPORTS: [Export; 3] = [
     Export {
         name: "pretix",
         signature: [PRETIX_ORDER, "automaticallycheckedin automatischeingecheckt registroautomatico"],
-        aliases: &[(Field::Event, PRETIX_EVENT), (Field::Date, "")],
+        // In a Spanish check-in list, "Estado" is part of the street address.
+        aliases: &[
+            (Field::Event, PRETIX_EVENT),
+            (Field::Date, ""),
+            (Field::Status, "attendeestatus ticketstatus status"),
+        ],
         lists_valid_tickets: true,
     },
     Export {

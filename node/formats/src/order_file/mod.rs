@@ -4,6 +4,8 @@
 //! [use case](marquee_services::selling::order_imports) compares the result with the ledger.
 
 mod columns;
+mod decisions;
+mod mapping;
 mod orders;
 mod performances;
 mod seats;
@@ -21,6 +23,7 @@ use marquee_state::organizations::Grant;
 
 pub use self::columns::FIELD_NAMES;
 use self::columns::{Columns, Field};
+pub use self::mapping::{ChosenTargets, ImportValue, ImportValueKind};
 use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
 use self::table::Table;
@@ -49,6 +52,8 @@ pub struct ReadOptions {
     pub is_all_paid: bool,
     /// Names in the ticket type column that are not admissions, such as merchandise.
     pub skipped_types: Vec<String>,
+    /// Overrides the preselected targets of [`OrderFile::values`].
+    pub values: ChosenTargets,
 }
 
 /// The content of a file.
@@ -61,6 +66,10 @@ pub struct OrderFile {
     pub header: Vec<String>,
     /// The column name of every field; empty if it has no column.
     pub columns: BTreeMap<String, String>,
+    /// The distinct performances, statuses and products, with their targets.
+    pub values: Vec<ImportValue>,
+    /// The number of rows that are errors because one of their values has no target.
+    pub undecided_rows: usize,
     /// The rows without errors.
     pub orders: Vec<FileOrder>,
     /// The other rows.
@@ -87,6 +96,10 @@ pub fn read(
     }
     if file.report.error_count > 0 {
         return Ok(file);
+    }
+    if !table.columns.has(Field::Price) {
+        let detail = "without a price column, every ticket costs 0, and refunds and exchanges credit nothing";
+        file.add_note(table.header_line, Field::Price.name(), detail.to_owned());
     }
     let performances = PerformanceFinder::new(replica, grant, &table, options.performance.as_deref())?;
     Ok(OrderBuilder::new(replica, performances, options, file).read(&table))
@@ -116,20 +129,12 @@ impl OrderFile {
 }
 
 fn missing_columns(columns: &Columns, options: &ReadOptions) -> Vec<(Field, &'static str)> {
-    let has_performance = options.performance.is_some()
-        || [Field::Performance, Field::StartsAt, Field::Date].into_iter().any(|field| columns.has(field));
     let has_status = options.is_all_paid
         || columns.has(Field::Status)
         || columns.has(Field::OrderStatus)
         || columns.export.is_some_and(|export| export.lists_valid_tickets);
     let required = [
         (columns.has(Field::Order), Field::Order, "choose the column with the order reference"),
-        (columns.has(Field::Price), Field::Price, "choose the column with the ticket's price"),
-        (
-            has_performance,
-            Field::Performance,
-            "choose a performance, or the column with its id or start time",
-        ),
         (
             has_status,
             Field::Status,

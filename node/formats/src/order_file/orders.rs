@@ -2,44 +2,42 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::rc::Rc;
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::imported_orders::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS};
 use marquee_ledger::{HallId, PerformanceId};
-use marquee_search::fold::fold;
 use marquee_services::selling::order_imports::FileOrder;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::keys::random_bytes;
-use marquee_state::quoted::QuotedText;
 
 use super::columns::Field;
+use super::decisions::{RowDecider, RowTarget};
+use super::mapping::{Decision, LISTED_VALUES_MAX};
 use super::performances::PerformanceFinder;
 use super::seats::SeatFinder;
 use super::table::{Row, Table};
 use super::values::{Status, parse_past_ms};
 use super::{CellError, OrderFile, ReadOptions};
 use crate::datetime::ConventionDetector;
-use crate::import::patch::common_ticket_type;
 
 /// Maximum number of seats in all halls of a file, which bounds the memory for their labels.
 const HALL_SEATS_MAX: usize = 300_000;
-/// Maximum number of different notes about rows.
-const NOTES_MAX: usize = 100;
+/// Further undecided rows are only counted, so that they cannot push other errors out of the report.
+const LISTED_UNDECIDED_MAX: usize = 100;
 /// Stands in for the seat of a canceled row, which its barcode identifies.
 const UNKNOWN_SEAT: SeatOrArea = SeatOrArea::Seat(u32::MAX);
 
 pub(super) struct OrderBuilder<'a> {
     replica: &'a Replica,
-    performances: PerformanceFinder<'a>,
-    /// Folded names.
-    skipped_types: BTreeSet<String>,
+    decider: RowDecider<'a>,
     order_times: ConventionDetector,
-    halls: BTreeMap<(HallId, u32), SeatFinder>,
+    halls: BTreeMap<(HallId, u32), Rc<SeatFinder>>,
     hall_seats: usize,
     seen: BTreeMap<PerformanceId, SeenRows>,
-    notes: BTreeSet<String>,
+    notes: BTreeSet<&'static str>,
     /// Each order with the line numbers of its tickets.
     orders: Vec<(Box<ImportedOrder>, Vec<usize>)>,
     file: OrderFile,
@@ -59,15 +57,13 @@ impl<'a> OrderBuilder<'a> {
     pub(super) fn new(
         replica: &'a Replica,
         performances: PerformanceFinder<'a>,
-        options: &ReadOptions,
+        options: &'a ReadOptions,
         file: OrderFile,
     ) -> Self {
-        let skipped_types = options.skipped_types.iter().map(|name| fold(name));
         Self {
             replica,
-            performances,
-            skipped_types: skipped_types.filter(|name| !name.is_empty()).collect(),
-            order_times: ConventionDetector::default(),
+            order_times: performances.conventions,
+            decider: RowDecider::new(performances, options),
             halls: BTreeMap::new(),
             hall_seats: 0,
             seen: BTreeMap::new(),
@@ -86,6 +82,16 @@ impl<'a> OrderBuilder<'a> {
                 self.file.report.add_error(row.line, field.name(), detail);
             }
         }
+        for (detail, line) in self.decider.performances.notes {
+            self.file.add_note(line, Field::Performance.name(), detail.to_owned());
+        }
+        if self.decider.list.is_truncated {
+            let detail =
+                format!("only the first {LISTED_VALUES_MAX} statuses, products and areas are listed");
+            self.file.add_note(table.header_line, "", detail);
+        }
+        self.file.values = self.decider.list.values;
+        self.file.values.sort_by_key(|value| value.kind);
         self.file.orders =
             self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
         self.file
@@ -97,37 +103,18 @@ impl<'a> OrderBuilder<'a> {
                 "the row is longer than the header: put quotes around values that contain the separator";
             return Err((Field::Order, detail.to_owned()));
         }
-        let product = row.get(Field::TicketType);
-        if !row.get(Field::AddOnTo).is_empty() || self.skipped_types.contains(&fold(product)) {
-            let detail = format!(
-                "{} is skipped as an add-on or other product, and admits nobody",
-                QuotedText(product)
-            );
-            self.note_once(row, Field::TicketType, detail);
-            self.file.report.tickets.skipped += 1;
-            return Ok(());
-        }
-        let status = row.status()?;
-        let performance = match self.performances.find(row) {
-            Err(_unknown) if status == Status::Void => {
-                self.file.report.tickets.skipped += 1;
-                return Ok(());
-            }
-            found => found?,
-        };
+        let decision = self.decider.decide(row);
+        let Some(target) = self.count_unless_imported(row, decision) else { return Ok(()) };
         let reference = row.code(Field::Order)?;
         if reference.is_empty() {
             return Err((Field::Order, "the order reference is missing".to_owned()));
         }
-        let ticket = self.read_ticket(row, &performance, status)?;
+        let Some(ticket) = self.read_ticket(row, &target)? else { return Ok(()) };
+        let performance = target.performance;
         let buyer = ticket.is_valid.then(|| row.buyer()).transpose()?;
         let placed_at_ms = self.past_ms(&row.order_time(), &performance);
         if placed_at_ms.is_none() && row.has(Field::OrderDate) {
-            self.note_once(
-                row,
-                Field::OrderDate,
-                "orders without a readable date get today's date".to_owned(),
-            );
+            self.note_once(row, Field::OrderDate, "orders without a readable date get today's date");
         }
         let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.orders);
         seen.claim(row, &ticket)?;
@@ -162,48 +149,55 @@ impl<'a> OrderBuilder<'a> {
         Ok(())
     }
 
+    /// Returns a decision's target, or counts the row as skipped or undecided.
+    fn count_unless_imported<T>(&mut self, row: &Row<'_>, decision: Decision<T>) -> Option<T> {
+        match decision {
+            Ok(Some(target)) => return Some(target),
+            Ok(None) => self.file.report.tickets.skipped += 1,
+            Err((field, detail)) => {
+                self.file.undecided_rows += 1;
+                if self.file.undecided_rows <= LISTED_UNDECIDED_MAX {
+                    self.file.report.add_error(row.line, field.name(), detail);
+                } else {
+                    self.file.report.error_count += 1;
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns `None` if the row's area is left out or undecided.
     fn read_ticket(
         &mut self,
         row: &Row<'_>,
-        performance: &Performance,
-        status: Status,
-    ) -> Result<ImportedTicket, CellError> {
+        target: &RowTarget,
+    ) -> Result<Option<ImportedTicket>, CellError> {
+        let performance = &*target.performance;
+        let status = row.status_with_flags(target.status)?;
         let barcode = row.code(Field::Barcode)?.to_owned();
-        let seat = self.seat_finder(performance)?.find(row);
-        let (types, type_name) = (&performance.sale.concessions, row.get(Field::TicketType));
-        let concession =
-            find_ticket_type(types, row.get(Field::Variation)).or_else(|| find_ticket_type(types, type_name));
+        let seats = self.seat_finder(performance)?;
+        let needs_area = seats.needs_area(row);
+        let seat = if needs_area { self.decider.area(row, &seats) } else { seats.find(row).map(Some) };
         if status == Status::Void {
-            let mut ticket =
-                ImportedTicket::new(seat.unwrap_or(UNKNOWN_SEAT), concession.unwrap_or(0), 0, barcode);
+            let seat = seat.ok().flatten().unwrap_or(UNKNOWN_SEAT);
+            let mut ticket = ImportedTicket::new(seat, target.concession, 0, barcode);
             ticket.is_valid = false;
-            return Ok(ticket);
+            return Ok(Some(ticket));
         }
+        let seat = if needs_area { self.count_unless_imported(row, seat) } else { seat? };
+        let Some(seat) = seat else { return Ok(None) };
         if !matches!(row.get(Field::Quantity), "" | "1" | "1.0" | "1,0" | "1.00" | "1,00") {
             return Err(row.error(Field::Quantity, "must be 1: export one row per ticket"));
         }
-        if concession.is_none() && !type_name.is_empty() {
-            let (name, default) =
-                (QuotedText(type_name), QuotedText(types.first().map_or("", String::as_str)));
-            self.note_once(
-                row,
-                Field::TicketType,
-                format!("rows with {name} become tickets of the type {default}"),
-            );
-        }
         if barcode.is_empty() {
-            self.note_once(
-                row,
-                Field::Barcode,
-                "without a barcode, the old ticket cannot be scanned".to_owned(),
-            );
+            self.note_once(row, Field::Barcode, "without a barcode, the old ticket cannot be scanned");
         }
         let price = row.price(performance.sale.currency.code())?;
-        let mut ticket = ImportedTicket::new(seat?, concession.unwrap_or(0), price, barcode);
+        let mut ticket = ImportedTicket::new(seat, target.concession, price, barcode);
         ticket.checked_in_at_ms = (status == Status::CheckedIn).then(|| {
             self.past_ms(row.get(Field::CheckedIn), performance).unwrap_or_else(|| self.replica.clock_ms())
         });
-        Ok(ticket)
+        Ok(Some(ticket))
     }
 
     fn past_ms(&self, text: &str, performance: &Performance) -> Option<u64> {
@@ -215,10 +209,10 @@ impl<'a> OrderBuilder<'a> {
         parse_past_ms(text, conventions, &catalog.time_zone(performance.venue))
     }
 
-    fn seat_finder(&mut self, performance: &Performance) -> Result<&SeatFinder, CellError> {
+    fn seat_finder(&mut self, performance: &Performance) -> Result<Rc<SeatFinder>, CellError> {
         let (hall, version) = (performance.hall, performance.seat_map_version);
         let entry = match self.halls.entry((hall, version)) {
-            Entry::Occupied(known) => return Ok(known.into_mut()),
+            Entry::Occupied(known) => return Ok(Rc::clone(known.get())),
             Entry::Vacant(new) => new,
         };
         if self.hall_seats > HALL_SEATS_MAX {
@@ -233,14 +227,12 @@ impl<'a> OrderBuilder<'a> {
         let map =
             map.ok_or_else(|| (Field::Hall, "the seat map is not available yet: try again".to_owned()))?;
         self.hall_seats += map.seats.len();
-        Ok(entry.insert(SeatFinder::new(&map)))
+        Ok(Rc::clone(entry.insert(Rc::new(SeatFinder::new(&map)))))
     }
 
-    fn note_once(&mut self, row: &Row<'_>, field: Field, detail: String) {
-        if self.notes.len() < NOTES_MAX && self.notes.insert(detail.clone()) {
-            let is_last = self.notes.len() == NOTES_MAX;
-            let detail = if is_last { "further notes are left out".to_owned() } else { detail };
-            self.file.add_note(row.line, field.name(), detail);
+    fn note_once(&mut self, row: &Row<'_>, field: Field, detail: &'static str) {
+        if self.notes.insert(detail) {
+            self.file.add_note(row.line, field.name(), detail.to_owned());
         }
     }
 }
@@ -271,12 +263,4 @@ fn new_order(performance: &Performance, reference: &str) -> ImportedOrder {
     let secret = Secret(u128::from_be_bytes(random_bytes()));
     let (version, currency) = (performance.seat_map_version, performance.sale.currency);
     ImportedOrder::new(performance.id, version, currency, reference.to_owned(), secret)
-}
-
-/// Matches the whole name, or else a usual word in it, such as "Kids" for `child`.
-fn find_ticket_type(keys: &[String], name: &str) -> Option<u8> {
-    let position = |name: &str| keys.iter().position(|key| fold(key) == name);
-    let name = fold(name);
-    let found = position(&name).or_else(|| name.split(' ').filter_map(common_ticket_type).find_map(position));
-    u8::try_from(found?).ok()
 }

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
+use jiff::Timestamp;
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::terms::PerformanceStatus;
@@ -16,12 +18,19 @@ use marquee_state::quoted::QuotedText;
 
 use super::CellError;
 use super::columns::Field;
+use super::mapping::{Decision, LEAVE_OUT};
 use super::table::{Row, Table};
 use crate::csv_table::start_time::StartTimeCells;
 use crate::datetime::{self, ConventionDetector};
+use crate::import::builder::format_local_time;
 
 /// Maximum number of performances in a file, including unknown ones.
-const PERFORMANCES_MAX: usize = 10_000;
+pub(super) const PERFORMANCES_MAX: usize = 10_000;
+/// The fields that together name a row's performance.
+pub(super) const PERFORMANCE_FIELDS: [Field; 6] =
+    [Field::Performance, Field::Event, Field::StartsAt, Field::Date, Field::Time, Field::Hall];
+/// A country that writes the day first, and one that writes the month first.
+const DATE_ORDER_COUNTRIES: [&str; 2] = ["GB", "US"];
 
 type Lookup = Result<Arc<Performance>, CellError>;
 
@@ -32,11 +41,14 @@ pub(super) struct PerformanceFinder<'a> {
     chosen: Option<Arc<Performance>>,
     /// Whether the rows name more than one performance.
     is_mixed: bool,
-    conventions: ConventionDetector,
+    pub(super) conventions: ConventionDetector,
     /// The seller's venues by country and time zone, which determine the meaning of a local time.
     locales: BTreeMap<(String, String), Vec<VenueId>>,
     /// The results so far, by [`cache_key`].
-    cache: HashMap<String, Lookup>,
+    cache: HashMap<String, Decision<Arc<Performance>>>,
+    labels: BTreeMap<PerformanceId, String>,
+    /// The guesses so far, each with its first line.
+    pub(super) notes: BTreeMap<&'static str, usize>,
 }
 
 impl<'a> PerformanceFinder<'a> {
@@ -51,6 +63,10 @@ impl<'a> PerformanceFinder<'a> {
             if keys.insert(cache_key(&row)) {
                 conventions.add_sample(&start_cells(&row).combined_text());
             }
+            // Order dates show the order of day and month, but their times may use another clock.
+            if let Some((date, _has_time)) = datetime::leading_date(row.get(Field::OrderDate)) {
+                conventions.add_sample(&date);
+            }
             if keys.len() > PERFORMANCES_MAX {
                 return Err(format!("the file has more than {PERFORMANCES_MAX} performances: split it"));
             }
@@ -63,6 +79,8 @@ impl<'a> PerformanceFinder<'a> {
             conventions,
             locales: BTreeMap::new(),
             cache: HashMap::new(),
+            labels: BTreeMap::new(),
+            notes: BTreeMap::new(),
         };
         let catalog = replica.catalog_cache().read();
         if let Some(reference) = chosen {
@@ -76,21 +94,102 @@ impl<'a> PerformanceFinder<'a> {
         Ok(finder)
     }
 
-    pub(super) fn find(&mut self, row: &Row<'_>) -> Lookup {
+    /// `target` is the seller's choice for the row's performance.
+    pub(super) fn find(&mut self, row: &Row<'_>, target: Option<&str>) -> Decision<Arc<Performance>> {
         let key = cache_key(row);
         if let Some(known) = self.cache.get(&key) {
             return known.clone();
         }
-        let found = match &self.chosen {
-            Some(chosen) if !self.is_mixed => Ok(Arc::clone(chosen)),
-            Some(chosen) => self.look_up(row).ok().filter(|found| found.id == chosen.id).ok_or_else(|| {
-                let detail = "the file has several performances, and this row does not match the chosen one";
-                (Field::Performance, detail.to_owned())
-            }),
-            None => self.look_up(row),
+        let found = match target {
+            Some(LEAVE_OUT) => Ok(None),
+            Some(reference) => {
+                let found = self.by_reference(&self.replica.catalog_cache().read(), reference);
+                found.map(Some).ok_or_else(|| {
+                    (
+                        Field::Performance,
+                        format!("{} is not one of your scheduled performances", QuotedText(reference)),
+                    )
+                })
+            }
+            None => self.preselect(row),
         };
         self.cache.insert(key, found.clone());
         found
+    }
+
+    /// Returns a performance's local start, title and hall.
+    pub(super) fn label(&mut self, performance: &Performance) -> String {
+        let replica = self.replica;
+        let label = self.labels.entry(performance.id).or_insert_with(|| {
+            let catalog = replica.catalog_cache().read();
+            let start =
+                format_local_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue));
+            let title =
+                catalog.event_or_draft(performance.event).map_or("", |event| event.facts.title.as_str());
+            let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
+            format!("{} · {title} · {hall}", start.replace('T', " "))
+        });
+        label.clone()
+    }
+
+    fn preselect(&mut self, row: &Row<'_>) -> Decision<Arc<Performance>> {
+        let dates = DATE_ORDER_COUNTRIES.map(|country| self.stated_date(row, country));
+        if matches!(dates, [Some(day_first), Some(month_first)] if day_first != month_first) {
+            let note = "day and month are read in the order of the venue's country: check the performances";
+            self.notes.entry(note).or_insert(row.line);
+        }
+        let mismatch = || {
+            let value = row.value(&PERFORMANCE_FIELDS);
+            let detail =
+                format!("{} is not the chosen performance: choose where its rows go", QuotedText(&value));
+            (Field::Performance, detail)
+        };
+        let error = match (self.look_up(row), &self.chosen) {
+            (Ok(found), Some(chosen)) if found.id != chosen.id => mismatch(),
+            (Ok(found), _) => return Ok(Some(found)),
+            // The only date of a file is never left out, because its performance may have been postponed.
+            (Err(_unknown), Some(chosen)) if !self.is_mixed => {
+                return if self.contradicts(row, chosen) {
+                    Err(mismatch())
+                } else {
+                    Ok(Some(Arc::clone(chosen)))
+                };
+            }
+            (Err(error), _) => error,
+        };
+        // An ambiguous date must be past in both readings.
+        let latest = dates.into_iter().flatten().max();
+        if latest.zip(self.today()).is_some_and(|(date, today)| date < today) {
+            self.notes.entry("rows for past dates are left out").or_insert(row.line);
+            return Ok(None);
+        }
+        Err(error)
+    }
+
+    /// Returns whether the row states another day, or the start of another performance. Any other time on the same
+    /// day may be the time of admission.
+    fn contradicts(&self, row: &Row<'_>, chosen: &Performance) -> bool {
+        let catalog = self.replica.catalog_cache().read();
+        let starting = self.by_start(&catalog, row).unwrap_or_default();
+        if !starting.is_empty() {
+            return starting.iter().all(|other| other.id != chosen.id);
+        }
+        let country = catalog.venue(chosen.venue).map_or("", |venue| venue.facts.country.as_str());
+        let date = local_date(chosen.schedule.starts_at_ms, &catalog.time_zone(chosen.venue));
+        datetime::leading_date(&start_cells(row).combined_text()).is_some()
+            && self.stated_date(row, country) != date
+    }
+
+    fn stated_date(&self, row: &Row<'_>, country: &str) -> Option<Date> {
+        let (text, _has_time) = datetime::leading_date(&start_cells(row).combined_text())?;
+        datetime::parse_date(&text, self.conventions.day_month_order(country)).ok()
+    }
+
+    /// Returns the earliest current date at the seller's venues.
+    fn today(&self) -> Option<Date> {
+        let now_ms = self.replica.clock_ms();
+        let catalog = self.replica.catalog_cache().read();
+        self.locales.values().filter_map(|venues| local_date(now_ms, &catalog.time_zone(venues[0]))).min()
     }
 
     fn look_up(&self, row: &Row<'_>) -> Lookup {
@@ -98,6 +197,10 @@ impl<'a> PerformanceFinder<'a> {
         let (reference, start) = (row.get(Field::Performance), start_cells(row).combined_text());
         if let Some(found) = self.by_reference(&catalog, reference) {
             return Ok(found);
+        }
+        if start.is_empty() && reference.is_empty() {
+            let detail = "choose a performance, or the column with its id or start time";
+            return Err((Field::Performance, detail.to_owned()));
         }
         if start.is_empty() || reference.parse::<PerformanceId>().is_ok() {
             return Err(row.error(Field::Performance, "is not one of your scheduled performances"));
@@ -164,9 +267,13 @@ impl<'a> PerformanceFinder<'a> {
     }
 }
 
+fn local_date(at_ms: u64, zone: &TimeZone) -> Option<Date> {
+    let at = Timestamp::from_millisecond(i64::try_from(at_ms).ok()?).ok()?;
+    Some(zone.to_datetime(at).date())
+}
+
 fn cache_key(row: &Row<'_>) -> String {
-    let fields = [Field::Performance, Field::Event, Field::StartsAt, Field::Date, Field::Time, Field::Hall];
-    fields.map(|field| row.get(field)).join("\n")
+    PERFORMANCE_FIELDS.map(|field| row.get(field)).join("\n")
 }
 
 fn start_cells<'r>(row: &'r Row<'_>) -> StartTimeCells<'r> {

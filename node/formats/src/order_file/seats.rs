@@ -23,6 +23,8 @@ pub(super) struct SeatFinder {
     seats: Labels,
     /// By section and area, either of which may be empty.
     areas: Labels,
+    /// The name of each area, or its key if the name is ambiguous.
+    pub(super) area_names: Vec<String>,
 }
 
 impl SeatFinder {
@@ -46,7 +48,24 @@ impl SeatFinder {
                 }
             }
         }
+        for area in &map.areas {
+            let name =
+                if finder.area_named(&area.name).is_some() { area.name.as_str() } else { area.key.as_str() };
+            finder.area_names.push(name.to_owned());
+        }
         finder
+    }
+
+    pub(super) fn area_named(&self, name: &str) -> Option<SeatOrArea> {
+        self.areas.get(&key(&["", name])).copied().flatten()
+    }
+
+    /// Returns whether the row could be a standing ticket, but does not identify its area.
+    pub(super) fn needs_area(&self, row: &Row<'_>) -> bool {
+        !self.areas.is_empty()
+            && row.get(Field::Row).is_empty()
+            && row.get(Field::Seat).is_empty()
+            && self.find_area(row).is_err()
     }
 
     pub(super) fn find(&self, row: &Row<'_>) -> Result<SeatOrArea, CellError> {

@@ -98,6 +98,11 @@ impl Row<'_> {
         self.table.columns.has(field)
     }
 
+    pub(super) fn column_name(&self, field: Field) -> &str {
+        let columns = &self.table.columns;
+        columns.positions.get(&field).map_or("", |position| columns.names[*position].as_str())
+    }
+
     pub(super) fn is_on_check_in_list(&self) -> bool {
         self.table.columns.has_check_in_lists && !self.get(Field::CheckedIn).is_empty()
     }

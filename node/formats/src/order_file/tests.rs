@@ -14,8 +14,12 @@ fn open(file: impl AsRef<[u8]>) -> Table {
     Table::open(file.as_ref(), None, &BTreeMap::new()).unwrap()
 }
 
+fn status_of(row: &Row<'_>) -> Option<Status> {
+    row.status_with_flags(row.stated_status().ok()?).ok()
+}
+
 fn statuses(table: &Table) -> Vec<Option<Status>> {
-    table.rows().map(|row| row.status().ok()).collect()
+    table.rows().map(|row| status_of(&row)).collect()
 }
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
@@ -26,7 +30,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 
 fn describe(row: &Row<'_>) -> String {
     let [order, barcode] = [Field::Order, Field::Barcode].map(|field| row.code(field).unwrap());
-    let (status, price) = (row.status().unwrap(), row.price("EUR").unwrap());
+    let (status, price) = (status_of(row).unwrap(), row.price("EUR").unwrap());
     format!("{order} {status:?} {price} {} {barcode}", row.buyer().unwrap().name)
 }
 
@@ -63,7 +67,7 @@ fn pretix_exports_are_recognized() {
         "Order code,Position ID,Status,Date,Start date,Price,Ticket secret,Blocked\n\
          Q7,1,paid,Gala,2030-05-03 19:30:00,9,k2,\nQ7,2,canceled\nQ8,1,pending\nQ9,1,expired\nR1,1,paid,,,,,Yes\n",
     );
-    assert_eq!(statuses(&positions), [Paid, Void, Void, Void, Void].map(Some));
+    assert_eq!(statuses(&positions), [Some(Paid), Some(Void), None, Some(Void), Some(Void)]);
     let first = positions.rows().next().unwrap();
     let cells = [Field::Event, Field::Date, Field::StartsAt, Field::Barcode].map(|field| first.get(field));
     assert_eq!(cells, ["Gala", "", "2030-05-03 19:30:00", "k2"]);
@@ -71,7 +75,9 @@ fn pretix_exports_are_recognized() {
     let header = "Order code,Price,Start date,Checked in,Automatically checked in";
     assert!(missing_columns(&open(header).columns, &ReadOptions::default()).is_empty());
     let list = open(format!("{header},Paid\nQ7,9,,,No,Yes\nQ7,9,,2030-05-03 19:02,No,Yes\nQ8,9,,,No,No\n"));
-    assert_eq!(statuses(&list), [Paid, CheckedIn, Void].map(Some));
+    assert_eq!(statuses(&list), [Some(Paid), Some(CheckedIn), None]);
+    let spanish = open("Código del pedido,Precio,Secreto,Registro automático,Estado\nQ7,9,k2,No,Jalisco\n");
+    assert_eq!(statuses(&spanish), [Some(Paid)]);
 }
 
 #[test]
@@ -80,7 +86,7 @@ fn eventbrite_attendees_need_a_paid_order() {
         "Order #,Attendee Status,Order Type,Ticket Type\n1,Attending,Eventbrite Completed\n2,Checked In,Free Order\n\
          3,Not Attending,Free Order\n4,Attending,Unpaid\n5,Attending,Partially Refunded\n",
     );
-    assert_eq!(statuses(&table), [Paid, CheckedIn, Void, Void, Paid].map(Some));
+    assert_eq!(statuses(&table), [Some(Paid), Some(CheckedIn), Some(Void), None, Some(Paid)]);
 }
 
 #[test]

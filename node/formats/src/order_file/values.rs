@@ -37,23 +37,42 @@ const UNPAID: &str = "pending,unpaid,not paid,reserved,offline,ausstehend,unbeza
 pub(super) enum Status {
     Paid,
     CheckedIn,
-    /// Canceled, refunded or unpaid.
+    /// Canceled, refunded, blocked, or left out by the seller.
     Void,
 }
 
 impl Row<'_> {
-    pub(super) fn status(&self) -> Result<Status, CellError> {
-        let ticket = self.status_in(Field::Status)?;
-        if ticket == Status::Void || self.flag(Field::Blocked)? {
+    /// Reads the status columns. An unpaid or unknown status is an error, unless the other column voids the ticket.
+    pub(super) fn stated_status(&self) -> Result<Status, CellError> {
+        match (self.status_in(Field::Status), self.status_in(Field::OrderStatus)) {
+            (Ok(Status::Void), _) | (_, Ok(Status::Void)) => Ok(Status::Void),
+            (ticket, order) => Ok(ticket?.max(order?)),
+        }
+    }
+
+    /// Returns the status of a row that the seller has declared valid.
+    pub(super) fn accepted_status(&self) -> Status {
+        if self.status_in(Field::Status) == Ok(Status::CheckedIn) { Status::CheckedIn } else { Status::Paid }
+    }
+
+    pub(super) fn is_blocked(&self) -> bool {
+        self.flag(Field::Blocked) == Ok(true)
+    }
+
+    /// Applies the columns for blocked and checked-in tickets to a status.
+    pub(super) fn status_with_flags(&self, status: Status) -> Result<Status, CellError> {
+        if status == Status::Void || self.flag(Field::Blocked)? {
             return Ok(Status::Void);
         }
         let is_used = self.is_on_check_in_list() || self.flag(Field::CheckedIn)?;
-        let door = if is_used { Status::CheckedIn } else { Status::Paid };
-        Ok(ticket.max(door).max(self.status_in(Field::OrderStatus)?))
+        Ok(if is_used { Status::CheckedIn } else { status })
     }
 
     /// Returns the price in minor units of the performance's currency.
     pub(super) fn price(&self, currency: &str) -> Result<i64, CellError> {
+        if !self.has(Field::Price) {
+            return Ok(0);
+        }
         let stated = self.get(Field::Currency);
         if !stated.is_empty() && normalize_currency_code(stated) != currency {
             return Err(
@@ -122,11 +141,15 @@ impl Row<'_> {
             Ok(Status::Paid)
         } else if is(CHECKED_IN) {
             Ok(Status::CheckedIn)
-        } else if is(VOID) || is(UNPAID) || (is_of_order && is(NO)) {
+        } else if is(VOID) {
             Ok(Status::Void)
+        } else if is(UNPAID) || (is_of_order && is(NO)) {
+            Err(self.error(
+                field,
+                "means unpaid: choose to import such rows, or to leave them out and sell their seats again",
+            ))
         } else {
-            Err(self
-                .error(field, "is not a known status: use paid, checked in, unpaid, canceled or refunded"))
+            Err(self.error(field, "is not a known status: choose to import such rows or to leave them out"))
         }
     }
 

@@ -32,6 +32,9 @@ pub(super) struct ControlsBody {
     /// The quota on `catalog_bytes`. Null means the configured quota, and 0 means no limit.
     #[serde(default)]
     catalog_bytes_max: Option<u64>,
+    /// The allowance of imported orders with an e-mail address. Null means the configured one, and 0 means no limit.
+    #[serde(default)]
+    imported_emails_max: Option<u64>,
 }
 
 impl From<OperatorControls> for ControlsBody {
@@ -41,9 +44,16 @@ impl From<OperatorControls> for ControlsBody {
             exports_frozen,
             may_use_operator_account,
             catalog_bytes_max,
+            imported_emails_max,
             ..
         } = controls;
-        Self { refunds_frozen, exports_frozen, may_use_operator_account, catalog_bytes_max }
+        Self {
+            refunds_frozen,
+            exports_frozen,
+            may_use_operator_account,
+            catalog_bytes_max,
+            imported_emails_max,
+        }
     }
 }
 
@@ -64,6 +74,7 @@ async fn set_organization_controls(
     controls.exports_frozen = form.exports_frozen;
     controls.may_use_operator_account = form.may_use_operator_account;
     controls.catalog_bytes_max = form.catalog_bytes_max;
+    controls.imported_emails_max = form.imported_emails_max;
     moderation::set_controls(&request.context, request.record.id, controls).await?;
     Ok(axum::Json(OrganizationBody::new(&request.context, &request.record)))
 }

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use axum::Extension;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::import::Encoding;
-use marquee_formats::order_file::{self, ReadOptions};
+use marquee_formats::order_file::{self, ImportValue, ReadOptions};
 use marquee_ledger::imported_orders::ImportId;
 use marquee_services::RequestContext;
-use marquee_services::selling::order_imports::{self, ImportOptions, OrderImportCounts, OrderImportSummary};
+use marquee_services::selling::order_imports::{
+    self, ImportOptions, ImportProgress, OrderImportCounts, OrderImportSummary, UnlistedTickets,
+};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -41,6 +43,10 @@ struct OrderImportQuery {
     /// JSON object that maps fields to column names, such as `{"barcode":"Code"}`. An empty name leaves a field
     /// unmapped, and omitted fields are detected. The response's `columns` lists all fields.
     columns: Option<String>,
+    /// JSON object that maps the response's `values` to targets, by kind and value, such as
+    /// `{"status":{"pending":"import"},"product":{"T-shirt":""}}`. An empty target leaves the rows out, and omitted
+    /// values keep their preselected targets.
+    values: Option<String>,
     /// Character encoding of the file, such as `windows-1250`. Detected by default.
     encoding: Option<String>,
     /// Names in the ticket type column whose rows are left out, separated by semicolons, such as `T-shirt;Parking`.
@@ -74,6 +80,15 @@ struct OrderImportResult {
     header: Vec<String>,
     /// The column name of every field; empty if it has no column.
     columns: BTreeMap<String, String>,
+    /// Each distinct performance, status and product, with its target.
+    values: Vec<ImportValue>,
+    /// Rows that are errors because one of their values has no target. `errors` lists only the first 100.
+    undecided_rows: usize,
+    /// Earlier tickets that the file no longer lists. A request that continues an import may omit them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unlisted: Option<UnlistedTickets>,
+    /// New orders that lose their e-mail address, because the organization's allowance is used up.
+    over_allowance: usize,
     /// The rows without errors.
     tickets: OrderImportCounts,
     /// The prices of the valid tickets, by currency.
@@ -84,7 +99,7 @@ struct OrderImportResult {
     error_count: usize,
     /// The first 1,000 errors. The pointer is a field name.
     errors: Vec<FieldError>,
-    /// Guesses and defaults that were applied.
+    /// Guesses and defaults that were applied. Notes without a line repeat `unlisted` and `over_allowance`.
     notes: Vec<FieldError>,
 }
 
@@ -146,6 +161,7 @@ async fn import_orders(
         deadline,
     )
     .await?;
+    let notes = file.notes.iter().cloned().chain(warnings(&progress)).collect();
     let report = progress.report;
     let amounts = report.amounts.iter().map(|(currency, amount)| OrderImportAmount {
         currency: currency.code().to_owned(),
@@ -157,12 +173,16 @@ async fn import_orders(
         source: file.source.map(str::to_owned),
         header: file.header.clone(),
         columns: file.columns.clone(),
+        values: file.values.clone(),
+        undecided_rows: file.undecided_rows,
+        unlisted: progress.unlisted,
+        over_allowance: progress.over_allowance,
         tickets: report.tickets,
         amounts: amounts.collect(),
         not_emailed: progress.not_emailed,
         error_count: report.error_count,
         errors: report.errors(),
-        notes: file.notes.clone(),
+        notes,
     };
     if !is_dry_run && !result.complete {
         unfinished.insert(key, file);
@@ -211,6 +231,29 @@ async fn undo_order_import(
         .map(axum::Json)
 }
 
+/// Words the findings that a client would miss if it showed only errors and notes.
+fn warnings(progress: &ImportProgress) -> Vec<FieldError> {
+    let findings = [
+        (
+            "order",
+            progress.unlisted.as_ref().map_or(0, |unlisted| unlisted.count),
+            "earlier tickets that the file no longer lists still admit: undo their import, then import this file",
+        ),
+        (
+            "email",
+            progress.over_allowance,
+            "orders beyond your allowance are imported without an e-mail address: ask the operator to raise it",
+        ),
+    ];
+    let found = findings.into_iter().filter(|(_field, count, _text)| *count > 0);
+    let notes = found.map(|(field, count, text)| FieldError {
+        pointer: field.to_owned(),
+        detail: format!("{text} ({count} affected)"),
+        line: None,
+    });
+    notes.collect()
+}
+
 /// The upload may already have taken half of the request's time.
 fn work_deadline(context: &RequestContext) -> Instant {
     Instant::now() + context.settings().limits.request_timeout / 3
@@ -223,6 +266,8 @@ impl OrderImportQuery {
         options.encoding = encoding.map_err(|error| invalid_parameter("encoding", &error.to_string()))?;
         options.columns = serde_json::from_str(self.columns.as_deref().unwrap_or("{}"))
             .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
+        options.values = serde_json::from_str(self.values.as_deref().unwrap_or("{}"))
+            .map_err(|error| invalid_parameter("values", &error.to_string()))?;
         options.performance = self.performance.clone().filter(|reference| !reference.is_empty());
         options.skipped_types =
             self.skip_types.iter().flat_map(|names| names.split(';')).map(str::to_owned).collect();

@@ -3,11 +3,14 @@
 import { call } from "../api.js";
 import { make } from "../elements.js";
 import { chooser, form, formParams, noteList, notice, output, run, section, word } from "./import-form.js";
+import { chosenValues, resetValues, showValues } from "./import-values.js";
 
 /**
  * @typedef {import("./import-form.js").Note} Note
  * @typedef {{complete: boolean, source?: string, header: string[], columns: Record<string, string>,
  *   tickets: Record<string, number>, amounts: {currency: string, decimal: string}[],
+ *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number,
+ *   unlisted?: {count: number, tickets: {order_id: string, reference: string, barcode: string}[]},
  *   errors: Note[], error_count: number, not_emailed: number, notes: Note[]}} Result
  * @typedef {{id: string, name: string, created_at: string, status: string, tickets: number, kept_orders: number}} Import
  * @typedef {{file: Blob, params: Record<string, string>}} Upload
@@ -23,6 +26,7 @@ const allFields = document.getElementById("import-all-fields");
 const importList = document.getElementById("import-list");
 
 chooser.addEventListener("input", () => (mapping.hidden = true));
+for (const input of [chooser, ...Array.from(form.querySelectorAll("[name=performance]"))]) input.addEventListener("input", resetValues);
 allFields.querySelector("button").addEventListener("click", showAllFields);
 form.addEventListener("submit", (event) => {
   event.preventDefault();
@@ -40,10 +44,14 @@ async function preview() {
   params.name = chosen.name.slice(0, 100);
   const columns = Object.fromEntries(selects.map((select) => [select.dataset.field, select.value]));
   if (!mapping.hidden) params.columns = JSON.stringify(columns);
+  params.values = chosenValues();
   const upload = { file, params };
   try {
     const result = await send(upload, { dry_run: "true" });
     showMapping(result);
+    showValues(result.values);
+    // Skipping undecided rows would put their seats on sale, so the page does not offer the import yet.
+    if (result.undecided_rows > 0) return [warning("undecided", result.undecided_rows), ...render("previewed", result)];
     const hasErrors = result.error_count > 0;
     const onclick = () => run(() => apply(upload, result));
     const label = word(hasErrors ? "apply-valid" : "apply");
@@ -63,6 +71,7 @@ async function apply(upload, previewed) {
     for (let skipsErrors = previewed.error_count > 0, notEmailed = 0; ; skipsErrors = true) {
       const result = await send(upload, { skip_errors: String(skipsErrors) });
       notEmailed += result.not_emailed;
+      result.unlisted ??= previewed.unlisted;
       if (result.complete) return [...render("done", result), ...(notEmailed > 0 ? [notice(counted("not-emailed", notEmailed))] : [])];
       progress.setAttribute("value", String(result.tickets.imported));
     }
@@ -96,7 +105,7 @@ function showAllFields() {
 }
 
 /** @param {string} heading @param {Result} result @returns {Node[]} */
-function render(heading, { source, tickets, amounts, errors, error_count: errorCount, notes }) {
+function render(heading, { source, tickets, amounts, errors, error_count: errorCount, notes, unlisted, over_allowance: overAllowance }) {
   const counts = Object.entries(tickets).filter(([, count]) => count > 0);
   const totals = amounts.map(({ currency, decimal }) => Number(decimal).toLocaleString(language, { style: "currency", currency }));
   return [
@@ -104,10 +113,23 @@ function render(heading, { source, tickets, amounts, errors, error_count: errorC
     source && make("p", {}, `${word("recognized")}: ${source}`),
     make("p", { class: "row" }, ...counts.map(([name, count]) => make("span", { class: "tag" }, counted(name, count)))),
     totals.length > 0 && make("p", {}, `${word("amount")}: ${totals.join(" + ")}`),
+    unlisted?.count > 0 && warning("missing", unlisted.count, ...unlisted.tickets.map(ticketLink)),
+    overAllowance > 0 && warning("over-allowance", overAllowance),
     errorCount > 0 && notice(counted("errors", errorCount), noteList(errors)),
     errorCount > errors.length && make("p", {}, word("first-errors")),
-    ...section("notes", noteList(notes)),
+    // Notes without a line repeat the two warnings above in English.
+    ...section("notes", noteList(notes.filter(({ line }) => line))),
   ].filter(Boolean);
+}
+
+/** @param {string} name @param {number} count @param {Node[]} details */
+function warning(name, count, ...details) {
+  return notice(counted(name, count), make("div", { class: "stack-s" }, make("p", {}, word(`${name}-hint`)), ...details));
+}
+
+/** @param {Result["unlisted"]["tickets"][number]} ticket */
+function ticketLink({ order_id: order, reference, barcode }) {
+  return make("p", { class: "small" }, make("a", { href: `/organizer/orders/${order}`, target: "_blank" }, reference), ` ${barcode}`);
 }
 
 async function listImports() {

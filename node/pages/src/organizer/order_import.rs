@@ -11,10 +11,12 @@ use super::access::OrganizerContext;
 use super::form::FieldOption;
 
 /// The number of upcoming performances that the form offers. It also has a field for any other one's id.
-const OFFERED_PERFORMANCES: usize = 200;
+const OFFERED_PERFORMANCES: usize = 1_000;
 /// The texts that the script uses, without their prefix `order-import-`.
 const SCRIPT_TEXTS: &str = "no-column recognized new imported checked_in canceled skipped amount errors first-errors \
-    apply apply-valid progress interrupted empty undo undo-confirm undone kept touched not-emailed";
+    apply apply-valid progress interrupted empty undo undo-confirm undone kept touched not-emailed rows choose leave-out \
+    as-valid status-hint values-performance values-status values-product values-add_on values-area undecided \
+    undecided-hint missing missing-hint over-allowance over-allowance-hint";
 
 #[derive(Template)]
 #[template(path = "organizer/order_import.html")]

@@ -43,11 +43,12 @@ pub async fn set_controls(
 ) -> Result<(), Problem> {
     context.require(Role::Operator)?;
     let detail = format!(
-        "refunds_frozen={} exports_frozen={} may_use_operator_account={} catalog_bytes_max={}",
+        "refunds_frozen={} exports_frozen={} may_use_operator_account={} catalog_bytes_max={} imported_emails_max={}",
         controls.refunds_frozen,
         controls.exports_frozen,
         controls.may_use_operator_account,
-        controls.catalog_bytes_max.map_or_else(|| "default".to_owned(), |bytes| bytes.to_string())
+        controls.catalog_bytes_max.map_or_else(|| "default".to_owned(), |bytes| bytes.to_string()),
+        controls.imported_emails_max.map_or_else(|| "default".to_owned(), |max| max.to_string())
     );
     submit(context, id, ExtendedEdit::Controls(controls), detail).await
 }

@@ -85,6 +85,10 @@ pub struct OperatorControls {
     pub may_use_operator_account: bool,
     /// Replaces the configured quota on the catalog's size. 0 means no limit.
     pub catalog_bytes_max: Option<u64>,
+    /// Replaces the configured allowance of imported e-mail addresses. 0 means no limit.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub imported_emails_max: Option<u64>,
 }
 
 impl OrganizationExtension {

@@ -64,7 +64,10 @@ pub(super) fn organization_constraints() -> Vec<(&'static str, Value)> {
             "OrganizationShare",
             json!({"venue_id": prefixed_id(VenueId::PREFIX), "organization_id": prefixed_id(OrganizationId::PREFIX)}),
         ),
-        ("OrganizationControls", json!({"catalog_bytes_max": at_most(u64::MAX)})),
+        (
+            "OrganizationControls",
+            json!({"catalog_bytes_max": at_most(u64::MAX), "imported_emails_max": at_most(u64::MAX)}),
+        ),
         ("OrganizationStatusForm", json!({"status": one_of(["active", "suspended", "declined"])})),
         ("MembershipForm", json!({"role": role(), "venues": venues()})),
         ("InvitationForm", json!({"email": email_constraint(), "role": role(), "venues": venues()})),

@@ -16,6 +16,7 @@ pub struct FileOrder {
     pub(super) rows: Box<[FileRow]>,
     pub(super) submitted_in: Option<ImportId>,
     pub(super) exceeds_email_quota: bool,
+    pub(super) exceeds_allowance: bool,
 }
 
 #[derive(Debug)]
@@ -47,6 +48,7 @@ impl FileOrder {
             order: Some(order),
             submitted_in: None,
             exceeds_email_quota: false,
+            exceeds_allowance: false,
         }
     }
 
@@ -58,6 +60,13 @@ impl FileOrder {
 
     pub(super) fn expect_order(&self) -> &ImportedOrder {
         self.order().expect("a dropped order is neither pending nor previewed again")
+    }
+
+    pub(super) fn remove_email(&mut self) {
+        if let Some(order) = &mut self.order {
+            order.buyer.email.clear();
+            self.exceeds_allowance = true;
+        }
     }
 
     pub(super) fn drop_order(&mut self) {

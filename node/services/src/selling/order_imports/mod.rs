@@ -3,9 +3,11 @@
 //! A call works until its deadline and returns its progress. The ledger recognizes imported rows, so repeating the
 //! call continues on any node, and no node stores the file.
 
+mod allowance;
 mod file_order;
 mod history;
 mod report;
+mod unlisted;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +26,7 @@ use tokio::time::Instant;
 pub use self::file_order::FileOrder;
 pub use self::history::{OrderImportSummary, list_imports, undo_import};
 pub use self::report::{ImportReport, OrderImportCounts};
+pub use self::unlisted::{UnlistedTicket, UnlistedTickets};
 use super::SalesError;
 use super::use_cases::validate_line;
 use crate::organizations::suspension;
@@ -58,6 +61,10 @@ pub struct ImportProgress {
     pub is_complete: bool,
     /// The orders that this call imported silently, because their recipient's daily quota was used up.
     pub not_emailed: usize,
+    /// The orders that lose their e-mail address, because the seller's allowance is used up.
+    pub over_allowance: usize,
+    /// `None` if the call did not compare the file with earlier imports.
+    pub unlisted: Option<UnlistedTickets>,
     /// Covers the whole file.
     pub report: ImportReport,
 }
@@ -78,12 +85,15 @@ pub async fn import_orders(
 ) -> Result<ImportProgress, Problem> {
     let options = ImportOptions { name: validate_line(&options.name, "name", NAME_CHARS_MAX)?, ..options };
     authorize(context, seller, orders)?;
+    let mut unlisted = None;
     if needs_preview(context, seller, orders, &options).await? {
         if orders.iter().any(FileOrder::is_dropped) {
             return Err(Problem::new(kinds::IMPORT_CONFLICT)
                 .detail("the import cannot continue: send the file again"));
         }
         preview(context.replica(), orders).await?;
+        allowance::apply_allowance(context.replica(), seller, orders).await;
+        unlisted = unlisted::find_unlisted(context.replica(), orders).await?;
     }
     let emails = orders.iter().filter(|entry| entry.has_new_recipient()).count();
     if options.sends_email && emails > IMPORT_EMAILS_PER_SELLER as usize {
@@ -113,7 +123,15 @@ pub async fn import_orders(
     let is_complete = !orders.iter().any(FileOrder::is_pending);
     let not_emailed =
         orders.iter_mut().map(|entry| usize::from(std::mem::take(&mut entry.exceeds_email_quota))).sum();
-    Ok(ImportProgress { id, is_complete, not_emailed, report: report.with_verdicts(orders) })
+    let over_allowance = orders.iter().filter(|entry| entry.exceeds_allowance).count();
+    Ok(ImportProgress {
+        id,
+        is_complete,
+        not_emailed,
+        over_allowance,
+        unlisted,
+        report: report.with_verdicts(orders),
+    })
 }
 
 /// Returns whether [`import_orders`] can continue with the orders of an earlier call. If not, the caller must read the

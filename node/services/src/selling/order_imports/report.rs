@@ -26,7 +26,7 @@ pub struct OrderImportCounts {
     pub checked_in: usize,
     /// Tickets of an earlier import that are canceled, because the file no longer lists them as paid.
     pub canceled: usize,
-    /// Other canceled, refunded and unpaid rows, add-ons and skipped ticket types.
+    /// Other rows that are blocked, or whose performance, status, product or area is left out.
     pub skipped: usize,
 }
 

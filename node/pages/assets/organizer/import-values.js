@@ -1,0 +1,72 @@
+/** Lists a ticket file's distinct performances, statuses and products, and collects the seller's targets for them. */
+
+import { make } from "../elements.js";
+import { word } from "./import-form.js";
+
+/** @typedef {{kind: string, value: string, rows: number, target?: string, labels: string[], choices: string[]}} Value */
+
+/** Further drop-downs get their options on first use, because a season can have thousands of performances. */
+const FILLED_SELECTS = 50;
+const container = document.getElementById("import-values");
+const performances = /** @type {HTMLSelectElement} */ (document.getElementById("import-performance"));
+/** The seller's targets by kind and value. @type {Record<string, Record<string, string>>} */
+let chosen = {};
+
+export function resetValues() {
+  chosen = {};
+  showValues([]);
+}
+
+/** Returns the API's `values` parameter. */
+export function chosenValues() {
+  return JSON.stringify(chosen);
+}
+
+/** Shows one group for each kind, with its undecided values first. @param {Value[]} values */
+export function showValues(values) {
+  const groups = Array.from(new Set(values.map(({ kind }) => kind)), (kind) => {
+    const members = values.filter((value) => value.kind === kind);
+    members.sort((a, b) => Number("target" in a) - Number("target" in b));
+    return make("section", { class: "card stack" },
+      make("h2", {}, word(`values-${kind}`)),
+      kind === "status" ? make("p", { class: "hint" }, word("status-hint")) : null,
+      ...members.map(valueField));
+  });
+  container.replaceChildren(...groups);
+  container.hidden = groups.length === 0;
+}
+
+/** @param {Value} item @param {number} position */
+function valueField(item, position) {
+  const { kind, value, rows, target } = item;
+  const isUndecided = target === undefined;
+  const current = make("option", { value: target, selected: true, disabled: isUndecided }, targetLabel(item));
+  const select = make("select", { class: "input", "data-kind": kind, "aria-invalid": isUndecided && "true" }, current);
+  const fill = () => {
+    if (select.length === 1) select.append(...options(item).filter((option) => option.value !== target));
+  };
+  if (position < FILLED_SELECTS) fill();
+  select.addEventListener("focus", fill);
+  select.addEventListener("pointerdown", fill);
+  select.addEventListener("input", () => {
+    chosen[kind] = { ...chosen[kind], [value]: select.value };
+    select.removeAttribute("aria-invalid");
+  });
+  const label = `${value || word("no-column")} (${word("rows")}: ${rows.toLocaleString(document.documentElement.lang)})`;
+  return make("label", { class: "field" }, make("span", { class: "label" }, label), select);
+}
+
+/** @param {Value} item */
+function targetLabel({ kind, target, labels }) {
+  if (target === undefined) return word("choose");
+  if (target === "") return word("leave-out");
+  return kind === "status" ? word("as-valid") : labels.join(", ");
+}
+
+/** @param {Value} item */
+function options({ kind, choices }) {
+  const targets = kind === "performance"
+    ? Array.from(performances.options).slice(1).map(({ text, value }) => new Option(text, value))
+    : choices.map((choice) => new Option(kind === "status" ? word("as-valid") : choice, choice));
+  return [new Option(word("leave-out"), ""), ...targets];
+}
