@@ -2,7 +2,7 @@
 //! Each has an unsubscribe link that works without signing in.
 
 use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_venue};
-use marquee_http::api::start_text::format_start;
+use marquee_http::api::start_text::{format_program_day, format_start};
 use marquee_http::messaging::notification_text::render_performance_line;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::order::Ticket;
@@ -113,7 +113,8 @@ impl MessageComposer {
         if schedule.starts_at_ms <= now_ms {
             return Ok(None);
         }
-        let starts = day(schedule.starts_at_ms);
+        // A show after midnight tonight must not be announced as tomorrow's.
+        let starts = format_program_day(texts, schedule.starts_at_ms, &page_context.showing.zone, 0).date;
         let key = match () {
             () if starts == day(now_ms) => "letter-today",
             () if starts == day(now_ms + DAY_MS) => "letter-tomorrow",
