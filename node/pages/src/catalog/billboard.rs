@@ -9,6 +9,7 @@ use marquee_services::search::feed::{DEFAULT_RADIUS_KM, FeedOptions, recommend};
 use marquee_services::search::recommendations::{Recommendation, RecommendationReason};
 use marquee_services::search::themed_lists::MAX_EVENTS_PER_LIST;
 use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Event;
 use marquee_state::catalog::query::ListedEvent;
 use marquee_texts::Texts;
 
@@ -55,7 +56,7 @@ impl HomeHighlights {
             FeaturedEvent {
                 card: EventCard::in_shop(app, &catalog, shop, texts, &listed, now_ms),
                 backdrop: ImageView::backdrop(event),
-                summary: summarize_event(texts, event),
+                summary: teaser(texts, event),
             }
         });
         Self { feature, shelves: Vec::new() }
@@ -118,11 +119,16 @@ impl HomeHighlights {
             feature: featured.map(|listed| FeaturedEvent {
                 card: card(&listed),
                 backdrop: ImageView::backdrop(&listed.event),
-                summary: summarize_event(texts, &listed.event),
+                summary: teaser(texts, &listed.event),
             }),
             shelves: filled.map(|(key, cards)| EventShelf { key, heading: texts.t(key), cards }).collect(),
         }
     }
+}
+
+/// Without a description, the summary would only repeat the title.
+fn teaser(texts: Texts, event: &Event) -> String {
+    if event.facts.description.is_empty() { String::new() } else { summarize_event(texts, event) }
 }
 
 fn to_listed_event(picked: &Recommendation) -> ListedEvent {

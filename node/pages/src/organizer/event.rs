@@ -163,6 +163,7 @@ pub(super) async fn show_event(
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         (
             performance_table::select_performances(
+                &organizer.page_context.app,
                 &catalog,
                 &organizer.grant,
                 &PerformanceSelector { event: id, shown, from_ms, after, now_ms: localizer.now_ms() },

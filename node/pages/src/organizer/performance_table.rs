@@ -20,6 +20,7 @@ use marquee_texts::FormattedTime;
 use super::super::web::visit::{PageContext, PageLayout, render_template};
 use super::localizer::Localizer;
 use super::view_models::{Badge, OccupancyBar, performance_badge};
+use crate::catalog::sale_state::SaleState;
 
 /// Performances per page, and per batch when streaming.
 pub(super) const ROWS_PER_PAGE: usize = 50;
@@ -82,14 +83,12 @@ impl StatusFilter {
         }
     }
 
-    fn matches(self, performance: &Performance, now_ms: u64) -> bool {
+    fn matches(self, app: &App, performance: &Performance, now_ms: u64) -> bool {
         let schedule = performance.schedule;
         let takes_place = performance.status == PerformanceStatus::Scheduled;
         match self {
             Self::Coming | Self::All => true,
-            Self::OnSale => {
-                takes_place && (schedule.on_sale_from_ms..schedule.sold_until_ms()).contains(&now_ms)
-            }
+            Self::OnSale => SaleState::of(app, performance, false, now_ms) == SaleState::OnSale,
             Self::Cancelled => !takes_place,
             Self::Over => schedule.starts_at_ms < now_ms,
         }
@@ -127,6 +126,7 @@ pub(super) fn parse_day_start(catalog: &CatalogIndex, event: EventId, text: &str
 
 /// Returns up to `most` performances at the member's venues in start order, and whether more follow.
 pub(super) fn select_performances(
+    app: &App,
     catalog: &CatalogIndex,
     grant: &Grant,
     wanted: &PerformanceSelector,
@@ -143,12 +143,12 @@ pub(super) fn select_performances(
         after.is_some_and(|after| (performance.schedule.starts_at_ms, performance.id) <= after)
     });
     let mut found = Vec::new();
-    let walked =
-        dates.take_while(|performance| shown != StatusFilter::Over || shown.matches(performance, now_ms));
+    let walked = dates
+        .take_while(|performance| shown != StatusFilter::Over || shown.matches(app, performance, now_ms));
     let walked = walked
         .filter(|performance| grant.is_within_venue_limit(catalog, Resource::Performance(performance.id)));
     let walked =
-        walked.filter(|performance| shown.matches(performance, now_ms)).try_for_each(|performance| {
+        walked.filter(|performance| shown.matches(app, performance, now_ms)).try_for_each(|performance| {
             if found.len() == most {
                 return ControlFlow::Break(());
             }
