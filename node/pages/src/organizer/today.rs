@@ -1,5 +1,5 @@
 //! The dashboard's performances of today, and its sales of today and the last seven days. Each venue's
-//! time zone decides which day is today.
+//! time zone decides which day is today: the program day for performances, and the calendar day for sales.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,6 +18,7 @@ use marquee_services::office::office_level;
 use marquee_services::selling::reports::analysis::add_daily_sales;
 use marquee_services::selling::reports::scope::{OrganizerScope, latest_performances};
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::program_day;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 
@@ -77,10 +78,11 @@ fn select_performances(organizer: &OrganizerContext, skip: usize) -> Vec<Arc<Per
     };
     let today = candidates.into_iter().filter(|performance| {
         let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
+        let zone = catalog.time_zone(venue);
         let owner = catalog.event(performance.event).map(|event| event.stamp.owner);
         performance.status == PerformanceStatus::Scheduled
             && owner.is_some_and(|owner| organizer.grant.covers(owner, Some(venue.partition())))
-            && local_day(organizer, venue, starts_ms) == local_day(organizer, venue, now_ms)
+            && program_day::at(&zone, starts_ms) == program_day::at(&zone, now_ms)
     });
     today.skip(skip).take(ROWS_MAX + 1).cloned().collect()
 }
