@@ -17,7 +17,7 @@ use crate::documents::{InvoiceRequest, MissingContent};
 use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, OrganizationId, PerformanceId};
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
-use crate::migration::OrderImport;
+use crate::migration::{MergeStep, OrderImport};
 use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
@@ -137,6 +137,14 @@ pub enum ExtendedCommand {
     /// Stores or resolves a change that a restore discarded.
     #[stored(since = 15)]
     Discarded(DiscardedCommand),
+    /// Merges a change from the group that yielded the venue. Idempotent.
+    #[stored(since = 20, fields = 2)]
+    Merge {
+        /// The venue's number.
+        venue: u32,
+        /// The change.
+        step: Box<MergeStep>,
+    },
     /// Removes a part of the group's sales, so that the installation can [go live](crate::sandbox).
     #[stored(since = 17)]
     RemoveSandboxSales(RemovalStep),
@@ -205,6 +213,7 @@ impl ExtendedCommand {
             Self::PauseSales { venue, .. }
             | Self::RecordSellers { venue, .. }
             | Self::AdoptPurchase { venue, .. }
+            | Self::Merge { venue, .. }
             | Self::ReopenSales { venue } => Some(*venue),
         }
     }
@@ -240,6 +249,7 @@ impl ExtendedCommand {
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
             | Self::AdoptPurchase { .. }
+            | Self::Merge { .. }
             | Self::Recovery(_)
             | Self::ReopenSales { .. } => None,
         }
@@ -273,6 +283,7 @@ impl ExtendedCommand {
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
             | Self::AdoptPurchase { .. }
+            | Self::Merge { .. }
             | Self::Recovery(_)
             | Self::ReopenSales { .. } => None,
         }

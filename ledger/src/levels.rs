@@ -127,6 +127,10 @@ pub const ORDER_EXTENSIONS: Level = Level(20);
 /// venues count toward its limit.
 pub const BOUNDED_CLEANUP: Level = Level(19);
 
+/// From this feature level on, the returns and scans of a yielded venue are [merged](crate::migration::MergeStep), and a
+/// lost event gets a placeholder.
+pub const TAKEOVER_MERGE: Level = Level(20);
+
 /// From this feature level on, the cash of an adopted purchase is not counted again when a till closes.
 pub const ADOPTED_CASH: Level = Level(19);
 

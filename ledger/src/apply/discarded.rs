@@ -16,7 +16,7 @@ use crate::discarded::{
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
-use crate::ids::PerformanceId;
+use crate::ids::{PerformanceId, TicketId};
 use crate::levels;
 use crate::office::door::{TicketAttendance, Visitors};
 use crate::office::rows::{OfficeRows, group_scope};
@@ -362,11 +362,22 @@ impl LedgerEntry<'_> {
     }
 
     fn adopt_door_records(&mut self, discarded: &DiscardedOrder) -> Result<(), FatalError> {
+        self.adopt_scans(discarded.order.performance, &discarded.scans)?;
         let (rows, scope) = (&mut self.tables.offices, discarded.order.performance.0);
+        discarded.note.iter().try_for_each(|note| rows.put_record(scope, discarded.order.id.0, note))
+    }
+
+    /// Adds the scans that only another history has.
+    pub(super) fn adopt_scans(
+        &mut self,
+        performance: PerformanceId,
+        tickets: &[(TicketId, TicketAttendance)],
+    ) -> Result<(), FatalError> {
+        let (rows, scope) = (&mut self.tables.offices, performance.0);
         let objections = |scans: &TicketAttendance| {
             scans.passages.iter().filter(|passage| passage.objection.is_some()).count() as u32
         };
-        for (ticket, scans) in &discarded.scans {
+        for (ticket, scans) in tickets {
             let before: TicketAttendance = rows.one(scope, ticket.0)?.unwrap_or_default();
             let after = TicketAttendance { changed_at_ms: self.at.now_ms, ..merge_scans(&before, scans) };
             let mut count: Visitors = rows.one(scope, 0)?.unwrap_or_default();
@@ -376,7 +387,7 @@ impl LedgerEntry<'_> {
             rows.put_record(scope, ticket.0, &after)?;
             rows.put_record(scope, 0, &count)?;
         }
-        discarded.note.iter().try_for_each(|note| rows.put_record(scope, discarded.order.id.0, note))
+        Ok(())
     }
 }
 

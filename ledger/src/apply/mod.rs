@@ -623,6 +623,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::Refund(command) => self.apply_refund_command(command).map(from_base),
             ExtendedCommand::RemoveSandboxSales(step) => self.remove_sandbox_sales(step).map(from_base),
             ExtendedCommand::Discarded(command) => self.apply_discarded(command),
+            ExtendedCommand::Merge { venue, step } => self.apply_merge_step(*venue, step).map(from_base),
             ExtendedCommand::ResizeHold(resize) => {
                 self.reprice_hold(&resize.repricing, Some(&resize.areas)).map(from_base)
             }

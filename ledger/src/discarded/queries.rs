@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{ChangeId, ChangeSummary, Difference, DiscardedChange, DiscardedOrder, OrderDigest, merge_scans};
 use crate::erasure::DeferredErasures;
 use crate::error::FatalError;
-use crate::ids::{OrderId, PerformanceId};
+use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::money::Money;
 use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRows, group_scope};
@@ -117,11 +117,7 @@ impl Reader<'_> {
     ) -> Result<Option<DiscardedOrder>, FatalError> {
         // `Reader::order` would add the deadlines of a rescheduling that the restored state may lack.
         let Some(order) = tables::read_order(self.orders_table()?, id)? else { return Ok(None) };
-        let (performance, mut scans) = (order.performance, Vec::new());
-        for ticket in (0..u8::MAX).take(order.tickets.len()).map(|index| id.ticket(index)) {
-            let attendance = self.read_office_record::<TicketAttendance>(performance.0, ticket.0)?;
-            scans.extend(attendance.map(|attendance| (ticket, attendance)));
-        }
+        let performance = order.performance;
         let note = self.note_or_default(&order)?;
         let erasures = self.read_office_record::<DeferredErasures>(performance.office().0, id.0)?;
         Ok(Some(DiscardedOrder {
@@ -130,7 +126,7 @@ impl Reader<'_> {
                 .performance_record(performance)?
                 .map_or(0, |offer| offer.terms.layout_version),
             hold: if order.awaits_transfer() { self.hold(order.hold)? } else { None },
-            scans,
+            scans: self.ticket_scans(&order)?,
             note: (note != restored.note_or_default(&order)?).then_some(note),
             erasures: erasures.unwrap_or_default().0,
             rows: self.order_rows(id)?,
@@ -138,7 +134,19 @@ impl Reader<'_> {
         }))
     }
 
-    fn note_or_default(&self, order: &Order) -> Result<DoorNote, FatalError> {
+    pub(crate) fn ticket_scans(
+        &self,
+        order: &Order,
+    ) -> Result<Vec<(TicketId, TicketAttendance)>, FatalError> {
+        let mut scans = Vec::new();
+        for ticket in (0..u8::MAX).take(order.tickets.len()).map(|index| order.id.ticket(index)) {
+            let attendance = self.read_office_record::<TicketAttendance>(order.performance.0, ticket.0)?;
+            scans.extend(attendance.map(|attendance| (ticket, attendance)));
+        }
+        Ok(scans)
+    }
+
+    pub(crate) fn note_or_default(&self, order: &Order) -> Result<DoorNote, FatalError> {
         Ok(self.read_office_record::<DoorNote>(order.performance.0, order.id.0)?.unwrap_or_default())
     }
 

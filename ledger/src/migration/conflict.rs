@@ -19,7 +19,7 @@ pub struct Conflict {
     /// Number of times a resolution has been chosen. Requests to the venue's new owner include it, so that a
     /// response to an earlier choice is not mistaken for a response to the current one.
     pub verdicts: u32,
-    /// The new owner's reason for rejecting a `Keep` verdict.
+    /// The new owner's reason for rejecting a `Keep` verdict or a merge.
     pub objection: Option<String>,
     /// The final outcome, or `None` while the conflict is open.
     pub end: Option<ConflictOutcome>,
@@ -63,7 +63,7 @@ pub enum ConflictOutcome {
     /// The new owner's version was accepted.
     #[stored(since = 0)]
     Left,
-    /// The new owner already has an identical version of the order.
+    /// The new owner has all changes to the order, by itself or through a merge.
     #[stored(since = 0)]
     Same,
     /// No action was needed: the order was never paid or was already cancelled.

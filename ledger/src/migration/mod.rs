@@ -41,8 +41,8 @@
 //! the venue without that voter. The data comes from another replica, as of a log entry that the directory
 //! records as the *base*. The source is not involved and continues selling until it learns of the takeover.
 //! It then *yields*: it stops selling, keeps its rows, and records every order that changed after the base as
-//! a [`Conflict`]. Those changes are not part of the venue at its new owner, and a person must resolve each
-//! conflict.
+//! a [`Conflict`]. The changes that do not clash are [merged](MergeStep) into the new owner, and a person
+//! resolves the others.
 //!
 //! | step | applied at | from stage | to stage | effect |
 //! |---|---|---|---|---|
@@ -69,6 +69,7 @@
 mod change_tracking;
 mod conflict;
 mod digest;
+mod merge;
 mod queries;
 mod rows;
 
@@ -76,6 +77,7 @@ pub(crate) use change_tracking::{ChangeTracker, TrackedOutbox, TrackedTable, ven
 pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
 pub use digest::Digest;
 use marquee_schema::Stored;
+pub use merge::{MergeStep, RemainingRecords, SEAT_CLAIMS_MAX, SeatClaim};
 pub(crate) use rows::encode_order_for_transfer;
 pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
 use serde::Deserialize;
@@ -161,7 +163,8 @@ pub enum MigrationAction {
         /// The gateway's result.
         news: GatewayResult,
     },
-    /// Retracts a `Keep` verdict because the new owner rejected the order.
+    /// Retracts a `Keep` verdict because the new owner rejected the order. From feature level 20 on, it also records
+    /// why a changed order was not merged.
     #[stored(since = 0, fields = 2)]
     Withdraw {
         /// The conflicting order.

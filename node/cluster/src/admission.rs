@@ -120,7 +120,10 @@ impl ConfinedSender<'_> {
             // The ledger rejects the orders of other venues.
             LogCommand::Extended(
                 _key,
-                ExtendedCommand::Ledger(marquee_ledger::ExtendedCommand::AdoptPurchase { venue, .. }),
+                ExtendedCommand::Ledger(
+                    marquee_ledger::ExtendedCommand::AdoptPurchase { venue, .. }
+                    | marquee_ledger::ExtendedCommand::Merge { venue, .. },
+                ),
             ) => self.has_conflicts_at(*venue),
             LogCommand::Extended(
                 _key,
@@ -138,6 +141,7 @@ impl ConfinedSender<'_> {
             ExtendedQuery::Arrival(query) => self
                 .placement(query.venue)
                 .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
+            ExtendedQuery::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
             ExtendedQuery::LatestReviews(_) | ExtendedQuery::Providers(_) => true,
             ExtendedQuery::EndpointCreators(_)
             | ExtendedQuery::Books(_)
@@ -183,10 +187,13 @@ impl ConfinedSender<'_> {
         }
     }
 
-    /// Returns whether the venue was taken over from this box office, and its conflicts are not settled yet.
+    /// Returns whether the venue was taken over from this box office, and its conflicts are not settled yet. Nothing
+    /// is merged from a removed node.
     fn has_conflicts_at(&self, venue: u32) -> bool {
         let takeover = self.placement(venue).and_then(Placement::unreconciled_takeover);
-        takeover.is_some_and(|takeover| takeover.from == self.office.group())
+        let node = self.view.nodes().get(&self.office.node);
+        node.is_none_or(|node| node.status != directory::NodeStatus::Removed)
+            && takeover.is_some_and(|takeover| takeover.from == self.office.group())
     }
 
     fn allows_command(&self, command: &Command) -> bool {

@@ -331,11 +331,16 @@ impl BoxOfficeCluster {
             let count = |wanted: &str| entries.iter().filter(|entry| end(entry) == wanted).count();
             let mut places = entries.iter().flat_map(|entry| entry["places"].as_array().unwrap());
             let is_known = places.all(|place| place["there"] != "unknown");
-            (count("open"), count("void")) == (3, 1) && count("same") <= 1 && is_known
+            let has_clash =
+                entries.iter().any(|entry| entry["origin"] == "late" && entry["objection"].is_string());
+            (count("open"), count("kept"), count("void")) == (2, 1, 1)
+                && has_clash
+                && count("same") <= 1
+                && is_known
         };
         let told = self.poll_conflicts(1, "the offline sales are listed", is_told).await;
         let takeover = &told["takeover"];
-        assert_eq!((&takeover["state"], &takeover["open"]), (&json!("listed"), &json!(3)), "{told}");
+        assert_eq!((&takeover["state"], &takeover["open"]), (&json!("listed"), &json!(2)), "{told}");
         self.wait_for_finding(2, "conflicts").await;
         told
     }
@@ -355,7 +360,6 @@ impl BoxOfficeCluster {
         assert_eq!(find_conflict(&told, &late.contested)["verdict"], Value::Null, "{told}");
         assert_eq!(self.post_verdict(&late.contested, "refund").await.status, 204);
         self.post_verdict(known, "refund").await.assert_problem(404, "unknown-conflict");
-        assert_eq!(self.post_verdict(&late.kept, "keep").await.status, 204);
         assert_eq!(self.post_verdict(&late.unpaid, "refund").await.status, 204);
         self.poll_conflicts(1, "no order is in conflict", |told| told["takeover"]["open"] == 0).await;
         assert_eq!(
@@ -483,7 +487,9 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
         (&json!("late"), &json!("booked"), &json!("guest-1@example.com"), &json!("booked"), &json!(there.id)),
         "{of}"
     );
-    assert_eq!(find_conflict(&told, &late.kept)["places"][0]["there"], "free", "{told}");
+    assert_eq!(find_conflict(&told, &late.kept)["end"], "kept", "{told}");
+    // The seat of the unpaid order is off sale while that order waits.
+    fair.hold(1, 11).await.assert_problem(409, "seats-taken");
     let renamed = &told["changes"][0];
     assert_eq!((&renamed["kind"], &renamed["name"]), (&json!("venue"), &json!("Renamed Theater")), "{told}");
     assert_eq!(
@@ -511,6 +517,7 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     assert_eq!((&valid["status"], &valid["tickets"][0]["status"]), (&json!("booked"), &json!("valid")));
     assert_eq!(fair.get_order(BOX_OFFICE_NODE, &there).await["status"], "booked");
     fair.hold(1, 2).await.assert_problem(409, "seats-taken");
+    assert_eq!(fair.hold(1, 11).await.status, 201);
     let audits = fair.trio.audit_ledgers().await;
     let tickets: Vec<_> = audits.iter().map(|(_group, report)| report.tickets_valid).collect();
     assert_eq!(tickets, [0, 4, 0], "only the new owner has tickets");

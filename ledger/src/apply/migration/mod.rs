@@ -1,6 +1,7 @@
 //! The state transitions of a venue migration. See [`migration`](crate::migration) for the protocol.
 
 mod cleanup;
+mod merge;
 mod order_adoption;
 mod purchase_adoption;
 mod row_import;

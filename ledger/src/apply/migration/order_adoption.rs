@@ -40,7 +40,8 @@ impl LedgerEntry<'_> {
         if order.has_other_orders() {
             return Err(ExchangeRefusal::NotImportable.into());
         }
-        self.check_adoptable(adoption, &valid_seats(order))?;
+        let seats = self.unclaimed_seats(order)?;
+        self.check_adoptable(adoption, &seats)?;
         check_imported_record(record, std::slice::from_ref(order))?;
         // All checks passed; no rejection past this point.
         self.steps.import_purchase(self, record, std::slice::from_ref(order))?;
@@ -49,6 +50,7 @@ impl LedgerEntry<'_> {
 
     /// Stores an order that has passed [`check_adoptable`](Self::check_adoptable), and books its seats.
     pub(super) fn insert_adopted_order(&mut self, mut order: Order) -> CommandResult {
+        self.release_claimed_seats(&order)?;
         let places = valid_seats(&order);
         if !places.is_empty() {
             let to = booked_by(order.id);

@@ -1,11 +1,10 @@
-//! Adopting the exchanges that a venue's previous group made after a forced takeover.
+//! Adopting the exchanges and returns that a venue's previous group made after a forced takeover.
 //!
 //! An exchange moves tickets and credit between orders, so its whole [purchase](crate::purchase) is adopted at once.
 //! An order that both groups have must not have changed here since the takeover.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::order_adoption::valid_seats;
 use crate::apply::purchase_import::check_imported_record;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
@@ -15,6 +14,7 @@ use crate::exchange::ExchangeRefusal;
 use crate::ids::{OrderId, PerformanceId};
 use crate::migration::OrderImport;
 use crate::money::PostingAccount;
+use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, Ticket, TicketStatus};
 use crate::order_rows::OrderRows;
 use crate::purchase::MAX_ORDERS;
@@ -28,16 +28,15 @@ impl LedgerEntry<'_> {
         record: Option<&Purchase>,
         rows: &[OrderRows],
     ) -> CommandResult {
-        if !rows.iter().flat_map(|rows| &rows.refund_tax).all(|(_refund, tax)| tax.is_in_range()) {
-            return Err(ExchangeRefusal::NotImportable.into());
-        }
+        check_rows(rows)?;
         let mut has_new_order = false;
         for import in imports {
             has_new_order |= tables::read_order(&*self.tables.orders, import.order.id)?.is_none();
         }
         let outcome = match imports {
             [only] if record.is_some() || !rows.is_empty() => self.adopt_order(venue, only, record)?,
-            _ => self.adopt_exchanges(venue, imports, record)?,
+            _ if !has_new_order && is_whole_purchase(venue, imports) => Outcome::Done,
+            _ => self.adopt_later_version(venue, imports, record)?,
         };
         for (import, rows) in imports.iter().zip(rows).filter(|_pair| has_new_order) {
             let order = self.load_linked_order(import.order.id)?;
@@ -46,7 +45,46 @@ impl LedgerEntry<'_> {
         Ok(outcome)
     }
 
-    fn adopt_exchanges(
+    /// Like [`adopt_purchase`](Self::adopt_purchase), for a purchase that gains no ticket.
+    pub(super) fn merge_returns(
+        &mut self,
+        venue: u32,
+        imports: &[OrderImport],
+        record: Option<&Purchase>,
+        rows: &[OrderRows],
+    ) -> CommandResult {
+        check_rows(rows)?;
+        let mut is_merged = true;
+        for OrderImport { order, .. } in imports {
+            let stored = tables::read_order(&*self.tables.orders, order.id)?;
+            // A branch reports its voids to this group too, which would book them twice.
+            let is_reported =
+                self.tables.offices.one::<ReportedOrder>(order.performance.0, order.id.0)?.is_some();
+            let is_return = match &stored {
+                Some(stored) => {
+                    stored.performance == order.performance
+                        && stored.payment == order.payment
+                        && is_earlier_version(stored, order)
+                }
+                // An exchange whose tickets were all returned.
+                None => order.has_exchanges() && order.is_closed(),
+            };
+            if is_reported || !is_return {
+                return Err(ExchangeRefusal::TicketsChanged.into());
+            }
+            is_merged &= stored.is_some_and(|stored| is_earlier_version(order, &stored));
+        }
+        if !is_merged {
+            self.adopt_later_version(venue, imports, record)?;
+            for (import, rows) in imports.iter().zip(rows) {
+                let order = self.load_linked_order(import.order.id)?;
+                self.import_order_rows(&order, rows)?;
+            }
+        }
+        Ok(Outcome::Done)
+    }
+
+    fn adopt_later_version(
         &mut self,
         venue: u32,
         imports: &[OrderImport],
@@ -61,9 +99,6 @@ impl LedgerEntry<'_> {
                 Some(stored) => shared.push((stored, &import.order)),
                 None => new.push(import),
             }
-        }
-        if new.is_empty() {
-            return Ok(Outcome::Done);
         }
         let mut freed = Vec::new();
         for (stored, imported) in &shared {
@@ -113,7 +148,7 @@ impl LedgerEntry<'_> {
         for import in imports {
             let performance = import.order.performance;
             let needed = needed.entry(performance).or_default();
-            for seat in valid_seats(&import.order) {
+            for seat in self.unclaimed_seats(&import.order)? {
                 let key = (performance, seat.place);
                 if matches!(seat.place, SeatOrArea::Seat(_)) && !numbered.insert(key) {
                     return Err(ExchangeRefusal::NotImportable.into());
@@ -127,6 +162,13 @@ impl LedgerEntry<'_> {
         }
         Ok(())
     }
+}
+
+fn check_rows(rows: &[OrderRows]) -> Result<(), ApplyError> {
+    if !rows.iter().flat_map(|rows| &rows.refund_tax).all(|(_refund, tax)| tax.is_in_range()) {
+        return Err(ExchangeRefusal::NotImportable.into());
+    }
+    Ok(())
 }
 
 /// Returns whether the orders are the venue's, link to exactly each other, and have credit that sums to zero.

@@ -8,16 +8,17 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::debts::{Debt, DebtKind};
 use crate::error::FatalError;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, TicketId};
 use crate::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, GatewayResult, HandoverPoint, MigrationPhase,
     MigrationState,
 };
+use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus};
-use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, PairKey, order_key, split_pair};
+use crate::{levels, record};
 
 /// Cancellation reason shown to the buyer when a takeover conflict is resolved with a refund.
 const CANCELLATION_REASON: &str =
@@ -51,6 +52,11 @@ impl LedgerEntry<'_> {
                 (true, false) => self.memory.unindex_hold(id, &hold),
                 (false, true) => self.memory.index_hold(id, &hold),
                 (true, true) | (false, false) => {}
+            }
+        }
+        if self.level >= levels::TAKEOVER_MERGE {
+            for order in self.orders_scanned_since(venue, base.link.now_ms)? {
+                self.save_conflict(venue, &Conflict::new(order, ConflictCause::Changed))?;
             }
         }
         for order in self.orders_changed_after(venue, base.link.index)? {
@@ -137,7 +143,10 @@ impl LedgerEntry<'_> {
         why: &str,
     ) -> CommandResult {
         let mut conflict = self.load_open_conflict(venue, epoch, id)?;
-        if conflict.verdict != Some(ConflictVerdict::Keep) {
+        let is_merge = self.level >= levels::TAKEOVER_MERGE
+            && conflict.origin == ConflictCause::Changed
+            && conflict.verdict.is_none();
+        if conflict.verdict != Some(ConflictVerdict::Keep) && !is_merge {
             return Err(Refusal::StaleStep.into());
         }
         // All checks passed; no rejection past this point.
@@ -268,6 +277,21 @@ impl LedgerEntry<'_> {
     fn save_conflict(&mut self, venue: u32, conflict: &Conflict) -> Result<(), FatalError> {
         self.tables.conflicts.insert((venue, conflict.order.0), record::encode(conflict).as_slice())?;
         Ok(())
+    }
+
+    fn orders_scanned_since(&self, venue: u32, since_ms: u64) -> Result<Vec<OrderId>, FatalError> {
+        let mut orders = Vec::new();
+        for performance in self.memory.venue_performances(venue) {
+            for (ticket, scans) in self.tables.offices.all::<TicketAttendance>(performance.0)? {
+                let order = TicketId(ticket).order();
+                if scans.changed_at_ms >= since_ms
+                    && tables::read_order(&*self.tables.orders, order)?.is_some()
+                {
+                    orders.push(order);
+                }
+            }
+        }
+        Ok(orders)
     }
 
     fn orders_changed_after(&self, venue: u32, index: u64) -> Result<Vec<OrderId>, FatalError> {

@@ -6,6 +6,7 @@
 mod discarded;
 mod discounts;
 mod imported;
+mod merge;
 mod prices;
 mod purchases;
 mod races;

@@ -12,7 +12,7 @@ use super::{LATER, SUPPORT, Theater, request};
 use crate::fixture::{self, PERFORMANCE, SHOW_START_MS};
 
 /// Scans the order's first ticket, and returns whether the door admits it.
-fn scan(theater: &mut Theater, order: OrderId) -> bool {
+pub(super) fn scan(theater: &mut Theater, order: OrderId) -> bool {
     let scan = Scan {
         key: order.0,
         ticket: order.ticket(0),

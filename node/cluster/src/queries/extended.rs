@@ -99,6 +99,7 @@ extended_queries! {
     HasStatement(super::statements::HasStatementQuery),
     Statements(super::statements::StatementsQuery),
     HasVenue(crate::migration::takeover::HasVenueQuery),
+    UnclaimedSeats(super::venues::UnclaimedSeatsQuery),
     DiscardedChanges(super::discarded::DiscardedChangesQuery),
     IsDiscardedOrder(super::discarded::IsDiscardedOrderQuery),
     HasDiscardedOrders(super::discarded::HasDiscardedOrdersQuery),

@@ -3,7 +3,7 @@
 
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::migration::{Conflict, MigrationPhase, MigrationState};
+use marquee_ledger::migration::{Conflict, MigrationPhase, MigrationState, SEAT_CLAIMS_MAX, SeatClaim};
 use marquee_ledger::read::Reader;
 use marquee_ledger::rollback::SalesPause;
 use marquee_ledger::{Order, OrderId, PerformanceId};
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::ReadQuery;
 #[doc(hidden)]
 pub use crate::compat::queries::venues::*;
-use crate::migration::conflicts::changed_since;
+use crate::migration::conflicts::changes_to_review;
 use crate::migration::progress::MoveProgress;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -94,7 +94,7 @@ pub struct ConflictList {
 impl ReadQuery for ConflictsQuery {
     type Answer = Option<ConflictList>;
 
-    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let Self { venue, after, limit } = self;
         let ledger = state.ledger()?;
         let MigrationPhase::Yielded(base) = ledger.migration_state(venue)?.stage else { return Ok(None) };
@@ -102,7 +102,7 @@ impl ReadQuery for ConflictsQuery {
         let mut list = ConflictList {
             is_end: found.len() < limit,
             open: ledger.open_conflict_count(venue)?,
-            changed: changed_since(state, venue, base.link.now_ms)?,
+            changed: changes_to_review(replica, state, venue, base.link.now_ms)?,
             ..ConflictList::default()
         };
         for conflict in found {
@@ -125,6 +125,32 @@ impl ReadQuery for SeatOwnersQuery {
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
         self.0.iter().map(|(performance, seats)| seat_owners(&ledger, *performance, seats)).collect()
+    }
+}
+
+/// Selects the claims that would take a seat off sale or end a hold, among the first [`SEAT_CLAIMS_MAX`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UnclaimedSeatsQuery {
+    pub(crate) venue: u32,
+    pub(crate) claims: Vec<SeatClaim>,
+}
+
+impl ReadQuery for UnclaimedSeatsQuery {
+    type Answer = Vec<SeatClaim>;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.venue]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut due = Vec::new();
+        for claim in self.claims.into_iter().take(SEAT_CLAIMS_MAX) {
+            if ledger.has_unclaimed_seats(self.venue, &claim)? {
+                due.push(claim);
+            }
+        }
+        Ok(due)
     }
 }
 

@@ -277,7 +277,7 @@ fn format_resolution(conflict: &ConflictBody) -> String {
             )
         }
         (None, Some(verdict), _) => format!("{verdict}, in progress"),
-        (None, None, Some(objection)) => format!("undecided; the last verdict failed: {objection}"),
+        (None, None, Some(objection)) => format!("undecided; the last attempt failed: {objection}"),
         (None, None, None) if conflict.origin == "changed" => {
             "undecided; the new owner has an earlier version".to_owned()
         }

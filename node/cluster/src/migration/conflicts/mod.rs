@@ -1,17 +1,20 @@
 //! Resolves the sales that a group made after its venue was taken over.
 //!
-//! Two cases are automatic. An order that ended with no valid tickets, no pending payment and no failed or held
-//! refund is copied to the new owner so that its buyer can still see it. An order that is the same in both groups
-//! is not a conflict. All other orders wait for an operator's verdict, and wait again if its refund fails.
+//! Sales, returns and scans that do not clash with the new owner's are merged. An order that ended with no valid
+//! tickets, no pending payment and no failed or held refund is copied, so that its buyer can still see it. All other
+//! orders wait for an operator's verdict, and wait again if its refund fails.
 //!
 //! Each step is a single idempotent log entry. The request that makes the new owner import (adopt) an order has
 //! one idempotency key per verdict, so a delayed request cannot import an order after the verdict has changed.
 //!
-//! Changes to halls and performances, kills, receipts, scans and reservations are not merged: the new owner's
+//! Changes to halls and performances, kills, receipts and reservations are not merged: the new owner's
 //! version wins. They are listed, and the rows are kept until an operator has reviewed them.
+
+mod merge;
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::commerce::Purchase;
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MigrationAction,
@@ -27,7 +30,7 @@ use marquee_ledger::rules::PaymentState;
 use marquee_ledger::{ExtendedCommand, OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
-use marquee_state::directory::{Command, ForcedTakeover, Placement};
+use marquee_state::directory::{Command, ForcedTakeover, NodeStatus, Placement};
 use marquee_state::levels;
 use marquee_state::machine::{Answer, encode_command};
 use marquee_state::partition::Partition;
@@ -57,8 +60,13 @@ pub(super) async fn reconcile(replica: &Replica, placement: Placement, epoch: u6
         if placement.seizure.is_some_and(|takeover| view.offices().contains_key(&takeover.by)) {
             // Keep this copy until the box office has started with its own.
             replica.context().query(placement.group, VenueStateQuery(venue)).await?;
-            account.keep_new_orders().await?;
         }
+        // Other nodes reject a removed node, but it may still reach a replica of the owner in its own process.
+        let leader = replica.group().leader_view().home.and_then(|node| view.nodes().get(&node));
+        if leader.is_some_and(|node| node.status == NodeStatus::Removed) {
+            return Ok(());
+        }
+        Box::pin(account.merge()).await?;
         if let MigrationPhase::Yielded(base) = standing.stage
             && (!account.resolve_all().await? || account.has_unmerged_changes(base).await?)
         {
@@ -92,6 +100,8 @@ struct ConflictingOrder {
     conflict: Conflict,
     order: Order,
     layout_version: u32,
+    /// Whether the order itself has not changed since the takeover.
+    is_only_scanned: bool,
 }
 
 impl ConflictResolver<'_> {
@@ -106,31 +116,18 @@ impl ConflictResolver<'_> {
         Ok(is_all)
     }
 
-    /// Tries once to keep each booked order that the owner lacks. Those that it rejects wait for an operator.
-    async fn keep_new_orders(&self) -> Result<(), MoveError> {
-        for ConflictingOrder { conflict, order, .. } in self.open_conflicts()? {
-            let is_new = conflict.origin == ConflictCause::Late
-                && conflict.verdicts == 0
-                && conflict.verdict.is_none();
-            if is_new && order.status == OrderStatus::Booked && !order.has_pending_gateway_work() {
-                self.apply_local_step(MigrationAction::Judge {
-                    order: order.id,
-                    verdict: ConflictVerdict::Keep,
-                })
-                .await?;
-            }
-        }
-        Ok(())
-    }
-
     fn open_conflicts(&self) -> Result<Vec<ConflictingOrder>, Failure> {
         let snapshot = self.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         let mut open = Vec::new();
+        let MigrationPhase::Yielded(base) = ledger.migration_state(self.venue)?.stage else {
+            return Ok(open);
+        };
         for conflict in ledger.conflicts(self.venue, None, usize::MAX)?.into_iter().filter(Conflict::is_open)
         {
             let (order, layout_version) = order_with_layout(&ledger, conflict.order)?;
-            open.push(ConflictingOrder { conflict, order, layout_version });
+            let is_only_scanned = order.changed_at_index <= base.link.index;
+            open.push(ConflictingOrder { conflict, order, layout_version, is_only_scanned });
         }
         Ok(open)
     }
@@ -138,7 +135,8 @@ impl ConflictResolver<'_> {
     /// Returns whether the new owner lacks local changes to the venue's halls and performances. If so, the
     /// rows are kept until an operator has reviewed the changes and triggers their deletion.
     async fn has_unmerged_changes(&self, base: HandoverPoint) -> Result<bool, MoveError> {
-        let changed = changed_since(&self.replica.snapshot()?, self.venue, base.link.now_ms)?;
+        let changed =
+            changes_to_review(self.replica, &self.replica.snapshot()?, self.venue, base.link.now_ms)?;
         if changed.is_empty() {
             return Ok(false);
         }
@@ -180,7 +178,8 @@ impl ConflictResolver<'_> {
             (Some(ConflictVerdict::Keep), _) => ConflictOutcome::Kept,
             (Some(ConflictVerdict::Leave), _) => ConflictOutcome::Left,
             (None, ConflictCause::Changed)
-                if owners.is_some_and(|owners| are_orders_equivalent(order, owners)) =>
+                if entry.is_only_scanned
+                    || owners.is_some_and(|owners| are_orders_equivalent(order, owners)) =>
             {
                 ConflictOutcome::Same
             }
@@ -212,9 +211,7 @@ impl ConflictResolver<'_> {
                 }
             }
         }
-        self.apply_local_step(MigrationAction::Close { order: order.id, end }).await?;
-        tracing::info!(order = %order.id, ?end, "order conflict resolved");
-        Ok(true)
+        self.close(order, end).await
     }
 
     /// Has the new owner import the whole purchase of an exchanged order. The inner error is the objection.
@@ -274,14 +271,7 @@ impl ConflictResolver<'_> {
         key: Option<RequestKey>,
         orders: &[OrderImport],
     ) -> Result<Option<Result<(), String>>, Failure> {
-        let (state, rows) = {
-            let snapshot = self.replica.snapshot()?;
-            let ledger = snapshot.ledger()?;
-            let rows: Vec<OrderRows> =
-                orders.iter().map(|import| ledger.order_rows(import.order.id)).collect::<Result<_, _>>()?;
-            (ledger.purchase_state(id)?, rows)
-        };
-        let record = state.filter(|state| state.is_stored).map(|state| Box::new(state.purchase));
+        let (record, rows) = self.read_records(id, orders)?;
         if record.is_none() && rows.iter().all(|rows| *rows == OrderRows::default()) {
             return Ok(None);
         }
@@ -292,6 +282,20 @@ impl ConflictResolver<'_> {
             Err(Failure::TooNew { .. }) => Ok(None),
             Err(failure) => Err(failure),
         }
+    }
+
+    /// Returns the stored purchase of the order `id`, and the rows of its `orders`.
+    fn read_records(
+        &self,
+        id: OrderId,
+        orders: &[OrderImport],
+    ) -> Result<(Option<Box<Purchase>>, Vec<OrderRows>), Failure> {
+        let snapshot = self.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let rows =
+            orders.iter().map(|import| ledger.order_rows(import.order.id)).collect::<Result<_, _>>()?;
+        let state = ledger.purchase_state(id)?.filter(|state| state.is_stored);
+        Ok((state.map(|state| Box::new(state.purchase)), rows))
     }
 
     async fn withdraw_purchase(&self, id: OrderId, why: &str) -> Result<(), MoveError> {
@@ -323,7 +327,7 @@ impl ConflictResolver<'_> {
 
     /// Asks the group that now owns the venue to import an order into its ledger.
     async fn send_to_new_owner(&self, entry: &ConflictingOrder) -> Result<Result<(), String>, MoveError> {
-        let ConflictingOrder { conflict, order, layout_version } = entry;
+        let ConflictingOrder { conflict, order, layout_version, .. } = entry;
         let adoption =
             OrderImport { order: order.clone(), layout_version: *layout_version, keeps_day: false };
         // Each verdict gets its own idempotency key.
@@ -376,6 +380,39 @@ fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), F
 /// # Errors
 /// If reading the state fails.
 pub fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<Vec<ChangedRecord>, Failure> {
+    list_changes(snapshot, venue, after_ms, false)
+}
+
+/// Like [`changed_since`], without the scans that are merged.
+pub(crate) fn changes_to_review(
+    replica: &Replica,
+    snapshot: &Snapshot,
+    venue: u32,
+    after_ms: u64,
+) -> Result<Vec<ChangedRecord>, Failure> {
+    if replica.group().level() < marquee_ledger::levels::TAKEOVER_MERGE {
+        return changed_since(snapshot, venue, after_ms);
+    }
+    list_changes(snapshot, venue, after_ms, true)
+}
+
+/// Returns whether each scan after `after_ms` belongs to a conflict, and is therefore merged.
+fn are_scans_merged(snapshot: &Snapshot, performance: PerformanceId, after_ms: u64) -> Result<bool, Failure> {
+    let ledger = snapshot.ledger()?;
+    for (ticket, scans) in ledger.scanned_tickets(performance)? {
+        if scans.changed_at_ms > after_ms && ledger.conflict(ticket.order())?.is_none() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+fn list_changes(
+    snapshot: &Snapshot,
+    venue: u32,
+    after_ms: u64,
+    merges_scans: bool,
+) -> Result<Vec<ChangedRecord>, Failure> {
     let mut changed = snapshot.catalog().changed_since(venue, after_ms)?;
     for (performance, killed) in snapshot.ledger()?.killed_since(venue, after_ms)? {
         let name = RecordId { kind: RecordKind::Performance, id: performance.0, version: 0 };
@@ -399,6 +436,11 @@ pub fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<V
                 own.filter(|_own| till.partition() == venue).map(|own| own.0),
                 format!("({} of till {})", counted(count, "receipt", "receipts"), till.number()),
             ),
+            Activity::Scans(performance)
+                if merges_scans && are_scans_merged(snapshot, performance, after_ms)? =>
+            {
+                continue;
+            }
             Activity::Scans(performance) => {
                 (of(performance), format!("({} used at the door)", counted(count, "ticket", "tickets")))
             }
@@ -460,7 +502,10 @@ pub fn ledger_for_order(replica: &Replica, order: OrderId) -> Result<OwningLedge
     let snapshot = replica.snapshot()?;
     let ledger = snapshot.ledger()?;
     let standing = ledger.migration_state(venue)?;
-    let is_listed = matches!(standing.stage, MigrationPhase::Yielded(_)) && ledger.conflict(order)?.is_some();
+    let is_unmerged =
+        |conflict: Conflict| !matches!(conflict.end, Some(ConflictOutcome::Kept | ConflictOutcome::Same));
+    let is_listed = matches!(standing.stage, MigrationPhase::Yielded(_))
+        && ledger.conflict(order)?.is_some_and(is_unmerged);
     let view = replica.context().views.current();
     let seizure = view.placements().get(&venue).and_then(|placement| placement.unreconciled_takeover());
     Ok(select_ledger(replica.id(), standing, is_listed, seizure))

@@ -1,0 +1,154 @@
+//! Merges the changes that need no operator; see [`MergeStep`].
+//!
+//! The conflict records hold all progress. A purchase that the owner rejects gets an objection, and is tried again only
+//! when one of its seats becomes free. A waiting conflict therefore writes nothing to either log.
+
+use std::collections::BTreeSet;
+
+use marquee_ledger::migration::{
+    ConflictCause, ConflictOutcome, ConflictVerdict, MergeStep, MigrationAction, SEAT_CLAIMS_MAX, SeatClaim,
+};
+use marquee_ledger::order::{Order, OrderStatus};
+use marquee_ledger::{ExtendedCommand, OrderId, levels};
+use marquee_state::partition::Partition;
+
+use super::{ConflictResolver, ConflictingOrder, are_orders_equivalent};
+use crate::migration::MoveError;
+use crate::queries::venues::UnclaimedSeatsQuery;
+use crate::replica::Failure;
+
+const CHANGED_OBJECTION: &str = "the new owner's version differs in more than a return";
+
+/// The owner's response to a step.
+#[derive(PartialEq, Eq)]
+enum StepResult {
+    Applied,
+    Rejected,
+    /// The owner's feature level is too low.
+    Unsupported,
+}
+
+impl ConflictResolver<'_> {
+    /// Books the returns at the owner, and gives the new orders a `Keep` verdict.
+    pub(super) async fn merge(&self) -> Result<(), MoveError> {
+        let mut with_new_seats = BTreeSet::new();
+        if self.can_merge() {
+            with_new_seats = self.claim_seats().await?;
+            // A returned seat may have been sold again.
+            if self.merge_changed_orders().await? {
+                with_new_seats.extend(self.claim_seats().await?);
+            }
+        }
+        for ConflictingOrder { conflict, order, .. } in self.open_conflicts()? {
+            let is_due = conflict.origin == ConflictCause::Late
+                && conflict.verdict.is_none()
+                && (conflict.verdicts == 0 || with_new_seats.contains(&order.id));
+            if is_due && order.status == OrderStatus::Booked && !order.has_pending_gateway_work() {
+                let verdict = ConflictVerdict::Keep;
+                self.apply_local_step(MigrationAction::Judge { order: order.id, verdict }).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends an order's scans, and closes its conflict. Returns `false` if the scans must wait for the owner's upgrade.
+    pub(super) async fn close(&self, order: &Order, end: ConflictOutcome) -> Result<bool, MoveError> {
+        if self.can_merge() && !self.send_remaining_records(order).await? {
+            return Ok(false);
+        }
+        self.apply_local_step(MigrationAction::Close { order: order.id, end }).await?;
+        tracing::info!(order = %order.id, ?end, "order conflict resolved");
+        Ok(true)
+    }
+
+    fn can_merge(&self) -> bool {
+        self.replica.group().level() >= levels::TAKEOVER_MERGE
+    }
+
+    /// Takes the free seats of the new orders off sale at the owner. Returns the orders that gained a seat.
+    async fn claim_seats(&self) -> Result<BTreeSet<OrderId>, MoveError> {
+        let claims: Vec<SeatClaim> = self
+            .open_conflicts()?
+            .iter()
+            .filter(|entry| entry.conflict.origin == ConflictCause::Late)
+            .filter_map(|entry| SeatClaim::of(&entry.order))
+            .collect();
+        let mut orders = BTreeSet::new();
+        for claims in claims.chunks(SEAT_CLAIMS_MAX) {
+            let query = UnclaimedSeatsQuery { venue: self.venue, claims: claims.to_vec() };
+            let owner = Partition::Venue(self.venue);
+            let due = match self.replica.context().query_extended(self.replica.id(), owner, query).await {
+                Err(Failure::TooNew { .. }) => break,
+                result => result?,
+            };
+            if !due.is_empty()
+                && self.send_step(MergeStep::ClaimSeats(due.clone())).await? == StepResult::Applied
+            {
+                orders.extend(due.iter().map(SeatClaim::order));
+            }
+        }
+        Ok(orders)
+    }
+
+    /// Tries once to merge each order that the owner has in another version. Returns whether any was merged.
+    async fn merge_changed_orders(&self) -> Result<bool, MoveError> {
+        let mut changed = self.open_conflicts()?;
+        changed.retain(|entry| {
+            entry.conflict.origin == ConflictCause::Changed
+                && entry.conflict.objection.is_none()
+                && !entry.is_only_scanned
+        });
+        let known = self.fetch_owner_versions(&changed).await?;
+        let mut has_merged = false;
+        for ConflictingOrder { order, .. } in &changed {
+            if !known.get(&order.id).is_some_and(|owners| are_orders_equivalent(order, owners)) {
+                has_merged |= self.merge_returns(order).await?;
+            }
+        }
+        Ok(has_merged)
+    }
+
+    async fn merge_returns(&self, order: &Order) -> Result<bool, MoveError> {
+        let (orders, conflicts) = self.read_purchase(order.id)?;
+        // An exchange is adopted with its new order, and an operator's verdict prevails.
+        let waits = conflicts.iter().any(|conflict| {
+            let is_untried =
+                conflict.origin == ConflictCause::Late && conflict.is_open() && conflict.objection.is_none();
+            is_untried || matches!(conflict.verdict, Some(ConflictVerdict::Refund | ConflictVerdict::Leave))
+        });
+        if waits || orders.iter().any(|import| import.order.has_pending_gateway_work()) {
+            return Ok(false);
+        }
+        let (record, rows) = self.read_records(order.id, &orders)?;
+        match self.send_step(MergeStep::Returns { orders, record, rows }).await? {
+            StepResult::Applied => return self.close(order, ConflictOutcome::Same).await,
+            StepResult::Rejected => {
+                // The owner's tickets stay valid meanwhile, and must not admit twice.
+                self.send_remaining_records(order).await?;
+                let why = CHANGED_OBJECTION.to_owned();
+                self.apply_local_step(MigrationAction::Withdraw { order: order.id, why }).await?;
+            }
+            StepResult::Unsupported => {}
+        }
+        Ok(false)
+    }
+
+    /// Returns `false` if there are scans that the owner cannot store yet. An owner without the performance needs none.
+    async fn send_remaining_records(&self, order: &Order) -> Result<bool, MoveError> {
+        let records = Box::new(self.replica.snapshot()?.ledger()?.remaining_records(order)?);
+        let has_scans = records.has_scans();
+        Ok(self.send_step(MergeStep::Finish(records)).await? != StepResult::Unsupported || !has_scans)
+    }
+
+    async fn send_step(&self, step: MergeStep) -> Result<StepResult, Failure> {
+        let venue = self.venue;
+        let command = ExtendedCommand::Merge { venue, step: Box::new(step) };
+        let answer = match self.replica.submit_extended(None, command).await {
+            Err(Failure::TooNew { .. }) => return Ok(StepResult::Unsupported),
+            result => result?,
+        };
+        let Err(refusal) = answer.result else { return Ok(StepResult::Applied) };
+        tracing::warn!(venue, %refusal, "the venue's new owner rejected a change; see `marquee cluster conflicts`");
+        Ok(StepResult::Rejected)
+    }
+}
