@@ -55,16 +55,35 @@ pub async fn list_changes(replica: &Replica, first: Option<ChangeId>, limit: usi
 /// Returns whether any change is unexplained, or `None` if that depends on a group that did not respond.
 #[compile_once]
 pub async fn has_open_changes(replica: &Replica) -> Option<bool> {
+    has_change(replica, |change| !change.differences.is_empty()).await
+}
+
+/// Returns whether a reachable group lacks tickets of a discarded purchase, at the venue `only` or at any venue. Their
+/// seats may be free.
+#[compile_once]
+pub async fn has_discarded_tickets(replica: &Replica, only: Option<u32>) -> bool {
+    let lacks_tickets = |change: &ChangeSummary| {
+        let lacks_order = change.differences.contains(&Difference::Order) && change.tickets_discarded > 0;
+        let lacks_payment = change.differences.contains(&Difference::Payment)
+            && change.tickets_discarded > change.tickets_now;
+        (lacks_order || lacks_payment) && only.is_none_or(|venue| venue == change.id.venue())
+    };
+    has_change(replica, lacks_tickets).await == Some(true)
+}
+
+async fn has_change(replica: &Replica, selects: impl Fn(&ChangeSummary) -> bool) -> Option<bool> {
     const PAGE_SIZE: usize = 200;
     let mut first = None;
+    let mut is_complete = true;
     loop {
         let list = list_changes(replica, first, PAGE_SIZE + 1).await;
-        if list.changes.iter().any(|change| !change.differences.is_empty()) {
+        if list.changes.iter().any(&selects) {
             return Some(true);
         }
         first = list.changes.get(PAGE_SIZE).map(|change| change.id);
-        if first.is_none() || !list.unreachable.is_empty() {
-            return list.unreachable.is_empty().then_some(false);
+        is_complete &= list.unreachable.is_empty();
+        if first.is_none() {
+            return is_complete.then_some(false);
         }
     }
 }

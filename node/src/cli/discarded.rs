@@ -61,6 +61,18 @@ impl DiscardedArgs {
 }
 
 impl DiscardedReport {
+    /// Lists the unexplained changes, and resolves none.
+    pub(super) async fn list_open(client: &mut OperatorClient) -> Result<Self, CliError> {
+        let mut report = Self::default();
+        report.fetch(client).await?;
+        report.open.retain(|open| !open.change.differences.is_empty());
+        Ok(report)
+    }
+
+    pub(super) const fn has_open_changes(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     /// Lists the changes and adopts the purchases. This precedes the comparison with the gateway, which has fewer details.
     pub(super) async fn begin(client: &mut OperatorClient, args: &DiscardedArgs) -> Result<Self, CliError> {
         let mut report = Self::default();
@@ -115,7 +127,7 @@ impl DiscardedReport {
         }
         if !self.open.is_empty() {
             text.push_str(&format!(
-                "\nChanges that the restore discarded:\n{}Resolve them with --adopt, --dismiss, or both.\n",
+                "\nChanges that the restore discarded:\n{}Resolve them with `marquee payments reconcile` and --adopt, --dismiss, or both.\n",
                 format_table(&self.open)
             ));
         }

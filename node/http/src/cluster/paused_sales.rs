@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use marquee_cluster::paused_sales;
+use marquee_services::discarded::has_discarded_tickets;
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -94,6 +95,7 @@ pub(super) async fn reopen_venue_sales(
     if !exists {
         return Err(Problem::new(kinds::UNKNOWN_VENUE));
     }
+    check_no_discarded_tickets(&app, Some(venue)).await?;
     let was_paused = paused_sales::reopen_venue_sales(&app.replica, venue).await?;
     tracing::warn!(account = %by.account, venue, was_paused, "operator reopened a venue's online sales");
     let group = app.replica.context().views.current().group_of_venue(venue).to_string();
@@ -115,6 +117,7 @@ pub(super) async fn reopen_sales(
     _harmless_twice: IdempotencyKey,
 ) -> Result<axum::Json<SalesReopeningBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    check_no_discarded_tickets(&app, None).await?;
     let results = paused_sales::reopen_sales(&app.replica).await;
     tracing::warn!(account = %by.account, ?results, "operator reopened online sales");
     let groups = results.into_iter().map(|(group, result)| GroupReopeningBody {
@@ -123,4 +126,15 @@ pub(super) async fn reopen_sales(
         venues: result.unwrap_or(0),
     });
     Ok(axum::Json(SalesReopeningBody { groups: groups.collect() }))
+}
+
+async fn check_no_discarded_tickets(app: &App, venue: Option<u32>) -> Result<(), Problem> {
+    if has_discarded_tickets(&app.replica, venue).await {
+        return Err(Problem::new(kinds::IN_CONFLICT).detail(
+            "The restore discarded bookings whose seats would be sold again, so no sales were reopened. List them \
+             with `marquee cluster conflicts`, and resolve them with `marquee payments reconcile --adopt` or \
+             `--dismiss`.",
+        ));
+    }
+    Ok(())
 }

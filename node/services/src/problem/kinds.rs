@@ -448,8 +448,8 @@ kinds! {
     LOSS_NOT_ACCEPTED = 409 "loss-not-accepted", "The takeover may lose sales that were not replicated",
         "If possible, wait until the venue's leader is back; otherwise retry with \"accept_loss\": \
          true.";
-    IN_CONFLICT = 409 "in-conflict", "The venue has unresolved conflicts from a takeover",
-        "Resolve them first; GET /v1/cluster/venues/{id}/conflicts lists them.";
+    IN_CONFLICT = 409 "in-conflict", "The venue has unresolved conflicts from a takeover or restore",
+        "Resolve them first; GET /v1/cluster/venues/{id}/conflicts and GET /v1/payments/discarded list them.";
     UNKNOWN_CONFLICT = 404 "unknown-conflict", "Conflict not found",
         "Use an order id from GET /v1/cluster/venues/{id}/conflicts.";
     CONFLICT_DECIDED = 409 "conflict-decided", "The conflict already has a different verdict",

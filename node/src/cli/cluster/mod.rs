@@ -331,7 +331,8 @@ pub(super) enum ClusterCommand {
         after_help = "Examples:\n  marquee cluster conflicts\n  marquee cluster conflicts \"Globe Theatre\"\n  marquee cluster conflicts 7 --keep ord_01… --refund ord_02…"
     )]
     Conflicts {
-        /// Venue number, id or name. If omitted, lists all venues that were taken over.
+        /// Venue number, id or name. If omitted, lists all takeovers and, without --json, their open conflicts and
+        /// the changes that a restore discarded.
         venue: Option<String>,
         /// Keep the order valid by copying it to the group that took over the venue. Its seats must be
         /// available there.

@@ -17,6 +17,7 @@ use super::paused_sales::REOPENING_STEPS;
 use super::rollback_report::RollbackReport;
 use super::table::Table;
 use crate::cli::deadline::Deadline;
+use crate::cli::discarded::DiscardedReport;
 use crate::cli::{CliError, output};
 
 /// How long `promote` waits for its takeovers, and `conflicts --settle` for the list to close.
@@ -127,9 +128,10 @@ pub(super) async fn resolve_conflicts(
         }
     }
     let (words, value, is_settled) = match venue {
+        None if !json => return print_unresolved(client).await,
         None => {
             let takeovers = client.fetch_status(0).await?.takeovers;
-            (format_takeovers(&takeovers), json!(takeovers), takeovers.is_empty())
+            (String::new(), json!(takeovers), takeovers.is_empty())
         }
         Some(venue) => {
             if verdicts.settle {
@@ -148,6 +150,26 @@ pub(super) async fn resolve_conflicts(
     };
     print(json, &words, &value);
     Ok(if is_settled { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Prints everything that waits for an operator: the open conflicts of all takeovers, and the discarded changes.
+async fn print_unresolved(client: &mut OperatorClient) -> Result<ExitCode, CliError> {
+    let takeovers = client.fetch_status(0).await?.takeovers;
+    output::text(&format_takeovers(&takeovers));
+    for takeover in &takeovers {
+        let mut list = fetch_all_conflicts(client, &takeover.venue.to_string()).await?;
+        list.conflicts.retain(|conflict| conflict.end.is_none());
+        if !list.conflicts.is_empty() || !list.changes.is_empty() {
+            output::text(&format!("\n{}", format_conflicts(&list)));
+        }
+    }
+    let discarded = DiscardedReport::list_open(client).await?;
+    output::text(&discarded.format());
+    Ok(if takeovers.is_empty() && !discarded.has_open_changes() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
 }
 
 /// Fetches all pages of a venue's conflicts.

@@ -191,10 +191,14 @@ async fn restore_and_resolve(rebooks: bool, adopts: bool) {
     let path = format!("/v1/bookings/{}/invoice-payments", lost.paid_invoice);
     let repeated = organizer.post(&path, &json!({"reason": "Again"})).await;
     assert!((400..500).contains(&repeated.status), "the invoice is paid: {repeated:?}");
-    let flags: &[&str] = if adopts { &["--adopt"] } else { &["--dismiss", "--refund"] };
-    assert_eq!(fixture.reconcile(flags, 0).await["discarded"]["open"], json!([]));
     let config = fixture.config("restored");
     let config = config.to_str().unwrap();
+    for command in ["conflicts", "reopen-sales"] {
+        let early = run(&["cluster", command, "--node", &fixture.url, "--config", config]).await;
+        assert!(!early.status.success(), "{command} ignores the discarded changes: {early:?}");
+    }
+    let flags: &[&str] = if adopts { &["--adopt"] } else { &["--dismiss", "--refund"] };
+    assert_eq!(fixture.reconcile(flags, 0).await["discarded"]["open"], json!([]));
     let reopened = run(&["cluster", "reopen-sales", "--node", &fixture.url, "--config", config]).await;
     assert!(reopened.status.success(), "{reopened:?}");
 
