@@ -181,6 +181,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::OrderPayments(_)
             | ExtendedQuery::ObserveGroup(_)
             | ExtendedQuery::RepairReport(_)
+            | ExtendedQuery::OrderSeller(_)
             | ExtendedQuery::RestorePoint(_)
             | ExtendedQuery::RetainedData(_)
             | ExtendedQuery::SalesPauses(_) => false,

@@ -85,6 +85,7 @@ pub mod paused_sales;
 pub mod payment_mode;
 pub mod peer_names;
 pub mod peers;
+pub mod placeholder_events;
 pub mod placement_check;
 pub mod placement_rules;
 pub mod planning;

@@ -8,7 +8,7 @@ use marquee_cluster::confinement::is_remote_box_office;
 use marquee_cluster::identity::ClusterMembership;
 use marquee_cluster::net::PeerLiveness;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_cluster::{divergence_repair, migration, rebalancer, self_repair};
+use marquee_cluster::{divergence_repair, migration, placeholder_events, rebalancer, self_repair};
 use marquee_ledger::rows_read;
 use marquee_replication::NodeId;
 use marquee_replication::feed::Feed;
@@ -106,6 +106,9 @@ impl GroupWorkers {
         if !self.is_simulated {
             self.spawn_for_leader(venue_updates::run_venue_update_worker(replica.clone()));
             self.spawn_for_leader(terms::run_terms_update_worker(replica.clone()));
+            if cluster.is_some() && replica.id() == DIRECTORY_GROUP {
+                self.spawn_for_leader(placeholder_events::run_placeholder_worker(replica.clone()));
+            }
         }
         if self.has_commerce {
             self.spawn_for_leader(promo_codes::run_code_copy_worker(replica.clone()));

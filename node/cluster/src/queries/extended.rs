@@ -103,6 +103,7 @@ extended_queries! {
     DiscardedChanges(super::discarded::DiscardedChangesQuery),
     IsDiscardedOrder(super::discarded::IsDiscardedOrderQuery),
     HasDiscardedOrders(super::discarded::HasDiscardedOrdersQuery),
+    OrderSeller(crate::placeholder_events::OrderSellerQuery),
     RestorePoint(crate::reenrollment::RestorePointQuery),
     EndpointCreators(super::webhooks::EndpointCreatorsQuery),
     Settings(crate::settings::SettingsQuery),

@@ -159,7 +159,7 @@ impl OrganizerContext {
             .page_context
             .app
             .selling
-            .performance_details(proved.order.performance)
+            .performance_details_or_draft(proved.order.performance)
             .ok_or_else(unknown)?;
         if !self.helps {
             self.check_permission(Resource::sale(&proved.order))?;

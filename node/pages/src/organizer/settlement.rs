@@ -123,9 +123,10 @@ pub(super) fn open_balances(organizer: &OrganizerContext, purchase: &PurchaseVie
         actions.extend((order.transfer_received() > 0).then_some(DebtAction::WriteOffInvoice));
         let mut open =
             balance("bank_transfer", key, order.transfer_shortfall(), order.placed_at_ms, &actions);
-        if let (Some(due), Some(details)) =
-            (order.transfer_due(), organizer.page_context.app.selling.performance_details(order.performance))
-        {
+        if let (Some(due), Some(details)) = (
+            order.transfer_due(),
+            organizer.page_context.app.selling.performance_details_or_draft(order.performance),
+        ) {
             open.description = localizer.with(
                 if due.due_at_ms < localizer.now_ms() {
                     "bank-transfer-overdue"

@@ -224,7 +224,7 @@ async fn build_new_conversation_page(
         is_partial = complete.is_none();
         let orders = complete.filter(|page| page.next.is_none()).unwrap_or_default().orders;
         bookings.extend(orders.iter().filter_map(|booking| {
-            let details = page_context.app.selling.performance_details(booking.order.performance)?;
+            let details = page_context.app.selling.performance_details_or_draft(booking.order.performance)?;
             let starts_at_ms = details.performance.schedule.starts_at_ms;
             let when =
                 format_start(page_context.texts(), starts_at_ms, &details.zone, page_context.app.now_ms());

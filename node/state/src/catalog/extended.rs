@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::{EventId, VenueId};
+use marquee_ledger::{AccountId, EventId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::command::{Actor, Command, Outcome, Refusal};
 use super::part::Catalog;
+use super::publication::PreviewKey;
 use super::terms::{ListChoice, RecordExtension, TermsLayer};
 use crate::part::Part as _;
 use crate::partition::Partition;
@@ -43,12 +44,22 @@ pub enum ExtendedCommand {
         /// The venue that was changed.
         venue: VenueId,
     },
+    /// Creates a draft with the id of an event that a rollback has lost. It is rejected if the event exists.
+    #[stored(since = 20, fields = 3)]
+    CreatePlaceholderEvent {
+        /// The lost event.
+        event: EventId,
+        /// The seller of its performances.
+        owner: AccountId,
+        /// The secret of the draft's preview link.
+        preview: PreviewKey,
+    },
 }
 
 impl ExtendedCommand {
     pub(crate) fn partition(&self) -> Partition {
         match self {
-            Self::SetEventTerms { .. } => Partition::Venue(0),
+            Self::SetEventTerms { .. } | Self::CreatePlaceholderEvent { .. } => Partition::Venue(0),
             Self::WithTerms { command, .. } => Catalog::partition(command),
             Self::ContinueVenueUpdate { venue } => Partition::Venue(venue.partition()),
         }
@@ -57,7 +68,7 @@ impl ExtendedCommand {
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
             Self::SetEventTerms { .. } | Self::WithTerms { .. } => false,
-            Self::ContinueVenueUpdate { .. } => true,
+            Self::ContinueVenueUpdate { .. } | Self::CreatePlaceholderEvent { .. } => true,
         }
     }
 

@@ -153,6 +153,10 @@ impl Catalog {
                     step.apply_with_terms(&command.action, extension)
                 })
             }
+            ExtendedCommand::CreatePlaceholderEvent { event, owner, preview } => {
+                let by = Actor { account: *owner, operator: false };
+                self.run(entry, by, None, changes, &|step| step.create_placeholder_event(*event, *preview))
+            }
             ExtendedCommand::ContinueVenueUpdate { venue } => {
                 // The update was authorized when it started.
                 let by = Actor { account: AccountId(0), operator: false };

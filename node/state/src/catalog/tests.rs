@@ -511,6 +511,26 @@ fn entities_with_performances_cannot_be_deleted() {
 }
 
 #[test]
+fn a_lost_event_gets_an_unlisted_placeholder() {
+    let (mut bench, _venue, _hall, _event, performance) = oakland_fixture();
+    let event = EventId::from_parts(NOW_MS, 0, 999);
+    let mut orphan = Arc::clone(bench.copy.read().performance(performance).unwrap());
+    Arc::make_mut(&mut orphan).event = event;
+    bench.copy.publish([Change::Performance(orphan)]);
+    assert_eq!(bench.copy.read().performances_without_event().len(), 1);
+
+    let preview = super::publication::PreviewKey::from_seed(&[0; 32], event);
+    bench.apply_extended(&super::ExtendedCommand::CreatePlaceholderEvent {
+        event,
+        owner: OWNER.account,
+        preview,
+    });
+    let index = bench.copy.read();
+    assert_eq!(index.draft(event).unwrap().stamp.owner, OWNER.account);
+    assert!(index.performances_without_event().is_empty() && index.performance(performance).is_none());
+}
+
+#[test]
 fn external_key_is_unique_per_owner_and_freed_on_delete() {
     let mut bench = Fixture::new();
     let keyed = |key: &str| (Some(key.to_owned()), event_details(EventKind::Movie, key));

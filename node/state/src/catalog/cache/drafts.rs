@@ -2,6 +2,7 @@
 //! methods return them.
 
 use std::collections::BTreeSet;
+use std::ops::Bound;
 use std::sync::Arc;
 
 use marquee_ledger::{EventId, PerformanceId, VenueId};
@@ -59,6 +60,21 @@ impl CatalogIndex {
     #[must_use]
     pub fn event_or_draft(&self, id: EventId) -> Option<&Arc<Event>> {
         self.event(id).or_else(|| self.draft(id))
+    }
+
+    /// Returns the performances whose event is neither published nor a draft. It reads one index entry per event.
+    #[must_use]
+    pub fn performances_without_event(&self) -> Vec<Arc<Performance>> {
+        let mut found = Vec::new();
+        let mut next = self.by_event.first();
+        while let Some(&(event, ..)) = next {
+            if self.event_or_draft(event).is_none() {
+                found.extend(self.performances_of(event).cloned());
+            }
+            let last = (event, u64::MAX, PerformanceId(u128::MAX));
+            next = self.by_event.range((Bound::Excluded(last), Bound::Unbounded)).next();
+        }
+        found
     }
 
     /// Returns a performance even if its event is a draft. Show the result only to its owner.

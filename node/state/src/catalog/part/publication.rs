@@ -6,11 +6,35 @@ use std::sync::Arc;
 use marquee_ledger::EventId;
 
 use super::{ApplyContext, ApplyError};
-use crate::catalog::command::{Change, EVENT_BATCH_MAX, Outcome, Refusal};
-use crate::catalog::entity::Event;
-use crate::catalog::publication::{DraftState, PROMOTED_EVENTS_MAX, PublicationAction};
+use crate::catalog::command::{Change, CreatedEntity, EVENT_BATCH_MAX, Outcome, Refusal};
+use crate::catalog::entity::{Event, EventDetails};
+use crate::catalog::presentation::EventPresentation;
+use crate::catalog::publication::{DraftState, PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
+
+const PLACEHOLDER_TITLE: &str = "Untitled event";
 
 impl ApplyContext<'_, '_> {
+    pub(super) fn create_placeholder_event(
+        &mut self,
+        id: EventId,
+        preview: PreviewKey,
+    ) -> Result<Outcome, ApplyError> {
+        // The id may come from a box office. That of an event has venue number 0.
+        if id.partition() != 0 || self.tables.events.get::<Event>(id.0)?.is_some() {
+            return Err(Refusal::Invalid("the id is not that of a lost event".to_owned()).into());
+        }
+        let draft = Some(DraftState { preview, publish_at_ms: None });
+        let event = Event {
+            id,
+            stamp: self.initial_metadata(None),
+            facts: EventDetails { title: PLACEHOLDER_TITLE.to_owned(), ..EventDetails::default() },
+            showcase: EventPresentation { draft, ..EventPresentation::default() },
+        };
+        self.tables.events.put(id.0, &event)?;
+        self.changes.push(Change::Event(Arc::new(event)));
+        Ok(Outcome::Created(vec![CreatedEntity::Event(id)]))
+    }
+
     pub(super) fn apply_publication_action(
         &mut self,
         act: &PublicationAction,
