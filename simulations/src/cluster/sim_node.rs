@@ -18,6 +18,7 @@ use marquee_node::cluster::leader_client::LeaderClient;
 use marquee_node::cluster::net::{PeerLiveness, is_peer_alive};
 use marquee_node::cluster::public_cache::PublicCache;
 use marquee_node::cluster::rpc_server;
+use marquee_node::cluster::shard_moves::run_shard_move_worker;
 use marquee_node::cluster::timekeeper::{self, Timekeeper};
 use marquee_node::directory::{DirectoryView, NodeDescription, SharedDirectoryView};
 use marquee_node::groups::{
@@ -217,10 +218,10 @@ impl SimNode {
         (power, pace): (PowerSupply, PipelineFaults),
         (now_ms, clock): (u64, Clock),
     ) -> std::io::Result<Self> {
-        Self::start_with(settings, surroundings, disks, (power, pace), (now_ms, clock), None)
+        Self::start_with(settings, surroundings, disks, (power, pace), (now_ms, clock), None, false)
     }
 
-    /// Like [`Self::start`], optionally with the services of the self-repair scenario.
+    /// Like [`Self::start`], optionally with the services of the self-repair scenario, or with only its controller.
     pub(super) fn start_with(
         settings: Settings,
         surroundings: NodeEnvironment,
@@ -228,6 +229,7 @@ impl SimNode {
         (power, pace): (PowerSupply, PipelineFaults),
         (now_ms, clock): (u64, Clock),
         self_repair: Option<Arc<Scenario>>,
+        runs_controller: bool,
     ) -> std::io::Result<Self> {
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
@@ -245,6 +247,7 @@ impl SimNode {
             at: Duration::from_millis(now_ms),
             seen: Arc::clone(&seen),
             self_repair,
+            runs_controller,
         };
         let seen_inside = Arc::clone(&seen);
         let living = runtime.spawn(parts.run());
@@ -341,6 +344,7 @@ struct NodeStartup {
     clock: Clock,
     at: Duration,
     self_repair: Option<Arc<Scenario>>,
+    runs_controller: bool,
     seen: Arc<ObservedState>,
 }
 
@@ -357,6 +361,7 @@ pub(super) struct GroupManager {
     pub(super) membership: Membership,
     keeper: Arc<Timekeeper>,
     compares_clocks: bool,
+    runs_controller: bool,
 }
 
 impl NodeStartup {
@@ -423,7 +428,11 @@ impl NodeStartup {
             membership,
             keeper: Arc::clone(&keeper),
             compares_clocks: self.compares_clocks(),
+            runs_controller: self.runs_controller,
         });
+        if self.runs_controller {
+            ground.enable_controller()?;
+        }
         if let Some(scenario) = &self.self_repair {
             scenario
                 .load_settings(&ground)
@@ -549,6 +558,18 @@ impl PeerLiveness for GroupManager {
 }
 
 impl GroupManager {
+    /// Turns self-repair on, with a grace period that many faults exceed.
+    fn enable_controller(&self) -> Result<(), String> {
+        let configuration = format!(
+            "[cluster.repair]\nenabled = true\ndead_after = '1s'\n[cluster.replication]\nreplicas = {}\n",
+            self.settings.replicas
+        );
+        let (settings, extended) = marquee_config::Settings::parse_extended(&configuration, "node.toml")
+            .map_err(|error| error.to_string())?;
+        self.context.replace_settings(settings, extended);
+        Ok(())
+    }
+
     /// Returns the other nodes that are alive.
     fn live_peers(&self) -> Vec<NodeId> {
         let members = self.membership.members();
@@ -588,6 +609,9 @@ impl GroupManager {
             .in_cluster(Arc::clone(self) as _, self.gossip.clone(), self.feed.clone(), self.settings.replicas)
             .simulated(self.settings.has_offices, self.settings.has_commerce);
         workers.start(outbox.clone(), dirty, true);
+        if self.runs_controller {
+            workers.spawn(run_shard_move_worker(replica.clone()));
+        }
         Ok((replica, outbox, workers))
     }
 

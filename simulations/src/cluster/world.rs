@@ -252,6 +252,8 @@ pub struct World {
     pub(super) earlier_level: Level,
     /// See [`Settings::has_offices`].
     pub(super) has_offices: bool,
+    /// Whether the nodes run the self-repair controller without the rest of its scenario.
+    pub(super) runs_controller: bool,
     /// Set if the run uses the features of the commerce scenario.
     pub(super) commerce: Option<CommerceAudit>,
     pub(super) office_stats: Option<OfficeStats>,
@@ -298,6 +300,7 @@ impl World {
             settled_at_ms: None,
             earlier_level: Level::FIRST,
             has_offices: false,
+            runs_controller: false,
             commerce: None,
             office_stats: None,
             recovery_stats: None,
@@ -595,6 +598,7 @@ impl World {
             (power, pace),
             (self.now_ms, clock),
             scenario,
+            self.runs_controller,
         ) {
             Ok(life) => site.life = Some(life),
             Err(error) => {

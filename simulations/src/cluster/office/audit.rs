@@ -9,9 +9,9 @@
 //!   same cash for each order, and the floats of the venue's own tills.
 //! * The ledger admitted no ticket twice and has a record of every entry.
 //!
-//! After a promotion (a forced failover), the box office passes its unreplicated orders to the venue's new
-//! owner, but not its unreplicated receipts and scans. The audit excludes those, and counts tickets that were
-//! admitted again as a result separately.
+//! After a promotion (a forced failover), the box office's unreplicated sales, returns and scans must reach the venue's
+//! new owner, and the operator decides only about clashes. The audit excludes unreplicated receipts, and counts the
+//! tickets that both sides admitted separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -149,13 +149,25 @@ impl OfficeAudit<'_> {
             {
                 self.wrong.push(format!("{ticket} was admitted twice: {entries:?}"));
             }
-            expected.extend(kept().map(|(key, _entered)| (*ticket, *key)));
+            // Scans are merged with their order. The box office may lack an order of its branch or of the new owner.
+            let sold = &books.sales[&ticket.order()];
+            let is_merged = books.conflicts.contains_key(&ticket.order())
+                || (sold.till.office().is_venue_office() && sold.by.group == super::BOX_OFFICE_GROUP);
+            let stored = entries
+                .iter()
+                .filter(|(_key, entered)| is_merged || !books.is_unreplicated(venue, entered.by));
+            expected.extend(stored.map(|(key, _entered)| (*ticket, *key)));
         }
         for (ticket, attendance) in ledger.attendances(house.performance)? {
             for passage in
                 attendance.passages.iter().filter(|passage| !expected.remove(&(ticket, passage.key)))
             {
-                self.wrong.push(format!("{ticket} has an entry that matches no scan: {passage:?}"));
+                // If the box office's response was lost, the new owner may have denied the retry.
+                let was_retried = books.conflicts.contains_key(&ticket.order())
+                    && books.scans.contains(&(ticket, passage.key));
+                if !was_retried {
+                    self.wrong.push(format!("{ticket} has an entry that matches no scan: {passage:?}"));
+                }
             }
         }
         self.wrong.extend(expected.iter().map(|(ticket, key)| format!("scan {key} of {ticket} is lost")));
@@ -214,6 +226,13 @@ fn find_discrepancy(books: &OfficeRecords, sold: &TillSale, order: &Order) -> Op
         (
             sold.returns.len() > 1 && !is_clash && conflict.is_none(),
             "was refunded twice but is not listed as a conflict or clash",
+        ),
+        (
+            verdict == Some(ConflictVerdict::Leave)
+                && is_booked
+                && !is_used
+                && sold.till.office().is_venue_office(),
+            "was returned only at the box office, but not merged",
         ),
         (is_clash && !may_clash, "is listed as a clash without a cause"),
         (

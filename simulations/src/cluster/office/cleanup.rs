@@ -9,7 +9,6 @@ use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, Request};
 use marquee_node::catalog::{self, Action};
 use marquee_node::machine::{Command, encode_command};
-use marquee_replication::testing::SeededRng;
 use marquee_services::office::read_ledger;
 
 use super::{BOX_OFFICE_GROUP, VenueWithBranch};
@@ -69,10 +68,9 @@ fn collect_venue_tasks(
     open.extend(held.iter().map(|(id, _performance)| format!("{id} is not settled")));
     if placement.seizure.is_some() {
         open.push(format!("{placement:?} has unresolved conflicts"));
-        let verdicts = read_ledger(&homes.get(&BOX_OFFICE_GROUP)?.replica, |ledger| {
-            verdict_commands(ledger, venue, &mut world.dice)
-        })
-        .ok()?;
+        let verdicts =
+            read_ledger(&homes.get(&BOX_OFFICE_GROUP)?.replica, |ledger| verdict_commands(ledger, venue))
+                .ok()?;
         chores.extend(
             verdicts.iter().map(|command| ClientRequest::Command(BOX_OFFICE_GROUP, encode_command(command))),
         );
@@ -80,13 +78,9 @@ fn collect_venue_tasks(
     Some(open)
 }
 
-/// Returns a command that resolves each undecided conflict of a venue takeover. Once no conflict is open,
+/// Returns a command that resolves each conflict that the merge has left to the operator. Once no conflict is open,
 /// returns the command that makes the box office delete the venue.
-fn verdict_commands(
-    ledger: &Reader<'_>,
-    venue: u32,
-    dice: &mut SeededRng,
-) -> Result<Vec<Command>, FatalError> {
+fn verdict_commands(ledger: &Reader<'_>, venue: u32) -> Result<Vec<Command>, FatalError> {
     let standing = ledger.migration_state(venue)?;
     if !matches!(standing.stage, MigrationPhase::Yielded(_)) {
         return Ok(Vec::new());
@@ -108,10 +102,7 @@ fn verdict_commands(
     let judge = |conflict: &Conflict| {
         let verdict = match conflict.origin {
             ConflictCause::Changed => ConflictVerdict::Leave,
-            ConflictCause::Late if conflict.objection.is_some() || dice.chance(500) => {
-                ConflictVerdict::Refund
-            }
-            ConflictCause::Late => ConflictVerdict::Keep,
+            ConflictCause::Late => ConflictVerdict::Refund,
         };
         let command = marquee_ledger::Command::Transfer(Box::new(step(MigrationAction::Judge {
             order: conflict.order,
@@ -119,5 +110,9 @@ fn verdict_commands(
         })));
         Command::Ledger(Request { key: None, command })
     };
-    Ok(open.iter().filter(|conflict| conflict.verdict.is_none()).map(judge).collect())
+    Ok(open
+        .iter()
+        .filter(|conflict| conflict.verdict.is_none() && conflict.objection.is_some())
+        .map(judge)
+        .collect())
 }

@@ -3,7 +3,7 @@
 //!
 //! Three nodes are in regions, and the fourth is a box office with a solo group. One venue is in the solo
 //! group and has a branch in a region. The other venue is in a region and has a branch at the box office.
-//! Branches and takeovers are handled by the production workers.
+//! Branches and takeovers are handled by the production workers, and random runs have self-repair turned on.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -119,6 +119,7 @@ impl VenueWithBranch {
 
 /// Runs the scenario for a seed. Returns `None` if the cluster does not become ready.
 pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> Option<()> {
+    world.runs_controller = true;
     let mut run = ScenarioRun::set_up(world, FIRST_CRASH_PER_MILLE)?;
     run.spawn_staff(match ScenarioVariant::from_seed(seed) {
         ScenarioVariant::Seizures => RecallPolicy::AcceptsLoss,

@@ -31,6 +31,8 @@ pub(super) struct OfficeRecords {
     pub(super) sales: BTreeMap<OrderId, TillSale>,
     /// Entries through the gates, by ticket and scan key.
     pub(super) entries: BTreeMap<TicketId, BTreeMap<u128, GateEntry>>,
+    /// The tickets and keys of all answered scans, including the denied ones.
+    pub(super) scans: BTreeSet<(TicketId, u128)>,
     /// Allotments that a manager took back without the branch's confirmation, each with the number of seats
     /// requested.
     pub(super) seized: Vec<(AllotmentId, u32)>,
@@ -79,7 +81,17 @@ impl TillSale {
 impl OfficeRecords {
     pub(super) fn new(auditor: Auditor) -> Self {
         let (sales, entries, seized, conflicts, clashes) = Default::default();
-        Self { auditor, sales, entries, seized, promoted: None, copied_upto: u64::MAX, conflicts, clashes }
+        Self {
+            auditor,
+            sales,
+            entries,
+            scans: BTreeSet::new(),
+            seized,
+            promoted: None,
+            copied_upto: u64::MAX,
+            conflicts,
+            clashes,
+        }
     }
 
     pub(super) fn record_sale(&mut self, till: TillId, by: LogPosition, lines: &ReceiptLines) {
@@ -130,6 +142,7 @@ impl OfficeRecords {
                 .auditor
                 .record_violation(format!("unexpected response to a scan of {ticket}: {answered:?}"));
         };
+        self.scans.insert((ticket, scan.key));
         let has_reason = match verdict.denial {
             None => true,
             Some(Denial::Used) => verdict.first.is_some(),
