@@ -17,7 +17,7 @@ use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
 use crate::office::door::TicketAttendance;
 use crate::office::till::DoorNote;
-use crate::order::{Order, TicketStatus};
+use crate::order::{Order, OrderStatus, TicketStatus};
 use crate::order_rows::OrderRows;
 use crate::read::Reader;
 
@@ -28,7 +28,7 @@ pub const SEAT_CLAIMS_MAX: usize = 200;
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[non_exhaustive]
 pub enum MergeStep {
-    /// Kills the free seats of orders that the owner lacks. Adopting such an order books them.
+    /// Kills the free seats of orders that the owner lacks or has let expire. Adopting an order books them.
     #[stored(since = 20)]
     ClaimSeats(Vec<SeatClaim>),
     /// Books the returns and finished refunds of a purchase that the owner has left unchanged.
@@ -89,6 +89,12 @@ impl SeatClaim {
         self.order
     }
 
+    /// Returns whether the owner's version of an order leaves its seats unprotected. It expires if only the yielding
+    /// group has recorded the payment.
+    pub(crate) fn is_needed(stored: Option<&Order>) -> bool {
+        stored.is_none_or(|order| order.status == OrderStatus::Lapsed)
+    }
+
     pub(crate) fn is_for_venue(&self, venue: u32) -> bool {
         [self.order.partition(), self.performance.partition()] == [venue; 2]
     }
@@ -113,7 +119,7 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn has_unclaimed_seats(&self, venue: u32, claim: &SeatClaim) -> Result<bool, FatalError> {
-        if !claim.is_for_venue(venue) || self.order(claim.order)?.is_some() {
+        if !claim.is_for_venue(venue) || !SeatClaim::is_needed(self.order(claim.order)?.as_ref()) {
             return Ok(false);
         }
         let Some(performance) = self.performance(claim.performance)? else { return Ok(false) };

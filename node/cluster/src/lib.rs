@@ -29,6 +29,7 @@
 //! | [`placement_rules`] | keeping replicas within a region, or spread across regions |
 //! | [`migration`] | moving venues between groups while sales continue |
 //! | [`shard_moves`] | moving account shards between groups |
+//! | [`placeholder_events`] | replacing the events that a rollback has lost |
 //! | [`placement_check`] | checking that each venue and account shard is in the group that the directory names |
 //! | [`limits`] | changing the sales limits of all groups |
 //! | [`paused_sales`] | listing and reopening the online sales that a rollback paused |

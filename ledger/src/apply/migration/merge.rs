@@ -1,6 +1,7 @@
 //! Applying a [`MergeStep`] at a venue's new owner.
 
 use super::order_adoption::valid_seats;
+use crate::apply::erased_tables::Erased;
 use crate::apply::performances::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
@@ -82,7 +83,7 @@ impl LedgerEntry<'_> {
         });
         // A delayed claim can follow the order's adoption.
         if kill.performance != claim.performance
-            || tables::read_order(&*self.tables.orders, claim.order)?.is_some()
+            || !SeatClaim::is_needed(tables::read_order(&*self.tables.orders, claim.order)?.as_ref())
         {
             return Ok(());
         }
@@ -116,6 +117,7 @@ impl LedgerEntry<'_> {
             let known: Option<DoorNote> = self.tables.offices.one(stored.performance.0, stored.id.0)?;
             if known.unwrap_or_default() != *note {
                 self.tables.offices.put_record(stored.performance.0, stored.id.0, note)?;
+                self.note_erased(Erased::OfficeRow);
             }
             for request in erasures {
                 self.set_deferred(&stored, *request, true)?;

@@ -65,12 +65,14 @@ impl ConflictResolver<'_> {
         self.replica.group().level() >= levels::TAKEOVER_MERGE
     }
 
-    /// Takes the free seats of the new orders off sale at the owner. Returns the orders that gained a seat.
+    /// Takes the free seats of new and rejected orders off sale at the owner. Returns the orders that gained a seat.
     async fn claim_seats(&self) -> Result<BTreeSet<OrderId>, MoveError> {
         let claims: Vec<SeatClaim> = self
             .open_conflicts()?
             .iter()
-            .filter(|entry| entry.conflict.origin == ConflictCause::Late)
+            .filter(|entry| {
+                entry.conflict.origin == ConflictCause::Late || entry.conflict.objection.is_some()
+            })
             .filter_map(|entry| SeatClaim::of(&entry.order))
             .collect();
         let mut orders = BTreeSet::new();
