@@ -21,6 +21,7 @@ use crate::migration::{MergeStep, OrderImport};
 use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
+use crate::office::phone_orders::PaymentLinkRequest;
 use crate::order_rows::OrderRows;
 use crate::placement::OrderPlacement;
 use crate::pricing::QuantityLimits;
@@ -74,6 +75,9 @@ pub enum ExtendedCommand {
     /// Places an online order.
     #[stored(since = 20)]
     Order(Box<OrderPlacement>),
+    /// Lets the customer of a reservation pay it online.
+    #[stored(since = 20)]
+    IssuePaymentLink(Box<PaymentLinkRequest>),
     /// The encoding of an [`Order`](Self::Order) with a campaign below feature level 20.
     #[stored(since = 18, fields = 2)]
     WithCampaign {
@@ -206,6 +210,7 @@ impl ExtendedCommand {
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
             Self::WithCampaign { command, .. } => command.partition(),
             Self::Order(placement) => Some(placement.seats.partition()),
+            Self::IssuePaymentLink(request) => Some(request.reservation.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::ReversePayment(reversal) => Some(reversal.order.partition()),
             Self::SettleAtTill(settlement) => Some(settlement.till.partition()),
@@ -246,6 +251,7 @@ impl ExtendedCommand {
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
+            | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
             | Self::AdoptPurchase { .. }
@@ -280,6 +286,7 @@ impl ExtendedCommand {
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
+            | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
             | Self::AdoptPurchase { .. }

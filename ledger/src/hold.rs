@@ -3,6 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::apply::RESERVATION_HOLDER;
 use crate::checkout::HoldOptions;
 use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
 use crate::exchange::Replacement;
@@ -43,6 +44,12 @@ pub struct Hold {
 }
 
 impl Hold {
+    /// Returns whether a box office placed the hold, for a reservation or for a till's pending exchange.
+    #[must_use]
+    pub fn is_reservation(&self) -> bool {
+        self.holder == RESERVATION_HOLDER
+    }
+
     /// Returns the total price in minor units.
     #[must_use]
     pub fn total(&self) -> i64 {

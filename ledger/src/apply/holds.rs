@@ -168,7 +168,7 @@ impl LedgerEntry<'_> {
             }
             let mut hold = tables::read_hold(&*self.tables.holds, id.0)?
                 .ok_or_else(|| FatalError::contradiction(format!("expired {id} does not exist")))?;
-            if !self.remind_of_transfer(&mut hold)? {
+            if !self.remind_of_transfer(&mut hold)? && !self.abandon_link_payment(id, &mut hold)? {
                 self.free_hold(id, &hold)?;
             }
             count += 1;

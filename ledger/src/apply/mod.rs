@@ -605,6 +605,7 @@ impl LedgerEntry<'_> {
                 self.place_order(&placement).map(from_base)
             }
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
+            ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),
             ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),

@@ -53,8 +53,14 @@ impl LedgerEntry<'_> {
         if let Some(replacement) = hold.exchange.clone() {
             return self.order_exchange(request, id, hold, &replacement);
         }
-        let more =
-            self.check_buyer_limit(hold.performance, &request.buyer, &hold.customers, hold.places.len())?;
+        let link = self.load_payment_link(id, &hold)?;
+        let more = match link {
+            // As at the till, seats that a clerk chose are exempt from the ticket limit.
+            Some(_) => Vec::new(),
+            None => {
+                self.check_buyer_limit(hold.performance, &request.buyer, &hold.customers, hold.places.len())?
+            }
+        };
         self.check_transfer(
             hold.performance,
             (hold.places.len(), hold.total()),
@@ -65,7 +71,11 @@ impl LedgerEntry<'_> {
             self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
         // All checks passed; no rejection past this point.
         let outcome = self.make_order(id, hold, &more, &request.buyer, &request.payment, details)?;
-        self.store_optional_data(outcome, request)
+        let outcome = self.store_optional_data(outcome, request)?;
+        if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
+            self.start_link_payment(id, *order, link)?;
+        }
+        Ok(outcome)
     }
 
     fn hold_and_order(

@@ -134,6 +134,9 @@ impl LedgerEntry<'_> {
         let more = key_difference(&order.customers, &hold.customers);
         self.subtract_live_tickets(order.performance, &more, order.tickets.len())?;
         hold.order = None;
+        if let Some(link) = self.load_payment_link(order.hold, &hold)? {
+            self.set_expiry(order.hold, &mut hold, link.expires_at_ms);
+        }
         self.steps.mark_declined(self, order.hold, &hold)?;
         self.save_hold(order.hold, &hold)?;
         order.status = OrderStatus::Declined;
@@ -278,6 +281,11 @@ impl LedgerEntry<'_> {
         if came == CaptureTiming::Now && self.exceeds_limit_by_now(order, hold.as_ref())? {
             return Ok(SeatAvailability::Gone(LIMIT_REASON));
         }
+        // A till may have sold the reservation of a phone order. Other standing tickets would then be a second purchase.
+        let has_lost_reservation = hold.is_none()
+            && came == CaptureTiming::Now
+            && order.replacement().is_none()
+            && self.load_extension(order.id)?.taken_by.is_some();
         let is_resized = hold.as_ref().is_some_and(|hold| self.was_resized(hold, places));
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {
@@ -295,7 +303,7 @@ impl LedgerEntry<'_> {
             None if came == CaptureTiming::Now && inventory.offer.terms.has_ended(now_ms) => {
                 SeatAvailability::Gone("the performance was over when the payment came")
             }
-            None if inventory.are_free(places) => SeatAvailability::Free,
+            None if !has_lost_reservation && inventory.are_free(places) => SeatAvailability::Free,
             None => SeatAvailability::Gone("the places were gone when the payment came"),
         })
     }

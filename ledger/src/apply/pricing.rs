@@ -1,7 +1,6 @@
 //! Pricing and repricing holds, and checking a checkout against them.
 
 use super::declined_holds::PricedHold;
-use super::office::RESERVATION_HOLDER;
 use super::promo_codes::code_use;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::checkout::{HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
@@ -87,9 +86,16 @@ impl LedgerEntry<'_> {
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
-        // A reservation is priced at the till that sells it.
-        if hold.holder == RESERVATION_HOLDER {
-            return Err(Refusal::UnknownHold.into());
+        let kind = if hold.is_reservation() { SaleKind::Counter } else { SaleKind::Online };
+        if hold.is_reservation() {
+            // The clerk made the choices. The customer of a payment link can only price them again, as a new tax requires.
+            let held_types: Vec<u8> = hold.places.iter().map(|seat| seat.concession).collect();
+            let is_unchanged = areas.is_none()
+                && request.options == hold.options()
+                && request.concessions.as_ref().is_none_or(|types| *types == held_types);
+            if !is_unchanged || self.load_payment_link(request.hold, &hold)?.is_none() {
+                return Err(Refusal::UnknownHold.into());
+            }
         }
         if hold.exchange.is_some() {
             return Err(ExchangeRefusal::FixedPrice.into());
@@ -110,8 +116,7 @@ impl LedgerEntry<'_> {
             })
             .collect::<Result<Vec<_>, _>>()?;
         let (options, previous) = (Some(&request.options), hold.pricing.as_deref());
-        let priced =
-            PriceRequest { performance: hold.performance, kind: SaleKind::Online, options, previous };
+        let priced = PriceRequest { performance: hold.performance, kind, options, previous };
         let own = PricedHold { holder: hold.holder, id: Some(request.hold) };
         let pricing = self.price_seats_of(Some(own), Some(request.hold), priced, &mut seats)?;
         self.check_access_kept(request.hold, &hold, pricing.as_deref())?;

@@ -11,6 +11,7 @@ use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
 use crate::inventory::{Inventory, NO_OWNER, SeatOwner};
+use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::OfficeRows;
 use crate::office::till::Reservation;
 use crate::order::Order;
@@ -128,6 +129,9 @@ impl LedgerEntry<'_> {
         self.forget_held_back(id, hold)?;
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
+            if self.load_payment_link(id, hold)?.is_some() {
+                self.tables.offices.delete_record::<PaymentLink>(hold.performance.0, id.0)?;
+            }
             self.note_erased(Erased::OfficeRow);
         }
         self.tables.holds.remove(&id_key(id.0))?;

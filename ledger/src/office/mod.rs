@@ -22,6 +22,7 @@ pub mod door;
 pub mod member;
 pub mod payments;
 pub(crate) mod pending_exchange;
+pub mod phone_orders;
 mod queries;
 pub(crate) mod rows;
 pub mod till;

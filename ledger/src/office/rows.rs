@@ -13,6 +13,7 @@ use super::allotment::{Allotment, AllottedSeat, Branch, Consignment, CounterSale
 use super::door::{AdmissionRules, TicketAttendance, Visitors};
 use super::member::Member;
 use super::pending_exchange::PendingExchange;
+use super::phone_orders::PaymentLink;
 use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
 use super::till_tax::{RefundTax, TaxShares};
 use crate::accounting::periods::{GuestPeriod, GuestSeries, PeriodStarts};
@@ -76,6 +77,7 @@ kinds! {
     4 Remove ReceiptAnnotations; // till, receipt number
     5 Remove DeviceJob; // till, receipt number
     6 Remove Reservation; // performance, hold
+    212 Remove PaymentLink; // performance, hold
     7 KeepWithOrder DoorNote; // performance, order
     8 Keep AdmissionRules; // performance or own office, 0
     9 KeepWithOrder TicketAttendance; // performance, ticket

@@ -45,6 +45,7 @@ mod on_sales;
 mod order_lines;
 mod order_recovery;
 mod people;
+mod phone_orders;
 mod promo_codes;
 mod properties;
 mod reference_model;

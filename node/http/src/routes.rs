@@ -142,6 +142,7 @@ routes! {
     PUT    "/v1/bookings/{id}/note"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BOOKING_NOTE_PUT;
     POST   "/v1/performances/{id}/reservations"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RESERVATIONS_POST;
     DELETE "/v1/reservations/{id}"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RESERVATION_DELETE;
+    POST   "/v1/reservations/{id}/payment-link"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => PAYMENT_LINK_POST;
     GET    "/v1/tills/{id}"                                       Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL;
     POST   "/v1/tills/{id}/opening"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_OPENING;
     POST   "/v1/tills/{id}/movements"                             Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_MOVEMENTS;

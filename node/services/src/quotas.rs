@@ -37,6 +37,9 @@ const APPLICANT_INVITATIONS_MAX: u32 = 5;
 const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of complimentary orders that one member or API key may e-mail per day.
 const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
+/// The payment links that a venue can send, and a mailbox can receive, per day.
+const PAYMENT_LINKS_PER_VENUE: u32 = 1_000;
+const PAYMENT_LINKS_PER_RECIPIENT: u32 = 20;
 /// Maximum number of imported orders that one organization may e-mail per day.
 pub(crate) const IMPORT_EMAILS_PER_SELLER: u32 = 10_000;
 /// Maximum number of e-mails about its imported orders that one organization may send to one mailbox per day.
@@ -217,6 +220,15 @@ impl<'a> Quotas<'a> {
             all.add(kind, "free_bookings_per_recipient", &recipient, 1, max);
             all.add(kind, "comp_orders_per_account", &issuer.0.to_be_bytes(), 1, COMP_ORDERS_PER_ACCOUNT);
         }
+        all
+    }
+
+    /// Returns the quotas for e-mailing the payment link of a phone order.
+    pub(crate) fn for_payment_link(node: &'a dyn NodeServices, venue: u32, to: &EmailAddress) -> Self {
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
+        all.add(kind, "payment_links_per_venue", &venue.to_be_bytes(), 1, PAYMENT_LINKS_PER_VENUE);
+        all.add(kind, "payment_links_per_recipient", mailbox(to).as_bytes(), 1, PAYMENT_LINKS_PER_RECIPIENT);
         all
     }
 

@@ -83,6 +83,7 @@ mod payment_rehearsal;
 mod payments;
 mod payouts;
 mod peer_names;
+mod phone_orders;
 mod price_lists;
 mod promo_codes;
 mod proxy_protocol;

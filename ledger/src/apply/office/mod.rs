@@ -8,6 +8,7 @@ mod door;
 mod drawers;
 mod members;
 mod payouts;
+mod phone_orders;
 mod sale_pricing;
 mod service_desk;
 mod settlements;

@@ -88,8 +88,12 @@ impl LedgerEntry<'_> {
         id: HoldId,
     ) -> Result<(Hold, Reservation), ApplyError> {
         check_same_venue(office, id.partition(), Refusal::UnknownHold)?;
-        let hold = tables::read_hold(&*self.tables.holds, id.0)?.filter(|hold| hold.order.is_none());
-        let hold = hold.ok_or(Refusal::UnknownHold)?;
+        let hold = tables::read_hold(&*self.tables.holds, id.0)?.ok_or(Refusal::UnknownHold)?;
+        if let Some(order) = hold.order {
+            let has_link = self.load_payment_link(id, &hold)?.is_some();
+            let refusal = if has_link { Refusal::HoldOrdered { order } } else { Refusal::UnknownHold };
+            return Err(refusal.into());
+        }
         let reservation = self.tables.offices.one(hold.performance.0, id.0)?.ok_or(Refusal::UnknownHold)?;
         Ok((hold, reservation))
     }
@@ -102,11 +106,9 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         for (id, reservation) in self.tables.offices.all::<Reservation>(performance.0)? {
             if let Some(mut hold) = tables::read_hold(&*self.tables.holds, id)? {
-                self.set_expiry(
-                    HoldId(id),
-                    &mut hold,
-                    starts_at_ms.saturating_sub(reservation.until_ms_before),
-                );
+                let pickup_ms = starts_at_ms.saturating_sub(reservation.until_ms_before);
+                let expires_at_ms = self.move_pickup_deadline(HoldId(id), &hold, pickup_ms)?;
+                self.set_expiry(HoldId(id), &mut hold, expires_at_ms);
                 self.save_hold(HoldId(id), &hold)?;
             }
         }

@@ -374,7 +374,7 @@ impl World {
     }
 
     /// Applies a trade or an exchange. The clerk then takes or pays out the amount on the receipt.
-    fn ring_up(
+    pub(super) fn ring_up(
         &mut self,
         operation: fn(Box<TillTransaction>) -> Operation,
         till: usize,
@@ -547,7 +547,7 @@ pub(super) fn ring(till: TillId, operation: Operation, permissions: ClerkPermiss
     OfficeCommand::Till(till.number(), ring)
 }
 
-fn sale(seats: &[SeatIndex]) -> Sale {
+pub(super) fn sale(seats: &[SeatIndex]) -> Sale {
     let (performance, seats) = locate(seats);
     Sale {
         performance,

@@ -18,6 +18,7 @@
 //! | [`stock`] | separate sequences with a limited tier and add-on |
 //! | [`answers`] | separate sequences in which staff correct answers |
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
+//! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
 //! | [`transactions`] | the sequences at the newest feature level |
@@ -82,6 +83,7 @@ mod online;
 mod opening_books;
 mod oracle;
 mod performances;
+mod phone_orders;
 mod policy;
 mod prices;
 mod quotes;

@@ -72,7 +72,7 @@ impl World {
     fn quote_at_office(&mut self, office: OfficeId, command: &OfficeCommand) {
         let selection = |sale: &Sale| {
             let RequestedSeats::Free(selection) = &sale.places else {
-                panic!("the model has no reservations")
+                panic!("a reservation is quoted when it is made")
             };
             selection.clone()
         };
@@ -81,6 +81,7 @@ impl World {
         } else if let OfficeCommand::Till(_number, TillCommand::Ring { operation, .. }) = command
             && let Operation::Trade(trade) | Operation::Exchange(trade) = operation
             && let Some(sale) = &trade.sale
+            && matches!(sale.places, RequestedSeats::Free(_))
         {
             let kind =
                 if matches!(trade.tender, Tender::Free { .. }) { SaleKind::Comp } else { SaleKind::Counter };

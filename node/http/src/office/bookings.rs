@@ -68,6 +68,9 @@ pub(super) struct OfficeBooking {
     payout: &'static str,
     /// Whether the payment is disputed or was charged back, so that the tickets do not admit.
     is_disputed: bool,
+    /// The clerk who sent the payment link of a phone order. Omitted for other bookings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    taken_by: Option<String>,
     /// Note for door staff.
     note: String,
     /// The buyer's answers that are meant for door staff. Omitted if there are none.
@@ -129,6 +132,8 @@ struct ReservationBody {
     name: String,
     /// Phone number; may be empty.
     phone: String,
+    /// The recipient of the payment link, or null if the reservation has none.
+    email: Option<String>,
     /// Time at which the seats go back on sale.
     expires_at: String,
     /// Why staff should call the customer: since the reservation was made, the performance was `cancelled` or
@@ -301,6 +306,7 @@ impl OfficeBooking {
                 Payout::BankTransfer => "bank_transfer",
             },
             is_disputed: order.dispute_state() != DisputeState::Undisputed,
+            taken_by: read_ledger(&app.replica, |ledger| ledger.order_extension(order.id))?.taken_by,
             note: note.text,
             answers: DoorAnswer::list(order),
             add_ons: DoorAddOn::list(&app.selling.sold_extras(order)?),
@@ -412,12 +418,15 @@ impl ReservationBody {
         let (id, Reservation { name, phone, .. }, hold) = open;
         let shop = SeatResolver::for_published(app, hold.performance)?;
         let showing = app.selling.performance_details(hold.performance);
+        let link = read_ledger(&app.replica, |ledger| ledger.payment_link(hold.performance, id))?;
+        let expires_at_ms = hold.expires_at_ms.max(link.as_ref().map_or(0, |link| link.expires_at_ms));
         Ok(Self {
             id,
             performance_id: hold.performance,
             name,
             phone,
-            expires_at: format_timestamp(hold.expires_at_ms),
+            email: link.map(|link| link.email),
+            expires_at: format_timestamp(expires_at_ms),
             call_reason: showing
                 .and_then(|showing| CallReason::for_reservation(&showing, id))
                 .map(CallReason::name),

@@ -22,6 +22,7 @@ pub(crate) mod fields;
 mod members;
 mod offices;
 mod order_lines;
+pub mod phone_orders;
 mod quotes;
 mod receipt_layout;
 mod receipts;
@@ -37,6 +38,7 @@ pub(crate) fn router(app: &App) -> Routes {
     offices::router(app)
         .merge(members::router(app))
         .merge(bookings::router(app))
+        .merge(phone_orders::router(app))
         .merge(tills::router(app))
         .merge(quotes::router(app))
         .merge(receipts::router(app))

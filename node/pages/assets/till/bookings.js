@@ -6,6 +6,7 @@ import { allPages, dateWords, when } from "../office/dates.js";
 import { aside, button, check, closeDialogs, count, counted, dialog, entry, explain, field, lines, mistake, notice, permissionNeeded, readFirst } from "../office/forms.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
+import { askForLink, linkFields, sendFirstLink } from "./payment-link.js";
 
 /** @import { Booking, Office, Performance, Place, Reservation, Ticket } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -87,9 +88,13 @@ export function reserve(counter) {
     field(t("office-name"), "name", { required: true }),
     field(t("till-phone"), "phone", { type: "tel" }),
     count(t("till-reserve-minutes"), "minutes", { value: 30, required: true }),
+    ...linkFields({}, false),
   ], {
     submit: t("till-reserve"),
-    act: ({ name, phone, minutes }) => counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), name, phone, until_minutes_before: counted(minutes) }),
+    act: async ({ name, phone, minutes, email, hours }) => {
+      const reservation = await counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), name, phone, until_minutes_before: counted(minutes) });
+      if (email && reservation && "places" in reservation) await sendFirstLink(counter, reservation, { email, hours });
+    },
   }).dataset.ofBasket = "";
 }
 
@@ -126,8 +131,9 @@ function reservationEntry(counter, reservation, changed) {
     submit: t("till-release"), look: "danger", act: () => connection.call("DELETE", `/v1/reservations/${reservation.id}`).then(changed),
   });
   const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
-  return entry(reservation.name, [reservation.performanceLabel, tickets(reservation.places.length), !isCancelled && reservedWords(office, reservation), reservation.phone, call],
+  return entry(reservation.name, [reservation.performanceLabel, tickets(reservation.places.length), !isCancelled && reservedWords(office, reservation), reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, call],
     ...(isCancelled ? [] : [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation)))]),
+    ...(isCancelled ? [] : [button(t("till-link-send"), () => askForLink(counter, reservation, { email: reservation.email }))]),
     button(t("till-release"), release));
 }
 

@@ -79,7 +79,7 @@ export class Counter {
   /** Has the node write a receipt or a reservation, once. @param {string} path @param {object} body */
   async post(path, body) {
     if (this.isRinging) throw mistake(t("till-busy"));
-    await this.#carryOut(this.till.connection.once(this.till.state.id, path, body), true);
+    return this.#carryOut(this.till.connection.once(this.till.state.id, path, body), true);
   }
 
   /** @param {Promise<Receipt | Reservation | null>} asked @param {boolean} isFresh false for what was asked before the page was loaded */
@@ -90,6 +90,7 @@ export class Counter {
     try {
       const answer = await asked;
       if (answer) this.#done(answer, isFresh, askers);
+      return answer;
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       if (error.code === "seats-taken") this.seating.source?.taken(error.problem.seats ?? []);

@@ -204,27 +204,41 @@ impl MessageComposer {
     fn render_email(
         &self,
         draft: &MessageDraft,
+        content: EmailContent,
+        attachments: Vec<Attachment>,
+    ) -> Result<EmailWithSender, Problem> {
+        let (email, sender_name) = self.render_content(content, attachments)?;
+        let settings = self.0.settings();
+        let email = Email {
+            to: draft.to.to_string(),
+            id: draft.id.to_string(),
+            // Replies do not quote this header.
+            unsubscribe: self.platform_unsubscribe_url(draft),
+            returns_to: settings.cluster.mail.returns.as_deref().and_then(|returns| {
+                BounceToken::from_draft(draft).bounce_address(returns, &self.0.request_secret)
+            }),
+            ..email
+        };
+        Ok((email, sender_name))
+    }
+
+    /// Renders an e-mail without its recipient and id.
+    pub(super) fn render_content(
+        &self,
         mut content: EmailContent,
         mut attachments: Vec<Attachment>,
     ) -> Result<EmailWithSender, Problem> {
         let branding = content.branding.take().unwrap_or_else(|| EmailBranding::for_site(&self.0));
         let html = EmailHtml { email: &content, branding: &branding }.render();
         let sender_name = branding.brand.custom_name().map(str::to_owned);
-        let settings = self.0.settings();
         attachments.extend(content.tickets.iter().flatten().map(|ticket| ticket.image.clone()));
         let email = Email {
-            to: draft.to.to_string(),
-            id: draft.id.to_string(),
             text: content.render_plain_text(&branding),
             html: html.map_err(|error| Problem::internal(&error))?,
             subject: content.subject,
             attachments,
             reply_to: content.reply_to.or(branding.brand.reply_to),
-            // Replies do not quote this header.
-            unsubscribe: self.platform_unsubscribe_url(draft),
-            returns_to: settings.cluster.mail.returns.as_deref().and_then(|returns| {
-                BounceToken::from_draft(draft).bounce_address(returns, &self.0.request_secret)
-            }),
+            ..Email::default()
         };
         Ok((email, sender_name))
     }

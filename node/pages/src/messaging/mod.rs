@@ -7,6 +7,7 @@ pub(crate) mod notifications;
 pub(crate) mod optional_emails;
 pub(crate) mod order_emails;
 pub(crate) mod payment_alerts;
+pub(crate) mod payment_link;
 pub(crate) mod preferences;
 pub(crate) mod receipt;
 pub(crate) mod refund_text;

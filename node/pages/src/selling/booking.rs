@@ -419,7 +419,7 @@ fn can_retry_payment(page_context: &PageContext, order: &Order) -> Result<bool, 
     }
     let hold = page_context.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
     Ok(hold.is_some_and(|hold| {
-        let is_own = hold.exchange.is_some() || page_context.owns_hold(hold.holder);
+        let is_own = hold.exchange.is_some() || hold.is_reservation() || page_context.owns_hold(hold.holder);
         hold.expires_at_ms > page_context.app.now_ms() && is_own && hold.order.is_none()
     }))
 }

@@ -21,6 +21,7 @@ use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::waitlist::offer_deadline_ms;
 use marquee_ledger::{Hold, HoldId, Money, OrderId, Outcome, PerformanceId};
 use marquee_payments::PaymentForm;
+use marquee_services::office::read_ledger;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::use_cases::{self, Contact, OrderInput};
 use marquee_services::selling::{LegalSeller, PerformanceDetails};
@@ -43,6 +44,8 @@ use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm,
 
 /// How long the request waits for the payment result before showing the payment as pending.
 const PAYMENT_RESULT_TIMEOUT: Duration = Duration::from_secs(4);
+/// A deadline that is further away than this is shown with its date.
+const DATED_DEADLINE_MS: u64 = 12 * 3_600_000;
 
 /// Countries where an order binds a consumer only if the button states the obligation to pay: the European
 /// Economic Area (Directive 2011/83/EU, article 8(2)) and the United Kingdom, which retained the rule.
@@ -67,6 +70,7 @@ struct CheckoutPage {
     venue: String,
     /// Set for an exchange, which takes no buyer details and no choices.
     exchange: Option<ExchangeReview>,
+    is_phone_order: bool,
     quantities: Vec<QuantityRow>,
     choices: ChoicesView,
     summary: OrderSummary,
@@ -104,9 +108,9 @@ struct CheckoutPage {
 }
 
 impl CheckoutPage {
-    /// Seats that staff chose for an exchange stay, because the buyer may not be allowed to choose others.
+    /// Seats that staff chose stay, because the buyer may not be allowed to choose others.
     fn can_release(&self) -> bool {
-        self.exchange.as_ref().is_none_or(|review| review.is_by_buyer)
+        !self.is_phone_order && self.exchange.as_ref().is_none_or(|review| review.is_by_buyer)
     }
 }
 
@@ -126,7 +130,7 @@ struct AccountView {
     email: String,
 }
 
-/// Shows the checkout page. The token in the payment link of an exchange is moved to a cookie.
+/// Shows the checkout page. The token in a payment link is moved to a cookie.
 pub(crate) async fn show_checkout(
     page_context: PageContext,
     Id(id): Id<HoldId>,
@@ -140,7 +144,14 @@ pub(crate) async fn show_checkout(
         HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
         HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
     };
-    let page = build_page(&page_context, id, &hold, &CheckoutForm::default(), Feedback::default()).await?;
+    let mut form = CheckoutForm::default();
+    if hold.is_reservation()
+        && let Some(order) = read_ledger(&page_context.app.replica, |ledger| ledger.phone_order(id))?
+    {
+        form.email = order.link.email;
+        form.name = order.reservation.name;
+    }
+    let page = build_page(&page_context, id, &hold, &form, Feedback::default()).await?;
     let mut response = allow_payment_form(&page_context, &page, page_context.render(&page)?);
     let cookies = [
         page_context.held_performance_cookie(id, hold.performance),
@@ -245,7 +256,8 @@ async fn build_page(
         email: account.email.to_string(),
     });
     // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
-    let deadline_ms = if hold.expires_at_ms > now_ms + sale.pace.hold_ms + sale.pace.extension_ms {
+    let is_long = hold.expires_at_ms > now_ms + sale.pace.hold_ms + sale.pace.extension_ms;
+    let deadline_ms = if is_long && !hold.is_reservation() {
         offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms)
     } else {
         hold.expires_at_ms
@@ -272,6 +284,7 @@ async fn build_page(
         title: title_with_formats(texts, &details),
         when: format_start(texts, details.performance.schedule.starts_at_ms, &details.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+        is_phone_order: hold.is_reservation(),
         quantities: quantity_rows(page_context, id, hold, &details.performance, &hall)?,
         exchange: ExchangeReview::new(page_context, hold, false)?,
         choices: ChoicesView::new(page_context, id, hold, &details.performance, &hall, form, &feedback)?,
@@ -339,6 +352,9 @@ fn format_hold_deadline(
     now_ms: u64,
 ) -> FormattedTime {
     let when = texts.format_time(at_ms, &details.zone, now_ms);
+    if at_ms > now_ms + DATED_DEADLINE_MS {
+        return when;
+    }
     FormattedTime { text: format!("{} {}", when.time, when.zone), ..when }
 }
 

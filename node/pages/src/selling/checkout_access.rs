@@ -11,8 +11,9 @@ use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::cookies;
 use marquee_ledger::command::{Holder, Secret};
+use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::order::PaymentStatus;
-use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
+use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId, Refusal};
 
 use super::confirmation::mark_buying_browser;
 use super::exchange_review::may_check_out;
@@ -44,9 +45,21 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
                 page_context.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
             let order = match paid.filter(|order| order.hold == id && order.claims_hold()) {
                 Some(order) => Some(order),
-                None => snapshot.sales_index()?.order_of_hold(&ledger, id).map_err(Failure::from)?.filter(
-                    |order| is_signed_in_buyer(page_context, order) || has_missed_order(page_context, order),
-                ),
+                None => match snapshot.sales_index()?.order_of_hold(&ledger, id).map_err(Failure::from)? {
+                    Some(order)
+                        if is_signed_in_buyer(page_context, &order)
+                            || has_missed_order(page_context, &order) =>
+                    {
+                        Some(order)
+                    }
+                    // A used payment link must not look expired, or its customer might buy again.
+                    Some(order)
+                        if page_context.credentials().token == Some(link_token(order.original_secret())) =>
+                    {
+                        return Err(Refusal::HoldOrdered { order: order.id }.into());
+                    }
+                    Some(_) | None => None,
+                },
             };
             order
                 .map(|order| HoldLookup::Ordered(order.id))

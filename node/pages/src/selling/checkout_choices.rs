@@ -24,7 +24,7 @@ use crate::web::visit::PageContext;
 
 /// The controls of `checkout_choices.html`.
 pub(super) struct ChoicesView {
-    /// False below feature level 12, where a hold cannot be changed.
+    /// False for a phone order, whose choices the clerk made, and below feature level 12.
     pub(super) can_change: bool,
     pub(super) tickets: Vec<TicketRow>,
     pub(super) add_ons: Vec<AddOnRow>,
@@ -85,7 +85,7 @@ pub(super) async fn apply_choices(
     form: &CheckoutForm,
 ) -> Result<bool, Problem> {
     let selling = &page_context.app.selling;
-    if !selling.has_order_lines() || hold.exchange.is_some() {
+    if !selling.has_order_lines() || hold.exchange.is_some() || hold.is_reservation() {
         return Ok(false);
     }
     let performance =
@@ -273,7 +273,8 @@ impl ChoicesView {
         feedback: &Feedback,
     ) -> Result<Self, Problem> {
         let (texts, sale, rules) = (page_context.texts(), &performance.sale, performance.rules());
-        let (options, can_change) = (hold.options(), page_context.app.selling.has_order_lines());
+        let options = hold.options();
+        let can_change = page_context.app.selling.has_order_lines() && !hold.is_reservation();
         // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
         let is_pending =
             feedback.is_caused_by(kinds::PROMO_CODE_NOT_APPLICABLE.code) && !form.field("code").is_empty();

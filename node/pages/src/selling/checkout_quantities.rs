@@ -24,7 +24,7 @@ pub(super) struct QuantityRow {
 
 impl Quantities {
     pub(super) fn of(selling: &SalesService, hold: &Hold) -> Self {
-        if !selling.can_resize_holds() || hold.exchange.is_some() {
+        if !selling.can_resize_holds() || hold.exchange.is_some() || hold.is_reservation() {
             return Self(Vec::new());
         }
         let groups = hold.places.chunk_by(|one, other| one.place == other.place);

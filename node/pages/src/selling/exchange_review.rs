@@ -9,6 +9,7 @@ use marquee_http::api::start_text::format_start;
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::history::{Actor, OrderAction};
+use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_texts::FormattedTime;
 
@@ -204,6 +205,9 @@ pub(super) fn show_completion(page_context: &PageContext, id: OrderId) -> Result
 
 /// Returns whether the visitor may use a hold at the checkout.
 pub(super) fn may_check_out(page_context: &PageContext, hold: &Hold) -> bool {
+    if hold.is_reservation() {
+        return page_context.credentials().token == Some(link_token(hold.secret));
+    }
     if hold.exchange.is_none() {
         return page_context.owns_hold(hold.holder);
     }
@@ -212,7 +216,7 @@ pub(super) fn may_check_out(page_context: &PageContext, hold: &Hold) -> bool {
         || (matches!(hold.holder, Holder::Account(_)) && page_context.owns_hold(hold.holder))
 }
 
-/// Redirects to the checkout of an exchange, with a cookie that grants access to it.
+/// Redirects to the checkout of an exchange or a phone order, with a cookie that grants access to it.
 pub(super) fn open_checkout(page_context: &PageContext, hold: HoldId, secret: Secret) -> Response {
     let mut response = redirect_to(&format!("/checkout/{hold}"));
     let cookie = page_context.exchange_cookie(hold, secret);

@@ -1,7 +1,7 @@
 //! Box office services, independent of HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
 //! - Access: [`staff`] authenticates office members, and [`members`] manages them and their keys.
-//! - Counter: [`tills`], [`search`], and [`reservations`]. A till's devices are its [`printer`], its card
+//! - Counter: [`tills`], [`search`], [`reservations`] and [`phone_orders`]. A till's devices are its [`printer`], its card
 //!   [`terminal`] and a fiscal [`signer`].
 //! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes. [`old_barcodes`] finds
 //!   imported tickets.
@@ -17,6 +17,7 @@ pub mod door;
 pub mod member_notices;
 pub mod members;
 pub mod old_barcodes;
+pub mod phone_orders;
 pub mod printer;
 pub mod reports;
 pub mod reservations;

@@ -1,5 +1,5 @@
-//! Makes and releases reservations, and determines which of their customers staff should call. A reservation has
-//! no e-mail address, so its customer gets no notification.
+//! Makes and releases reservations, and determines which of their customers staff should call. The customer of a
+//! reservation is not notified of changes.
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::command::{Secret, Selection};

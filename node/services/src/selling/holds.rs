@@ -73,7 +73,7 @@ impl SalesService {
     }
 
     /// Rejects an order for a suspended organization's hold. A retry passes, because its hold no longer exists.
-    pub(super) fn check_hold_not_suspended(&self, hold: HoldId) -> Result<(), SalesError> {
+    pub(crate) fn check_hold_not_suspended(&self, hold: HoldId) -> Result<(), SalesError> {
         let catalog = self.0.replica.catalog_cache();
         let has_stopped_sales = catalog.read().organizations().has_stopped_sales();
         if has_stopped_sales

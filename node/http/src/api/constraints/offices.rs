@@ -3,6 +3,7 @@
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::office::member::ClerkPermission;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
+use marquee_ledger::office::phone_orders::LINK_MINUTES_MAX;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
@@ -37,6 +38,8 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("ShiftForm", json!({"name": name})),
         ("NoteForm", json!({"note": text_or_none})),
         ("ReservationForm", json!({"name": name, "phone": name_or_none, "until_minutes_before": minutes})),
+        ("PaymentLinkForm", json!({"email": email_constraint()})),
+        ("PaymentLinkForm", json!({"expires_in_minutes": number_range(1..=LINK_MINUTES_MAX)})),
         ("OpeningForm", json!({"currency": matching_pattern("[A-Z]{3}", "USD"), "float": cash})),
         ("OpeningForm", json!({"cash_increment": number_range(1..=MAX_CASH_INCREMENT)})),
         ("MovementForm", json!({"amount": number_range(-PRICE_MAX..=PRICE_MAX), "reason": text})),

@@ -1,0 +1,59 @@
+//! A phone order, from the clerk's request to the caller's tickets.
+
+use marquee_http::selling::guest_tokens;
+use marquee_ledger::command::Secret;
+use marquee_node::accounts::Role;
+use serde_json::json;
+
+use crate::pages::{Browser, assert_page, body_text};
+use crate::sales_fixture::ORGANIZER;
+use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
+
+const EMAIL: &str = "eve@example.com";
+
+#[tokio::test]
+async fn a_caller_pays_a_reservation_through_the_emailed_link() {
+    let (show, catcher) = start_with_mail().await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let clerk = [("authorization", bearer.as_str())];
+    let form = json!({"selection": {"seats": [show.seat_id(0).await]}, "name": "Eve"});
+    let reservation = show.post(&show.performance_path("reservations"), &clerk, &form).await.json();
+    let id = reservation["id"].as_str().unwrap();
+    let link_path = format!("/v1/reservations/{id}/payment-link");
+    for invalid in [json!({"email": "eve"}), json!({"email": EMAIL, "expires_in_minutes": 0})] {
+        assert_eq!(show.post(&link_path, &clerk, &invalid).await.status, 422, "{invalid}");
+    }
+    assert_eq!(show.post(&link_path, &clerk, &json!({"email": EMAIL})).await.json()["is_sent"], true);
+    let link = first_link(&wait_for_email(&catcher, EMAIL, "Pay for your tickets: Harbour Lights").await);
+
+    // All reservations share a placeholder holder, which must not grant access.
+    let checkout_path = format!("/checkout/{id}");
+    let mut other = Browser::new(&show.house);
+    other.cookies.insert("marquee_offer".to_owned(), guest_tokens::encode(Secret(0)));
+    assert_eq!(other.get(&checkout_path).await.status, 410);
+
+    let mut caller = Browser::new(&show.house);
+    for (card, status) in [("card_declined", "declined"), ("card_ok", "booked")] {
+        let opened = caller.get(&link).await;
+        let checkout = caller.follow(&opened).await;
+        assert_page(&checkout, 200, "Checkout");
+        assert!(body_text(&checkout).contains(EMAIL));
+        let fields = [("email", EMAIL), ("name", "Eve"), ("method", card)];
+        let paid = caller.submit_once(&checkout, &checkout_path, &fields).await;
+        let booking = caller.follow(&paid).await;
+        assert!(
+            body_text(&booking).contains(&format!("data-status=\"{status}\"")),
+            "{}",
+            body_text(&booking)
+        );
+    }
+
+    let opened = other.get(&link).await;
+    assert!(body_text(&other.follow(&opened).await).contains("You have already ordered these tickets"));
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
+    let search = format!("/v1/offices/{venue}/bookings?performance_id={}", show.performance);
+    let found = show.get(&search, &clerk).await.json();
+    assert_eq!(found["reservations"], json!([]));
+    assert_eq!(found["items"][0]["taken_by"], ORGANIZER.to_string());
+    show.close().await;
+}
