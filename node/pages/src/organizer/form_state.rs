@@ -4,11 +4,11 @@
 //! Every form handler follows this pattern:
 //!
 //! ```text
-//! let mut filled = Filled::sent(&posted);
-//! let action = read(&mut filled).map(|facts| Action::Update { .. });
-//! match organizer.write(&posted, &mut filled, action, field_of).await? {
-//!     Some(_written) => Ok(go_to(..)),
-//!     None => organizer.refuse(&filled, &page(&organizer, &filled)),
+//! let mut form = FormState::from_submission(&posted);
+//! let action = parse(&mut form).map(|facts| Action::UpdateEvent { .. });
+//! match organizer.submit_action(&posted, &mut form, action, field_of).await? {
+//!     Some(_outcome) => Ok(redirect_to(..)),
+//!     None => organizer.show_rejected_form(&form, &page(&organizer, &form)),
 //! }
 //! ```
 
@@ -129,7 +129,7 @@ impl OrganizerContext {
         filled.record_result(self.writer.write(posted.idempotency_key(), action).await, field_of)
     }
 
-    /// Like `write`, for an action that creates one object. `id_of` extracts its id.
+    /// Like `submit_action`, for an action that creates one object. `id_of` extracts its id.
     ///
     /// # Errors
     /// See [`FormState::record_result`].
