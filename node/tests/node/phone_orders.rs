@@ -33,7 +33,7 @@ async fn a_caller_pays_a_reservation_through_the_emailed_link() {
     assert_eq!(other.get(&checkout_path).await.status, 410);
 
     let mut caller = Browser::new(&show.house);
-    for (card, status) in [("card_declined", "declined"), ("card_ok", "booked")] {
+    for card in ["card_declined", "card_ok"] {
         let opened = caller.get(&link).await;
         let checkout = caller.follow(&opened).await;
         assert_page(&checkout, 200, "Checkout");
@@ -41,11 +41,11 @@ async fn a_caller_pays_a_reservation_through_the_emailed_link() {
         let fields = [("email", EMAIL), ("name", "Eve"), ("method", card)];
         let paid = caller.submit_once(&checkout, &checkout_path, &fields).await;
         let booking = caller.follow(&paid).await;
-        assert!(
-            body_text(&booking).contains(&format!("data-status=\"{status}\"")),
-            "{}",
-            body_text(&booking)
-        );
+        if card == "card_ok" {
+            assert_page(&booking, 200, "Your tickets");
+        } else {
+            assert!(body_text(&booking).contains(&checkout_path), "the page offers no second attempt");
+        }
     }
 
     let opened = other.get(&link).await;
