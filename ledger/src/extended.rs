@@ -17,7 +17,7 @@ use crate::documents::{InvoiceRequest, MissingContent};
 use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, OrganizationId, PerformanceId};
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
-use crate::migration::{MergeStep, OrderImport};
+use crate::migration::{MergeStep, MoveDecision, OrderImport};
 use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
@@ -109,6 +109,16 @@ pub enum ExtendedCommand {
     /// Books an exchange or refund that a rollback lost. Repeating the command changes nothing.
     #[stored(since = 15)]
     Recovery(Box<RecoveryCommand>),
+    /// Records the source's decision about a venue's migration, unless it has a final one. Idempotent.
+    #[stored(since = 20, fields = 3)]
+    DecideMove {
+        /// The venue's number.
+        venue: u32,
+        /// Target epoch of the migration.
+        epoch: u64,
+        /// The proposed decision.
+        decision: MoveDecision,
+    },
     /// Changes the definition of a promo code. Its counters stay, and open holds keep their prices. Idempotent.
     #[stored(since = 15)]
     EditCode(Box<CodeEdit>),
@@ -197,7 +207,7 @@ impl ExtendedCommand {
             Self::Statement(command) => Some(command.venue),
             Self::ResizeHold(resize) => Some(resize.repricing.hold.partition()),
             Self::Discarded(command) => Some(command.venue()),
-            Self::RemoveSandboxSales(_) => None,
+            Self::RemoveSandboxSales(_) | Self::DecideMove { .. } => None,
             Self::Recovery(command) => Some(command.venue()),
             Self::ReportOpenCards { branch, .. } => Some(branch.venue()),
             Self::RecoverBranchSales(sales) => Some(sales.branch.venue()),
@@ -245,6 +255,7 @@ impl ExtendedCommand {
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
+            | Self::DecideMove { .. }
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -280,6 +291,7 @@ impl ExtendedCommand {
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
+            | Self::DecideMove { .. }
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -307,6 +319,9 @@ pub enum ExtendedOutcome {
     /// The verdict for each row of each order of an [`ImportBatch`].
     #[stored(since = 18)]
     OrdersImported(Vec<Vec<RowVerdict>>),
+    /// The decision about a migration that is now in force.
+    #[stored(since = 20)]
+    MoveDecided(MoveDecision),
     /// The import after one step of its undo.
     #[stored(since = 18)]
     ImportUndone(Box<ImportRecord>),

@@ -617,6 +617,9 @@ impl LedgerEntry<'_> {
             }
             ExtendedCommand::ImportOrders(batch) => self.import_orders(batch),
             ExtendedCommand::UndoImport { import, by } => self.undo_import(*import, *by),
+            ExtendedCommand::DecideMove { venue, epoch, decision } => {
+                self.decide_move(*venue, *epoch, *decision)
+            }
             ExtendedCommand::EditCode(edit) => self.edit_code(edit).map(from_base),
             ExtendedCommand::LimitQuantities { performance, limits } => {
                 self.limit_quantities(*performance, limits).map(from_base)

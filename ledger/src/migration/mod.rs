@@ -26,7 +26,8 @@
 //!
 //! `Settle` is the commit point, and it takes effect only once in the destination's log. The coordinator may
 //! send `Stay` only after the destination has acknowledged [`MigrationAction::Discard`], which rules out a cutover at
-//! that epoch. It may send `Forget` only after `Settle`. No ordering of messages can therefore let both
+//! that epoch, or after the source has recorded [`MoveDecision::Cancel`], which rules out sending one.
+//! It may send `Forget` only after `Settle`. No ordering of messages can therefore let both
 //! groups sell. The directory is updated afterwards and does not decide ownership.
 //!
 //! # Completeness
@@ -54,6 +55,9 @@
 //! | [`Close`](MigrationAction::Close) | source | yielded | yielded | marks a conflict as resolved |
 //! | [`Forget`](MigrationAction::Forget) | source | yielded | leaving, gone | deletes the rows once no conflict is open |
 //!
+//! If such a group is lost while a venue is handed over to it, the frozen source takes the venue back: it applies a
+//! takeover's `Settle`, at the next epoch, to its own rows.
+//!
 //! An order is never both kept and refunded. The source's log holds only one verdict for it at a time. If the
 //! new owner rejects the adoption, it stores that response under the request's idempotency key, so a delayed
 //! retry is rejected too.
@@ -68,6 +72,7 @@
 
 mod change_tracking;
 mod conflict;
+mod decision;
 mod digest;
 mod merge;
 mod queries;
@@ -75,6 +80,7 @@ mod rows;
 
 pub(crate) use change_tracking::{ChangeTracker, TrackedOutbox, TrackedTable, venue_from_key};
 pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
+pub use decision::MoveDecision;
 pub use digest::Digest;
 use marquee_schema::Stored;
 pub use merge::{MergeStep, RemainingRecords, SEAT_CLAIMS_MAX, SeatClaim};
@@ -114,7 +120,7 @@ pub enum MigrationAction {
         attempt: u64,
     },
     /// Aborts the migration and resumes sales at the source. Allowed only after the destination has discarded
-    /// the venue.
+    /// the venue, or after [`MoveDecision::Cancel`].
     #[stored(since = 0)]
     Stay,
     /// Deletes the venue's rows at the source. Allowed only after the cutover at the destination.

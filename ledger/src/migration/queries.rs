@@ -7,7 +7,7 @@ use redb::{ReadOnlyTable, ReadableTable};
 use super::change_tracking::venue_from_key;
 use super::digest::Digest;
 use super::rows::{Blob, RowKey, RowUpdate, StoredAnswer, TableKind, encode_order_for_transfer};
-use super::{Conflict, HandoverPoint, MigrationState};
+use super::{Conflict, HandoverPoint, MigrationState, MoveDecision};
 use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::hold::CustomerKey;
@@ -30,6 +30,16 @@ impl Reader<'_> {
         let standings = self.migration_states_table()?;
         let known = standings.get(venue)?.map(|bytes| record::decode(bytes.value())).transpose()?;
         Ok(known.unwrap_or(MigrationState::NEVER_MIGRATED))
+    }
+
+    /// Returns the decision about the venue's migration out of this group.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn move_decision(&self, venue: u32) -> Result<Option<MoveDecision>, FatalError> {
+        let states = self.migration_states_table()?;
+        let Some(row) = states.get(venue)? else { return Ok(None) };
+        MoveDecision::from_row(row.value())
     }
 
     /// Returns the migration state of every venue that has migrated, or is migrating, to or from this group.

@@ -39,6 +39,7 @@ mod member_creators;
 mod migration_coordinator;
 mod mixed_features;
 mod models;
+mod move_decisions;
 mod occupancy_rules;
 mod office;
 mod on_sales;

@@ -9,7 +9,7 @@ use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::migration_coordinator::{self, TestCoordinator, migration_command};
 
 /// Returns a ledger that sells a hall with `rows` rows of ten seats.
-fn ledger_on_sale(rows: usize) -> TestLedger {
+pub(crate) fn ledger_on_sale(rows: usize) -> TestLedger {
     let mut stage = TestLedger::new();
     let layout = fixture::parse_layout(&vec![".........."; rows].join(" "));
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
@@ -19,7 +19,7 @@ fn ledger_on_sale(rows: usize) -> TestLedger {
     stage
 }
 
-fn buy(stage: &mut TestLedger, who: &str, seats: &[u32]) -> Result<Outcome, Refusal> {
+pub(crate) fn buy(stage: &mut TestLedger, who: &str, seats: &[u32]) -> Result<Outcome, Refusal> {
     let (hold, buyer) = (fixture::hold_seats(who, seats), fixture::guest_buyer(who));
     stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })
 }

@@ -74,6 +74,9 @@ use crate::machine::Command;
 /// support it.
 pub const LATEST: Level = Level(20);
 
+/// From this level on, a venue's source can cancel a move without the destination, or take the venue back.
+pub const MOVE_DECISIONS: Level = Level(20);
+
 /// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
 pub const PUBLIC_PAGES: Level = Level(10);
 

@@ -59,6 +59,10 @@ impl LedgerEntry<'_> {
     }
 
     fn stored_cursors(&self, venue: u32) -> Result<CleanupCursors, FatalError> {
+        // In earlier stages, the trailer holds the decision about the move.
+        if self.migration_state(venue).stage != MigrationPhase::Leaving {
+            return Ok(CleanupCursors::default());
+        }
         let Some(row) = self.tables.standings.get(venue)? else { return Ok(CleanupCursors::default()) };
         let (_state, trailer) = record::split_trailer(row.value())?;
         if trailer.is_empty() { Ok(CleanupCursors::default()) } else { record::decode(trailer) }

@@ -1,6 +1,7 @@
 //! The state transitions of a venue migration. See [`migration`](crate::migration) for the protocol.
 
 mod cleanup;
+mod decision;
 mod merge;
 mod order_adoption;
 mod purchase_adoption;
@@ -16,8 +17,8 @@ use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::HoldId;
 use crate::migration::{
-    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
-    SourceProgress, venue_from_key,
+    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
+    MoveDecision, RowBatch, SourceProgress, venue_from_key,
 };
 use crate::record;
 use crate::refusal::Refusal;
@@ -211,9 +212,9 @@ impl LedgerEntry<'_> {
         let arrival = match standing.stage {
             MigrationPhase::Owned if standing.epoch == epoch => return Ok(Outcome::Stands(standing)),
             MigrationPhase::Arriving(arrival) if standing.epoch == epoch => arrival,
+            MigrationPhase::Departed(_) => return self.take_back_venue(venue, epoch, settlement),
             MigrationPhase::Owned
             | MigrationPhase::Copied(_)
-            | MigrationPhase::Departed(_)
             | MigrationPhase::Arriving(_)
             | MigrationPhase::Leaving
             | MigrationPhase::Gone
@@ -270,7 +271,11 @@ impl LedgerEntry<'_> {
     fn save_migration_state(&mut self, venue: u32, standing: MigrationState) -> Result<Outcome, FatalError> {
         self.memory.set_migration_state(venue, standing);
         self.notebook.set_tracking(venue, standing.tracks_changes());
-        self.tables.standings.insert(venue, record::encode(&standing).as_slice())?;
+        // A decision lasts through all attempts of its migration.
+        let decision =
+            self.stored_move_decision(venue)?.filter(|_decision| MoveDecision::applies_to(standing));
+        let row = decision.map_or_else(|| record::encode(&standing), |decision| decision.to_row(standing));
+        self.write_migration_row(venue, &row)?;
         self.changes.push(Change::Venue { venue, standing });
         Ok(Outcome::Stands(standing))
     }

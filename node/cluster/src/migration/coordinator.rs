@@ -3,18 +3,21 @@
 use std::time::Duration;
 
 use marquee_ledger::migration::{
-    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
+    Cutover, DestinationProgress, HandoverPoint, MigrationAction, MigrationPhase, MigrationState,
+    MigrationStep, MoveDecision, RowBatch,
 };
-use marquee_replication::{GroupId, Level};
+use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordKind, hash_record};
 use marquee_state::catalog::{self, Action, Actor, Outcome, Refusal};
-use marquee_state::directory;
 use marquee_state::machine::{Answer, Command, encode_command};
+use marquee_state::{directory, levels};
 
 use super::MoveError;
 use super::batch::{self, Batch, DestinationState, SnapshotSource, SourceState};
+use super::cancellation::decide_move;
 use super::progress::MovePhase;
 use super::standby::{ArrivalQuery, wait_for_standby};
+use super::takeover::with_takeover_gaps;
 use crate::queries::venues::{VenueManifestQuery, VenueStateQuery};
 use crate::replica::{Failure, Replica};
 
@@ -89,6 +92,7 @@ impl<'h> MoveCoordinator<'h> {
                     let copied = ArrivalQuery { copied_through: Some(self.known.through), ..arrival };
                     wait_for_standby(self.replica, self.to, copied).await?;
                     self.check_feature_level().await?;
+                    self.decide(MoveDecision::Pending).await?;
                 }
                 moves.set_phase(venue, MovePhase::Frozen);
                 let attempt = self.attempt;
@@ -129,6 +133,9 @@ impl<'h> MoveCoordinator<'h> {
         };
         self.attempt = copying.attempt;
         self.replica.context().moves.begin(self.venue, self.epoch, self.attempt);
+        if matches!(begun, ResumePoint::Frozen) {
+            self.replica.context().moves.set_phase(self.venue, MovePhase::Frozen);
+        }
         let awaited = self
             .step_at_destination(MigrationAction::Await { attempt: self.attempt }, Batch::default(), None)
             .await;
@@ -209,6 +216,7 @@ impl<'h> MoveCoordinator<'h> {
             let bill = batch::read_source_state(&origin, self.venue);
             let settled = async {
                 let (bill, last) = tokio::try_join!(bill, self.send_all_but_last())?;
+                self.commit_to_handover(bill.departure).await?;
                 self.transfer_ownership(bill, last, None).await
             };
             match settled.await {
@@ -226,6 +234,41 @@ impl<'h> MoveCoordinator<'h> {
             }
         }
         Ok(false)
+    }
+
+    /// Records that the cutover may be sent. From then on, the move cannot be canceled without the destination.
+    async fn commit_to_handover(&self, departure: HandoverPoint) -> Result<(), MoveError> {
+        let context = self.replica.context();
+        // A box office has no failover, and may have gone offline while the frozen venue was read.
+        if context.views.current().is_box_office(NodeId(self.to.0)) {
+            context.query(self.to, VenueStateQuery(self.venue)).await?;
+        }
+        self.decide(MoveDecision::HandOver(departure)).await
+    }
+
+    /// Records a decision at the source. Fails if the move was canceled.
+    async fn decide(&self, decision: MoveDecision) -> Result<(), MoveError> {
+        if self.replica.group().level() < levels::MOVE_DECISIONS {
+            return Ok(());
+        }
+        let in_force = decide_move(self.replica, self.replica.id(), self.venue, self.epoch, decision).await?;
+        if in_force.is_none_or(|in_force| in_force == MoveDecision::Cancel) {
+            return Err(MoveError::Overtaken);
+        }
+        Ok(())
+    }
+
+    /// Resumes the frozen venue as a takeover. This group must be the coordinator's destination.
+    pub(super) async fn take_back(mut self) -> Result<(), MoveError> {
+        let state = batch::read_source_state(&self.origin, self.venue).await?;
+        let lost_after = Some(state.departure.counter);
+        self.transfer_ownership(with_takeover_gaps(state), Batch::default(), lost_after).await?;
+        tracing::warn!(
+            venue = self.venue,
+            epoch = self.epoch,
+            "took the venue back from an interrupted move"
+        );
+        Ok(())
     }
 
     pub(super) async fn send_all_but_last(&mut self) -> Result<Batch, MoveError> {
@@ -360,7 +403,8 @@ impl<'h> MoveCoordinator<'h> {
         self.resume_at_source().await
     }
 
-    async fn resume_at_source(&self) -> Result<(), MoveError> {
+    /// Ends a move whose cutover is ruled out.
+    pub(super) async fn resume_at_source(&self) -> Result<(), MoveError> {
         self.step_at_source(MigrationAction::Stay).await?;
         let abort = directory::Command::AbortMove { venue: self.venue, epoch: self.epoch };
         self.replica.submit_directory(None, abort).await??;

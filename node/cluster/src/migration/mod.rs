@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `next_step` | decides the leader's next action for a venue |
 //! | `coordinator` | drives one attempt to move a venue |
+//! | `cancellation` | ends a move whose destination may be unreachable |
 //! | `batch` | reads the data to send, in batches |
 //! | `progress` | tracks progress for operators |
 //! | `standby` | waits until a box office's standby has the venue |
@@ -17,10 +18,11 @@
 //! | `restored` | completes or undoes the moves that a restore finds in progress |
 //! | `drill` | simulates takeover and reconciliation in memory |
 //!
-//! Buyers wait while a venue is frozen; see [`Failure::Moved`]. The freeze lasts for one commit each at the
-//! source, the destination and the directory, plus the time to read and verify the last rows.
+//! Buyers wait while a venue is frozen; see [`Failure::Moved`]. The freeze lasts for two commits at the
+//! source and one each at the destination and the directory, plus the time to read and verify the last rows.
 
 pub(crate) mod batch;
+pub mod cancellation;
 pub mod conflicts;
 mod coordinator;
 pub mod drill;
@@ -40,6 +42,7 @@ use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState}
 use marquee_replication::{GroupId, Level};
 use marquee_state::catalog::Refusal;
 use marquee_state::directory::Placement;
+use marquee_state::levels;
 use next_step::{NextStep, next_step};
 
 #[doc(hidden)]
@@ -131,7 +134,7 @@ async fn advance_moves(replica: &Replica) -> bool {
     for placement in view.placements().values() {
         let standing = standings.get(&placement.venue).copied().unwrap_or(MigrationState::NEVER_MIGRATED);
         let next_step = next_step(replica.id(), *placement, standing);
-        if let Err(halt) = execute_step(replica, *placement, next_step).await {
+        if let Err(halt) = execute_step(replica, *placement, standing, next_step).await {
             let venue = placement.venue;
             replica.context().moves.record_interruption(venue, &halt.to_string());
             tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "venue move interrupted; will retry");
@@ -143,14 +146,30 @@ async fn advance_moves(replica: &Replica) -> bool {
     is_frozen
 }
 
-async fn execute_step(replica: &Replica, placement: Placement, next_step: NextStep) -> Result<(), MoveError> {
+async fn execute_step(
+    replica: &Replica,
+    placement: Placement,
+    state: MigrationState,
+    next_step: NextStep,
+) -> Result<(), MoveError> {
     let is_written_off = |group| replica.context().views.current().is_written_off(group);
     match next_step {
-        NextStep::Nothing => Ok(()),
+        NextStep::Nothing => cancellation::follow_directory(replica, placement, state).await,
         NextStep::Move { epoch, to } | NextStep::CallOff { epoch, to } if is_written_off(to) => {
             MoveCoordinator::new(replica, placement.venue, epoch, to).abandon().await
         }
-        NextStep::Move { epoch, to } => MoveCoordinator::new(replica, placement.venue, epoch, to).run().await,
+        NextStep::Move { epoch, to } => {
+            let coordinator = MoveCoordinator::new(replica, placement.venue, epoch, to);
+            if cancellation::is_canceled(replica, placement.venue, epoch).await? {
+                coordinator.resume_at_source().await
+            } else {
+                coordinator.run().await
+            }
+        }
+        // From this level on, the destination deletes its copy by itself.
+        NextStep::CallOff { epoch, to } if replica.group().level() >= levels::MOVE_DECISIONS => {
+            MoveCoordinator::new(replica, placement.venue, epoch, to).resume_at_source().await
+        }
         NextStep::CallOff { epoch, to } => {
             MoveCoordinator::new(replica, placement.venue, epoch, to).cancel().await
         }

@@ -2,6 +2,7 @@
 //! failover.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::migration::progress::*;
@@ -67,6 +68,8 @@ struct TrackedMove {
     progress: MoveProgress,
     /// When sales were first frozen. They stay frozen between attempts.
     frozen_at: Option<Instant>,
+    /// The first interruption since the move last sent rows or froze the venue.
+    failing_since: Option<Instant>,
 }
 
 /// Current and recent moves coordinated by this node.
@@ -86,7 +89,10 @@ impl MoveTracker {
             moves.remove(&venue).filter(|earlier| earlier.progress.epoch == epoch).unwrap_or_default();
         let progress =
             MoveProgress { epoch, attempt, halted: earlier.progress.halted, ..MoveProgress::default() };
-        moves.insert(venue, TrackedMove { progress, frozen_at: earlier.frozen_at });
+        moves.insert(
+            venue,
+            TrackedMove { progress, frozen_at: earlier.frozen_at, failing_since: earlier.failing_since },
+        );
         if moves.len() > MAX_TRACKED_MOVES {
             let over = moves.iter().find(|(_venue, tracked)| {
                 matches!(tracked.progress.phase, MovePhase::Done | MovePhase::CalledOff)
@@ -98,10 +104,13 @@ impl MoveTracker {
     }
 
     pub(super) fn set_phase(&self, venue: u32, phase: MovePhase) {
-        self.update(venue, |TrackedMove { progress, frozen_at }| {
+        self.update(venue, |TrackedMove { progress, frozen_at, failing_since }| {
             progress.phase = phase;
             if phase == MovePhase::Frozen {
-                frozen_at.get_or_insert_with(Instant::now);
+                if frozen_at.is_none() {
+                    *frozen_at = Some(Instant::now());
+                    *failing_since = None;
+                }
             } else if let (Some(start), MovePhase::Clearing) = (frozen_at.take(), phase) {
                 progress.frozen_ms = u64::try_from(start.elapsed().as_millis()).ok();
             }
@@ -109,14 +118,27 @@ impl MoveTracker {
     }
 
     pub(super) fn record_sent(&self, venue: u32, count: u64, is_round: bool) {
-        self.update(venue, |TrackedMove { progress, .. }| {
+        self.update(venue, |TrackedMove { progress, failing_since, .. }| {
+            if count > 0 && progress.phase == MovePhase::Copying {
+                *failing_since = None;
+            }
             progress.sent += count;
             progress.rounds += u32::from(is_round);
         });
     }
 
     pub(super) fn record_interruption(&self, venue: u32, why: &str) {
-        self.update(venue, |tracked| tracked.progress.halted = Some(why.to_owned()));
+        self.update(venue, |tracked| {
+            tracked.progress.halted = Some(why.to_owned());
+            tracked.failing_since.get_or_insert_with(Instant::now);
+        });
+    }
+
+    /// Returns how long a move has been failing without progress.
+    pub(super) fn failing_for(&self, venue: u32, epoch: u64) -> Duration {
+        let moves = self.0.lock();
+        let tracked = moves.get(&venue).filter(|tracked| tracked.progress.epoch == epoch);
+        tracked.and_then(|tracked| tracked.failing_since).map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     fn update(&self, venue: u32, change: impl FnOnce(&mut TrackedMove)) {
@@ -128,9 +150,22 @@ impl MoveTracker {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_progress_restarts_the_timeout() {
+        let moves = MoveTracker::default();
+        for attempt in 1..=3 {
+            moves.begin(7, 1, attempt);
+            moves.record_sent(7, 0, true);
+            moves.record_interruption(7, "no leader");
+            tokio::time::advance(Duration::from_secs(1)).await;
+        }
+        assert_eq!(moves.failing_for(7, 1), Duration::from_secs(3));
+        assert_eq!(moves.failing_for(7, 2), Duration::ZERO, "the next move has its own timeout");
+        moves.record_sent(7, 1, false);
+        assert_eq!(moves.failing_for(7, 1), Duration::ZERO);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn the_pause_includes_interrupted_attempts() {

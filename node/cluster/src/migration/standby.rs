@@ -59,6 +59,22 @@ impl ArrivalQuery {
     }
 }
 
+/// Returns whether the replica of group `to` on `node` has applied a move's cutover, or `None` if it does not respond.
+pub async fn has_cutover(
+    replica: &Replica,
+    node: NodeId,
+    to: GroupId,
+    venue: u32,
+    epoch: u64,
+) -> Option<bool> {
+    let query = ArrivalQuery { venue, epoch, copied_through: None };
+    let request = RpcRequest::Command(ExtendedQuery::from(query).encode());
+    let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
+    let reply = replica.context().home_client.send_to_node(node, to, &request, deadline);
+    let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else { return None };
+    decode_message(&answer)
+}
+
 /// Waits until one standby of group `to` confirms `query`. Returns at once if the group has no standby.
 pub(super) async fn wait_for_standby(
     source: &Replica,

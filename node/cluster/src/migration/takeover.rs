@@ -17,7 +17,6 @@ use marquee_ledger::FatalError;
 use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_ledger::read::Reader;
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::catalog::migration::Manifest;
 use marquee_state::directory::{self, ForcedTakeover, Placement};
 use marquee_state::levels;
 use serde::{Deserialize, Serialize};
@@ -94,15 +93,19 @@ pub(super) async fn transfer_venue(
     coordinator.begin_from_snapshot(attempt).await?;
     let (bill, last) =
         tokio::try_join!(batch::read_source_state(copy, venue), coordinator.send_all_but_last())?;
-    let SourceState { digest, departure, manifest } = bill;
     let records_rollbacks = replica.fetch_group_status(to.1).await?.level >= levels::ROLLBACK_EPOCHS;
-    let lost_after = records_rollbacks.then_some(departure.counter);
-    let departure = HandoverPoint { counter: departure.counter + ID_COUNTER_GAP, ..departure };
-    let (counter, stamp) = (manifest.counter + ID_COUNTER_GAP, manifest.stamp + CHANGE_STAMP_GAP);
-    let manifest = Manifest { counter, stamp, ..manifest };
+    let lost_after = records_rollbacks.then_some(bill.departure.counter);
     replica.context().moves.set_phase(venue, MovePhase::Frozen);
-    coordinator.transfer_ownership(SourceState { digest, departure, manifest }, last, lost_after).await?;
+    coordinator.transfer_ownership(with_takeover_gaps(bill), last, lost_after).await?;
     Ok(())
+}
+
+/// Skips the ids and stamps that a disconnected owner may still use.
+pub(super) fn with_takeover_gaps(mut state: SourceState) -> SourceState {
+    state.departure.counter += ID_COUNTER_GAP;
+    state.manifest.counter += ID_COUNTER_GAP;
+    state.manifest.stamp += CHANGE_STAMP_GAP;
+    state
 }
 
 /// Returns whether a replica has the venue's current stay in its group. A replica that ends before the venue's creation

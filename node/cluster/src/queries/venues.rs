@@ -14,7 +14,7 @@ use super::ReadQuery;
 #[doc(hidden)]
 pub use crate::compat::queries::venues::*;
 use crate::migration::conflicts::changes_to_review;
-use crate::migration::progress::MoveProgress;
+use crate::migration::progress::{MovePhase, MoveProgress};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Lists the group's venues whose online sales are paused.
@@ -60,8 +60,15 @@ pub struct MoveProgressQuery(pub u32);
 impl ReadQuery for MoveProgressQuery {
     type Answer = Option<MoveProgress>;
 
-    fn read(self, replica: &Replica, _state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(replica.context().moves.progress(self.0))
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let Some(mut progress) = replica.context().moves.progress(self.0) else { return Ok(None) };
+        // Another leader may have finished the deletion that this node began.
+        let stage = state.ledger()?.migration_state(self.0)?.stage;
+        let is_deleting = matches!(stage, MigrationPhase::Departed(_) | MigrationPhase::Leaving);
+        if progress.phase == MovePhase::Clearing && !is_deleting {
+            progress.phase = MovePhase::Done;
+        }
+        Ok(Some(progress))
     }
 }
 

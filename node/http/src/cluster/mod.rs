@@ -8,6 +8,7 @@ pub mod conditions;
 mod conflicts;
 pub mod edge_credentials;
 mod hold_limits;
+mod move_cancellation;
 pub(crate) mod nearest;
 pub mod onsale_plan;
 pub mod paused_sales;

@@ -29,10 +29,10 @@ use crate::{App, kinds, routes};
 pub(super) struct TakeoverForm {
     /// Number or name of the node that takes over. Defaults to the node with the most recent replica.
     #[schema(example = "london-1")]
-    to: Option<String>,
+    pub(super) to: Option<String>,
     /// Confirms that changes that the box office has not replicated yet may be lost.
     #[serde(default)]
-    accept_loss: bool,
+    pub(super) accept_loss: bool,
 }
 
 /// Take over a venue from a box office
@@ -83,7 +83,7 @@ pub(super) async fn take_over_node(
 }
 
 impl OperatorContext<'_> {
-    async fn take_over_venues(
+    pub(super) async fn take_over_venues(
         &self,
         venues: &[u32],
         form: &TakeoverForm,

@@ -33,7 +33,10 @@ pub(super) struct VenueMoveForm {
 pub(super) struct VenueMoveQuery {
     /// Return the plan without changing anything.
     #[serde(default)]
-    plan: bool,
+    pub(super) plan: bool,
+    /// When canceling a move: take the venue over if an offline box office may already be selling it.
+    #[serde(default)]
+    pub(super) accept_loss: bool,
     /// Leave the venue where it is if a box office sells it or it has an active waiting room. The response then has
     /// no steps, and a warning with the reason.
     #[serde(default)]
@@ -43,7 +46,7 @@ pub(super) struct VenueMoveQuery {
 /// Move a venue to another group
 ///
 /// Sales continue during the move, apart from the final handover, which takes longer with more orders. The move
-/// resumes automatically after a failure.
+/// resumes automatically after a failure, or times out. To cancel it, move the venue to its current group.
 #[utoipa::path(
     post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = VenueMoveForm,
     params(("id" = String, Path, description = "The venue's number, id or unique name"), VenueMoveQuery),
@@ -60,6 +63,13 @@ pub(super) async fn move_venue(
     let office = OperatorContext::authorize(&app, &caller)?;
     let venue = resolve_venue_number(&app, &name)?;
     let to = office.resolve_group(&form.to)?;
+    let placement = office.view.placements().get(&venue).copied();
+    if let Some(placement) = placement.filter(|placement| placement.group == to && !query.only_if_idle)
+        && let Some(destination) = placement.moving_to
+        && placement.takeover_in_progress().is_none()
+    {
+        return Ok(axum::Json(office.cancel_move(placement, destination, &query).await?));
+    }
     let plan = office.make_plan(|situation| situation.move_venue(venue, to))?;
     if plan.steps.is_empty() {
         return Ok(axum::Json(ChangePlanBody::new(&plan, &office.view, !query.plan)));
@@ -111,7 +121,9 @@ pub(super) async fn read_move_progress(
     });
     let reports = futures_util::future::join_all(asked).await;
     let current = reports.into_iter().flatten().filter(|progress| is_current(progress, placement));
-    let progress = current.max_by_key(|progress| (progress.epoch, progress.attempt));
+    // Only the source knows that it is still deleting rows.
+    let progress = current
+        .max_by_key(|progress| (progress.epoch, progress.attempt, progress.phase == MovePhase::Clearing));
     Ok(axum::Json(VenueMoveBody::new(placement, progress)))
 }
 

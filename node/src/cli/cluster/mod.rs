@@ -289,7 +289,9 @@ pub(super) enum ClusterCommand {
     /// Move a venue to another node's group while it keeps selling.
     ///
     /// Sales pause during the final handover, for longer with more orders. The cluster resumes the move
-    /// automatically after any failure; this command only starts it and shows its progress.
+    /// after a failure, or cancels it after a timeout; this command only starts it and shows its progress.
+    ///
+    /// To cancel a move, move the venue to its current group.
     #[command(
         after_help = "Examples:\n  marquee cluster move \"Globe Theatre\" --to london-1 --plan\n  marquee cluster move 7 --to n2"
     )]
@@ -299,6 +301,9 @@ pub(super) enum ClusterCommand {
         /// Id or name of the node whose group receives the venue.
         #[arg(long, value_name = "NODE")]
         to: String,
+        /// When canceling a move, take the venue over if an offline box office may already be selling it.
+        #[arg(long)]
+        accept_loss: bool,
         #[command(flatten)]
         change: ChangeArgs,
     },
@@ -548,9 +553,9 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         ClusterCommand::ReopenSales { venue, asking } => with_client(&asking, async |client| {
             paused_sales::reopen(client, venue.as_deref(), asking.json).await
         }),
-        ClusterCommand::Move { venue, to, change: ChangeArgs { plan, asking } } => {
+        ClusterCommand::Move { venue, to, accept_loss, change: ChangeArgs { plan, asking } } => {
             with_client(&asking, async |client| {
-                venue_move::move_venue(client, &venue, &to, plan, asking.json).await
+                venue_move::move_venue(client, &venue, &to, accept_loss, plan, asking.json).await
             })
         }
         ClusterCommand::Promote { of, to, accept_loss, change: ChangeArgs { plan, asking } } => {

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::changes::format_change;
 use super::client::OperatorClient;
 use super::encode_path_segment;
+use super::paused_sales::REOPENING_STEPS;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, output};
 
@@ -23,14 +24,16 @@ pub(super) async fn move_venue(
     client: &mut OperatorClient,
     venue: &str,
     to: &str,
+    accept_loss: bool,
     plan: bool,
     json: bool,
 ) -> Result<ExitCode, CliError> {
     let path = format!("/v1/cluster/venues/{}/move", encode_path_segment(venue));
     let before: Option<VenueMoveBody> =
         if plan || json { None } else { Some(client.request_json("GET", &path, None).await?) };
+    let query = format!("plan={plan}{}", if accept_loss { "&accept_loss=true" } else { "" });
     let started: ChangePlanBody =
-        client.request_json("POST", &format!("{path}?plan={plan}"), Some(&json!({ "to": to }))).await?;
+        client.request_json("POST", &format!("{path}?{query}"), Some(&json!({ "to": to }))).await?;
     if json {
         output::json(&started);
         return Ok(ExitCode::SUCCESS);
@@ -43,7 +46,12 @@ pub(super) async fn move_venue(
         tokio::time::sleep(POLL_INTERVAL).await;
         let status: VenueMoveBody = client.request_json("GET", &path, None).await?;
         if let Some((text, exit_code)) = describe_outcome(&status, before.epoch, destination) {
-            output::text(&text);
+            let is_takeover = started.steps.iter().any(|step| step.kind == "venue-taken-over");
+            if is_takeover && (status.moving_to.is_some() || status.group != destination) {
+                deadline.check(status.rows_sent, "the takeover has not finished")?;
+                continue;
+            }
+            output::text(if is_takeover { REOPENING_STEPS } else { &text });
             return Ok(exit_code);
         }
         let text = format_progress(&status);

@@ -61,6 +61,18 @@ pub enum ExtendedCommand {
         /// The data that the box office brings.
         claims: Box<OfficeClaims>,
     },
+    /// Ends a move to a solo group as a takeover by its source, at the epoch after the move's. Idempotent.
+    #[stored(since = 20, fields = 4)]
+    TakeBackVenue {
+        /// The venue's number.
+        venue: u32,
+        /// Target epoch of the move.
+        epoch: u64,
+        /// A node that has a replica of the source.
+        by: NodeId,
+        /// A point in the destination's history before it could have sold the venue.
+        base: HandoverPoint,
+    },
     /// Stores what a survivor remembers of the history that a recovery has lost. Only the recovery's own log entry
     /// has this command.
     #[stored(since = 14, fields = 2)]
@@ -83,6 +95,7 @@ impl ExtendedCommand {
             Self::PutRecord { .. }
             | Self::ApplyAndPutRecord { .. }
             | Self::IssueReenrollmentToken { .. }
+            | Self::TakeBackVenue { .. }
             | Self::ReenrollOffice { .. } => true,
             Self::RecoverRecords { .. } => false,
         }
@@ -94,6 +107,7 @@ impl ExtendedCommand {
             Self::PutRecord { .. }
             | Self::ApplyAndPutRecord { .. }
             | Self::IssueReenrollmentToken { .. }
+            | Self::TakeBackVenue { .. }
             | Self::ReenrollOffice { .. }
             | Self::RecoverRecords { .. } => None,
         }

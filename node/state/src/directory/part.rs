@@ -582,6 +582,30 @@ impl ApplyContext<'_, '_> {
         Ok(Outcome::Moving(placement))
     }
 
+    fn take_back_venue(
+        &mut self,
+        venue: u32,
+        move_epoch: u64,
+        by: NodeId,
+        base: HandoverPoint,
+    ) -> Result<Outcome, ApplyError> {
+        let placement = self.placement(venue)?;
+        let epoch = move_epoch.saturating_add(1);
+        if let Some(takeover) = placement.seizure {
+            let is_repeated = takeover.epoch == epoch && takeover.base == Some(base);
+            return if is_repeated { Ok(Outcome::Done) } else { Err(Refusal::InConflict.into()) };
+        }
+        let from = placement.moving_to.filter(|_to| placement.epoch + 1 == move_epoch);
+        let from = from.ok_or(Refusal::NotMoving { epoch: move_epoch })?;
+        if self.group(from)?.ok_or(Refusal::UnknownGroup)?.kind != GroupKind::Solo {
+            return Err(Refusal::NotSolo.into());
+        }
+        // No refusals past this point.
+        let seizure = Some(ForcedTakeover { from, by, epoch, base: Some(base), is_overtaking: false });
+        self.put_placement(Placement { epoch, moving_to: None, seizure, ..placement })?;
+        Ok(Outcome::Done)
+    }
+
     fn set_takeover_base(
         &mut self,
         venue: u32,

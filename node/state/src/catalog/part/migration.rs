@@ -99,8 +99,14 @@ impl ApplyContext<'_, '_> {
 
     fn take_ownership(&mut self, step: &migration::CatalogMigrationStep) -> Result<Outcome, ApplyError> {
         let venue = step.ledger.venue;
-        let is_arriving =
-            self.migrations.get(&venue).is_some_and(|migration| migration.stage == MigrationStage::Arriving);
+        let stage = self.migrations.get(&venue).map(|migration| migration.stage);
+        if let (Some(MigrationStage::Frozen), Some(manifest)) = (stage, &step.manifest) {
+            // The source takes the venue back, and still has all its records.
+            let outcome = self.forward_step_to_ledger(step)?;
+            self.continue_counters_from(manifest)?;
+            return Ok(outcome);
+        }
+        let is_arriving = stage == Some(MigrationStage::Arriving);
         let Some(manifest) = step.manifest.as_ref().filter(|_manifest| is_arriving) else {
             // An arriving venue needs a manifest. In any other stage, this group has already taken ownership
             // or never will, and the ledger's answer distinguishes the two cases.
@@ -120,6 +126,14 @@ impl ApplyContext<'_, '_> {
                 self.remove_record(name)?;
             }
         }
+        self.continue_counters_from(manifest)?;
+        for (name, _hash) in &manifest.items {
+            self.publish_record(*name)?;
+        }
+        Ok(outcome)
+    }
+
+    fn continue_counters_from(&mut self, manifest: &Manifest) -> Result<(), FatalError> {
         self.tables.raise_counter(manifest.counter)?;
         // Give future change events higher sequence numbers than any from the venue's previous group.
         let lead = (manifest.stamp + 1).saturating_sub(self.at_index);
@@ -127,10 +141,7 @@ impl ApplyContext<'_, '_> {
             *self.news_lead = lead;
             self.tables.put_change_stamp_offset(lead)?;
         }
-        for (name, _hash) in &manifest.items {
-            self.publish_record(*name)?;
-        }
-        Ok(outcome)
+        Ok(())
     }
 
     /// Refuses unless every record in the manifest is already stored or is included in `along`.

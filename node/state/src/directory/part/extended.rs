@@ -54,6 +54,9 @@ impl ApplyContext<'_, '_> {
             ExtendedCommand::ReenrollOffice { token, facts, keys, claims } => {
                 self.reenroll_office(token, facts, *keys, claims)
             }
+            ExtendedCommand::TakeBackVenue { venue, epoch, by, base } => {
+                Ok(Ok(ExtendedOutcome::Base(self.take_back_venue(*venue, *epoch, *by, *base)?)))
+            }
             ExtendedCommand::RecoverRecords { last_node, records } => {
                 self.tables.skip_node_ids(*last_node)?;
                 for record in records {

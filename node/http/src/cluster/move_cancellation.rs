@@ -1,0 +1,121 @@
+//! Canceling a venue move, or ending it as a takeover.
+
+use std::sync::Arc;
+
+use marquee_cluster::migration::cancellation::decide_move;
+use marquee_cluster::migration::standby::has_cutover;
+use marquee_cluster::planning::PlanError;
+use marquee_ledger::migration::{HandoverPoint, MoveDecision};
+use marquee_replication::GroupId;
+use marquee_state::directory::{Change, Command, ExtendedCommand, GroupKind, Placement};
+
+use super::OperatorContext;
+use super::status_types::{ChangePlanBody, PlanStepBody};
+use super::takeover::TakeoverForm;
+use super::venue_moves::VenueMoveQuery;
+use crate::kinds;
+use crate::problem::Problem;
+
+impl OperatorContext<'_> {
+    /// Cancels the move of a venue to `destination`.
+    pub(super) async fn cancel_move(
+        self,
+        placement: Placement,
+        destination: GroupId,
+        query: &VenueMoveQuery,
+    ) -> Result<ChangePlanBody, Problem> {
+        let Placement { venue, group, .. } = placement;
+        // Proposing `Pending` returns the decision without making one.
+        let proposed = if query.plan { MoveDecision::Pending } else { MoveDecision::Cancel };
+        let decision = decide_move(&self.app.replica, group, venue, placement.epoch + 1, proposed).await?;
+        if let Some(MoveDecision::HandOver(handover)) = decision {
+            self.check_is_offline_office(placement, destination)?;
+            if query.plan {
+                return Ok(takeover_body(placement, destination, false));
+            }
+            if !query.accept_loss {
+                return Err(Problem::new(kinds::LOSS_NOT_ACCEPTED).detail(format!(
+                    "{destination} may already be selling venue {venue}. The move finishes when that box office \
+                     reconnects. To take the venue over instead, run \
+                     `marquee cluster move {venue} --to {group} --accept-loss`."
+                )));
+            }
+            return self.end_move_as_takeover(placement, destination, handover).await;
+        }
+        if !query.plan {
+            decision.ok_or(PlanError::AlreadyMoving(destination))?;
+            tracing::info!(account = %self.by.account, venue, "operator canceled a venue move");
+        }
+        let words = format!(
+            "The move of venue {venue} to {destination} is canceled, and the venue stays in {group}."
+        );
+        let step =
+            PlanStepBody { to: Some(group.to_string()), ..PlanStepBody::with_text("move-canceled", words) };
+        Ok(ChangePlanBody { decided: !query.plan, steps: vec![step], warnings: Vec::new() })
+    }
+
+    /// Fails if the destination will finish the move by itself, or if the venue cannot be taken over.
+    fn check_is_offline_office(&self, placement: Placement, destination: GroupId) -> Result<(), Problem> {
+        self.with_cluster_state(|cluster| {
+            let group = cluster.view.groups().get(&destination).ok_or(PlanError::UnknownGroup)?;
+            if group.kind != GroupKind::Solo || cluster.alive.contains(&group.preferred) {
+                return Err(PlanError::AlreadyMoving(destination));
+            }
+            if placement.seizure.is_some() {
+                return Err(PlanError::InConflict(placement.venue));
+            }
+            Ok(())
+        })
+    }
+
+    /// Continues from a standby that has the cutover, because it may also have later sales. Otherwise, the source
+    /// takes the venue back.
+    async fn end_move_as_takeover(
+        mut self,
+        placement: Placement,
+        destination: GroupId,
+        mut base: HandoverPoint,
+    ) -> Result<ChangePlanBody, Problem> {
+        let replica = &self.app.replica;
+        let venue = placement.venue;
+        let epoch = placement.epoch + 1;
+        // The base is a position in the destination's log, at which it did not own the venue yet.
+        base.link.index = 0;
+        let positions = self.query_copy_positions(destination).await;
+        for (node, position) in positions {
+            let has_venue = has_cutover(replica, node, destination, venue, epoch).await;
+            if has_venue.ok_or(PlanError::UnfitSuccessor { group: destination, node })? {
+                replica
+                    .submit_directory(None, Command::FinishMove { venue, epoch, to: destination })
+                    .await??;
+                let moved = Placement { group: destination, epoch, moving_to: None, ..placement };
+                self.view = Arc::new(self.view.with_change(&Change::Placement(moved)));
+                let form = TakeoverForm { to: None, accept_loss: true };
+                return Ok(self.take_over_venues(&[venue], &form, false).await?.0);
+            }
+            base.link.index = base.link.index.max(position.index);
+        }
+        // Naming a confined box office would mark the takeover as a re-enrollment.
+        let by =
+            self.view.replicas(placement.group).iter().find(|node| !self.view.offices().contains_key(*node));
+        let by = *by.ok_or(PlanError::NoCopy(placement.group))?;
+        let command = ExtendedCommand::TakeBackVenue { venue, epoch, by, base };
+        let result = replica.submit_extended(None, command).await?;
+        result.map_err(|refusal| Problem::new(kinds::CLUSTER_REFUSES).detail(refusal.to_string()))?;
+        tracing::warn!(account = %self.by.account, venue, %destination, "operator ended a venue move as a takeover");
+        Ok(takeover_body(placement, destination, true))
+    }
+}
+
+fn takeover_body(placement: Placement, destination: GroupId, decided: bool) -> ChangePlanBody {
+    let words = format!(
+        "Venue {} is taken over from {destination}, which may already have sold tickets. Its online sales are paused.",
+        placement.venue
+    );
+    let step = PlanStepBody {
+        from: Some(destination.to_string()),
+        to: Some(placement.group.to_string()),
+        ..PlanStepBody::with_text("venue-taken-over", words)
+    };
+    ChangePlanBody { decided, steps: vec![step], warnings: Vec::new() }
+}
