@@ -36,9 +36,8 @@ pub(crate) enum GoLiveError {
     #[error("going live was interrupted; repeat `marquee go-live` with --delete-orders to finish it")]
     Interrupted,
     #[error(
-        "going live needs a cluster of one node, but it also has {0}. With the test keys, start the node, move the \
-         venues off any box office (`marquee cluster move`), give every group only this node (`marquee cluster \
-         replicas`), and remove the other nodes (`marquee cluster remove`). Join them again after going live"
+        "going live needs a cluster of one node, but it also has {0}. With the test keys, start all nodes, and run \
+         `marquee cluster remove NODE --yes` for each of the others while it runs. Join them again after going live"
     )]
     OtherNodes(String),
     #[error(

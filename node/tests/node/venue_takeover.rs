@@ -664,6 +664,35 @@ async fn permanently_lost_box_office_is_taken_over_and_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_command_removes_a_lost_box_office_that_a_venue_was_moving_to() {
+    let mut cluster = BoxOfficeCluster::open_confined().await;
+    let order = cluster.buy(1, 0).await;
+    let moving = cluster.trio.put_on_sale_in(2, 1).await;
+    cluster.wait_until_replicated().await;
+    cluster.trio.town.stop(BOX_OFFICE_NODE).await;
+    cluster.wait_for_finding(1, "solo-away").await;
+    let venue = moving.venue.partition();
+    assert_eq!(
+        cluster.run_cli(1, &["move", &venue.to_string(), "--to", "n3", "--json"]).await,
+        ExitCode::SUCCESS
+    );
+    let is_moving =
+        |app: &App| app.replica.context().views.current().placements()[&venue].moving_to.is_some();
+    cluster.trio.wait_until("the move is known", is_moving).await;
+
+    assert_eq!(cluster.run_cli(1, &["remove", "node-3", "--yes"]).await, ExitCode::FAILURE);
+    assert!(is_moving(cluster.trio.town.app(1)), "nothing changes without --accept-loss");
+    assert_eq!(cluster.run_cli(1, &["remove", "node-3", "--yes", "--accept-loss"]).await, ExitCode::SUCCESS);
+    let is_retired =
+        |app: &App| app.replica.context().views.current().is_written_off(GroupId(BOX_OFFICE_NODE));
+    cluster.trio.wait_until("the group is retired", is_retired).await;
+    cluster.trio.wait_for_move(&moving, 2).await;
+    cluster.reopen_sales().await;
+    assert_eq!(cluster.get_order(1, &order).await["status"], "booked");
+    cluster.trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn drill_simulates_a_takeover_and_changes_nothing() {
     let mut fair = BoxOfficeCluster::open_confined().await;
     fair.buy(1, 0).await;

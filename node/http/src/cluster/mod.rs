@@ -138,6 +138,20 @@ struct NodeRemovalQuery {
     /// For a stolen confined box office: remove it even if it is running, and revoke its ticket signing key.
     #[serde(default)]
     stolen: bool,
+    /// For a running box office: refuse while its group has venues, branches or pending work.
+    #[serde(default)]
+    only_if_empty: bool,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ReplicasQuery {
+    /// Return the plan without changing anything.
+    #[serde(default)]
+    plan: bool,
+    /// Do not record the list as a manual choice, which self-repair would preserve when it balances the cluster.
+    #[serde(default)]
+    unpinned: bool,
 }
 
 /// Options for a join token.
@@ -320,7 +334,7 @@ async fn rejoin_node(
 /// Remove a node permanently
 ///
 /// For a node that is lost, or that was drained and stopped. Its replicas are rebuilt on other nodes, and its
-/// number is never reused.
+/// number is never reused. A box office's group is retired if it has no venues and no unresolved takeover.
 #[utoipa::path(
     operation_id = "remove_node",
     post, path = routes::NODE_REMOVAL.path, tag = "cluster",
@@ -343,8 +357,15 @@ async fn remove_node(
     }
     let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
     check_removal(&app, node).await?;
+    if query.only_if_empty {
+        for group in write_off::solo_groups_of(&office.view, node) {
+            office.check_group_is_empty(group).await?;
+        }
+    }
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
-    office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await
+    let mut body = office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await?;
+    office.retire_empty_solo_groups(node, &mut body.0).await;
+    Ok(body)
 }
 
 /// Set a group's replicas
@@ -352,7 +373,7 @@ async fn remove_node(
 /// New replicas are copied from the leader before old ones are dropped. Sales continue throughout.
 #[utoipa::path(
     put, path = routes::GROUP_REPLICAS.path, tag = "cluster", request_body = ReplicasForm,
-    params(("id" = String, Path, description = "The group's number"), PlanOnlyQuery),
+    params(("id" = String, Path, description = "The group's number"), ReplicasQuery),
     responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
 )]
 async fn set_replicas(
@@ -360,7 +381,7 @@ async fn set_replicas(
     PathName(name): PathName,
     caller: Caller,
     key: IdempotencyKey,
-    Query(query): Query<PlanOnlyQuery>,
+    Query(query): Query<ReplicasQuery>,
     Json(form): Json<ReplicasForm>,
 ) -> Result<axum::Json<ChangePlanBody>, Problem> {
     let office = OperatorContext::authorize(&app, &caller)?;
@@ -374,7 +395,7 @@ async fn set_replicas(
     }
     let plan = office.make_plan(|situation| situation.set_replicas(group, &replicas))?;
     let command = Command::SetReplicas { group, replicas };
-    if !query.plan {
+    if !query.plan && !query.unpinned {
         pin_manual_change(&app.replica, &command).await?;
     }
     office.submit_change(&plan, query.plan, &key, command, "operator changed a group's replicas").await

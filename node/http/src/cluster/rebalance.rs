@@ -110,11 +110,7 @@ pub(super) async fn retire_group(
     let operator = OperatorContext::authorize(&app, &caller)?;
     let group = parse_group_id(&name)?;
     if operator.view.groups().contains_key(&group) {
-        let remaining = app.replica.context().query(group, RemainingWorkQuery).boxed().await?;
-        if !remaining.is_empty() {
-            let detail = format!("{group} still has {}.", remaining.join(", "));
-            return Err(Problem::new(kinds::CLUSTER_REFUSES).detail(detail));
-        }
+        operator.check_group_is_empty(group).await?;
     } else if !operator.view.retired_groups().contains(&group) {
         return Err(Problem::new(kinds::UNKNOWN_GROUP));
     }
@@ -126,6 +122,16 @@ pub(super) async fn retire_group(
 }
 
 impl OperatorContext<'_> {
+    /// Fails if a group has data or pending work.
+    pub(super) async fn check_group_is_empty(&self, group: GroupId) -> Result<(), Problem> {
+        let remaining = self.app.replica.context().query(group, RemainingWorkQuery).boxed().await?;
+        if remaining.is_empty() {
+            return Ok(());
+        }
+        Err(Problem::new(kinds::CLUSTER_REFUSES)
+            .detail(format!("{group} still has {}.", remaining.join(", "))))
+    }
+
     /// Returns the reason why a rebalance must not move a venue now, if there is one.
     pub(super) async fn check_venue_is_idle(&self, venue: u32) -> Result<Option<PlanStepBody>, Problem> {
         let group = self.view.group_of_venue(venue);
@@ -176,6 +182,6 @@ fn waiting_room_warning(venue: u32, group: GroupId) -> PlanStepBody {
     )
 }
 
-fn group_step(kind: &str, group: GroupId, words: String) -> PlanStepBody {
+pub(super) fn group_step(kind: &str, group: GroupId, words: String) -> PlanStepBody {
     PlanStepBody { group: Some(group.to_string()), ..PlanStepBody::with_text(kind, words) }
 }

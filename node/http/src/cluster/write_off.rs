@@ -9,11 +9,12 @@ use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::queries::{Found, Query as GroupQuery};
 use marquee_cluster::rpc::{Reply, RpcRequest};
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Command, DIRECTORY_GROUP, GroupKind, SHARD_COUNT};
+use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, GroupKind, SHARD_COUNT};
 use serde::Deserialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
+use super::rebalance::group_step;
 use super::status_types::ChangePlanBody;
 use super::{OperatorContext, PathName, PlanOnlyQuery, parse_group_id};
 use crate::extract::{Caller, Json, Query};
@@ -67,7 +68,55 @@ pub(super) async fn write_off_group(
     Ok(axum::Json(ChangePlanBody::new(&plan, &operator.view, !query.plan)))
 }
 
+/// Returns the groups whose only voter is `node`, because it is a box office or has adopted the group of one.
+pub(super) fn solo_groups_of(view: &DirectoryView, node: NodeId) -> Vec<GroupId> {
+    let groups =
+        view.groups().values().filter(|group| group.kind == GroupKind::Solo && group.preferred == node);
+    groups.map(|group| group.id).collect()
+}
+
+/// Returns whether a group owns or is receiving a venue, or has an unresolved takeover.
+fn is_in_use(view: &DirectoryView, group: GroupId) -> bool {
+    view.placements().values().any(|placement| {
+        placement.group == group
+            || placement.moving_to == Some(group)
+            || placement.seizure.is_some_and(|takeover| takeover.from == group)
+    })
+}
+
 impl OperatorContext<'_> {
+    /// Adds the end of a node's unused solo groups to its `removal`, and carries that out unless it is a plan. The status
+    /// reports a group that remains.
+    pub(super) async fn retire_empty_solo_groups(&self, node: NodeId, removal: &mut ChangePlanBody) {
+        for group in solo_groups_of(&self.view, node) {
+            if is_in_use(&self.view, group) || (removal.decided && !self.retire_solo_group(node, group).await)
+            {
+                continue;
+            }
+            let step = group_step("group-retired", group, format!("{group} has no venues, and is retired."));
+            removal.warnings.retain(|warning| warning.group != step.group);
+            removal.steps.push(step);
+        }
+    }
+
+    /// Returns whether the group was retired. It is written off, because its standbys then keep their copies.
+    async fn retire_solo_group(&self, removed: NodeId, group: GroupId) -> bool {
+        let views = &self.app.replica.context().views;
+        let mut changes = views.subscribe();
+        let deadline = Instant::now() + RESPONSE_TIMEOUT;
+        // A view that has the removal also has every venue that the node received before it.
+        let is_member = || views.current().members().any(|member| member.id == removed);
+        while is_member() {
+            if !matches!(tokio::time::timeout_at(deadline, changes.changed()).await, Ok(Ok(()))) {
+                return false;
+            }
+        }
+        if is_in_use(&views.current(), group) {
+            return false;
+        }
+        matches!(self.app.replica.submit_directory(None, Command::WriteOff { group }).await, Ok(Ok(_)))
+    }
+
     /// Fails if the group has a leader, or if a reachable replica could still save its venues or accounts.
     async fn check_group_is_lost(&self, group: GroupId) -> Result<(), Problem> {
         let (context, view) = (self.app.replica.context(), &self.view);

@@ -16,6 +16,7 @@ pub(super) mod paused_sales;
 mod rebalance;
 mod recovery;
 pub(super) mod reenrollment;
+mod removal;
 pub(super) mod rollback_report;
 mod self_repair;
 mod settings;
@@ -164,21 +165,17 @@ pub(super) enum ClusterCommand {
         #[command(flatten)]
         change: ChangeArgs,
     },
-    /// Permanently remove a lost node, or one that is drained and stopped. Its replicas are rebuilt on other
-    /// nodes.
-    #[command(after_help = "Examples:\n  marquee cluster remove n3 --plan\n  marquee cluster remove n3")]
-    Remove {
-        /// Node id or name.
-        of: String,
-        /// Remove the node even if it is running.
-        #[arg(long)]
-        force: bool,
-        /// For a stolen confined box office: lock it out immediately and revoke its ticket key.
-        #[arg(long)]
-        stolen: bool,
-        #[command(flatten)]
-        change: ChangeArgs,
-    },
+    /// Permanently remove a node that leaves or is lost.
+    ///
+    /// Drains a running node, moves or takes over a box office's venues, rebuilds the node's replicas elsewhere, and
+    /// retires its group. The command shows these steps and asks for confirmation. If it is interrupted, run it
+    /// again with the node's id.
+    ///
+    /// Without --yes or --accept-loss, a stopped node is removed at once, and the other steps are only listed.
+    #[command(
+        after_help = "Examples:\n  marquee cluster remove n3 --plan\n  marquee cluster remove london-1 --yes\n  marquee cluster remove box-office-1 --accept-loss"
+    )]
+    Remove(removal::RemoveArgs),
     /// Set the nodes that hold a group's replicas. The first is the preferred leader.
     #[command(after_help = "Example:\n  marquee cluster replicas g2 london-1 paris-1 new-york-1 --plan")]
     Replicas {
@@ -510,11 +507,7 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         ClusterCommand::Rejoin { of, change } => {
             run_change(&change, "POST", &format!("nodes/{}/rejoin", encode_path_segment(&of)), None)
         }
-        ClusterCommand::Remove { of, force, stolen, change } => {
-            let force = if force { "force=true" } else { "" };
-            let how = if stolen { "stolen=true" } else { force };
-            run_change(&change, "POST", &format!("nodes/{}/removal?{how}", encode_path_segment(&of)), None)
-        }
+        ClusterCommand::Remove(args) => removal::run(&args),
         ClusterCommand::Replicas { of, nodes, change } => {
             let body = json!({"nodes": nodes});
             run_change(&change, "PUT", &format!("groups/{}/replicas", encode_path_segment(&of)), Some(&body))

@@ -98,6 +98,29 @@ pub(super) async fn rebalance(
     Ok(if is_plan || report.finished { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
+/// Runs only the steps that retire a removed node's group. Returns the reasons if the group must stay.
+pub(super) async fn empty_and_retire(
+    client: &mut OperatorClient,
+    group: &str,
+) -> Result<Vec<PlanStepBody>, CliError> {
+    let mut plan: RebalancePlanBody = client.request_json("GET", "/v1/cluster/rebalance", None).await?;
+    if !plan.retirements.iter().any(|retired| retired == group) {
+        plan.warnings.retain(|warning| warning.group.as_deref() == Some(group));
+        return Ok(plan.warnings);
+    }
+    for planned in plan.shards.iter().filter(|planned| planned.from == group) {
+        move_shard(client, planned).await?;
+    }
+    for planned in plan.venues.iter().filter(|planned| planned.from == group) {
+        // Self-repair may be moving the venue. If it stays, the retirement fails.
+        if let Some(reason) = move_venue(client, planned).await? {
+            output::notice(&reason);
+        }
+    }
+    retire_group(client, group).await?;
+    Ok(Vec::new())
+}
+
 pub(super) async fn list_rules(client: &mut OperatorClient, json: bool) -> Result<ExitCode, CliError> {
     let rules: PlacementRulesBody = client.request_json("GET", "/v1/cluster/placement-rules", None).await?;
     if json {
