@@ -170,7 +170,8 @@ async fn a_voter_that_a_quorum_needs_cannot_be_removed() {
     // The directory drops the stopped node, but the group cannot follow without it.
     cluster.stop(3).await;
     let is_stopped = |status: &ClusterStatusBody| find(status, "no-quorum").is_some();
-    wait_for_status("the lost quorum", cluster.app(1), &is_stopped).await;
+    let status = wait_for_status("the lost quorum", cluster.app(1), &is_stopped).await;
+    assert_eq!(status.groups[1].home, None);
     let replicas = json!({"nodes": ["n2"]});
     assert_eq!(cluster.send(1, "PUT", "/v1/cluster/groups/g2/replicas", &replicas).await.status, 200);
     assert!(is_stopped(&Box::pin(collect_cluster_status(cluster.app(1), 0)).await));

@@ -52,7 +52,10 @@ pub(super) async fn write_off_group(
 ) -> Result<axum::Json<ChangePlanBody>, Problem> {
     let operator = OperatorContext::authorize(&app, &caller)?;
     let group = parse_group_id(&name)?;
-    operator.check_group_is_lost(group).await?;
+    // The removal of a box office may already have written off its group.
+    if !operator.view.is_written_off(group) {
+        operator.check_group_is_lost(group).await?;
+    }
     if !query.plan {
         if !form.accept_loss {
             return Err(Problem::invalid(

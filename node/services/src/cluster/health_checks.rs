@@ -40,11 +40,15 @@ pub(super) type VoterCounts = BTreeMap<String, VoterCount>;
 /// Scripts wait for a healthy cluster, so a state that an operator may keep on purpose must be a notice.
 pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
     match code {
-        "no-home" | "no-quorum" => (CRITICAL, "advice-start-node"),
+        "no-home" => (CRITICAL, "advice-start-node"),
+        "no-quorum" => (CRITICAL, "advice-recover"),
+        "solo-away" => (CRITICAL, "advice-box-office"),
+        "venue-frozen" => (CRITICAL, "advice-frozen-venue"),
+        "removal-unfinished" => (WARNING, "advice-finish-removal"),
         "commits-stalled" => (CRITICAL, "advice-runbook"),
         "email-missing" | "payments-blocked" => (CRITICAL, "advice-runbook"),
         "venue-missing" | "venue-misplaced" | "shard-misplaced" => (CRITICAL, "advice-restore"),
-        "solo-away" | "replicas-differ" | "sales-paused" | "time-ahead" => (CRITICAL, "advice-runbook"),
+        "replicas-differ" | "sales-paused" | "time-ahead" => (CRITICAL, "advice-runbook"),
         "gateway-down" => (CRITICAL, "advice-gateway"),
         "email-down" => (CRITICAL, "advice-email"),
         "https-expired" | "https-missing" => (CRITICAL, "advice-https"),
@@ -174,6 +178,16 @@ pub(super) fn placement_finding(problem: &PlacementProblem) -> HealthFinding {
     let (number, assigned, found) = (number.to_string(), assigned.to_string(), found.to_string());
     let named = [("number", number.as_str()), ("assigned", &assigned), ("group", &found)];
     HealthFinding { venue, ..new_finding(code, key, &named).with_group(&found) }
+}
+
+/// Builds the finding for a venue that an interrupted move has left frozen.
+pub(super) fn frozen_venue_finding(venue: u32, source: GroupId, destination: GroupId) -> HealthFinding {
+    let source = source.to_string();
+    let named = [("group", source.as_str()), ("venue", &venue.to_string()), ("to", &destination.to_string())];
+    HealthFinding {
+        venue: Some(venue),
+        ..new_finding("venue-frozen", "finding-venue-frozen", &named).with_group(&source)
+    }
 }
 
 /// Reports a group whose hold limits differ from the first group's.
@@ -347,6 +361,11 @@ fn check_group(
     if is_solo && group.venues > 0 && !is_alive(&group.preferred) {
         let home = &group.preferred;
         add(new_finding("solo-away", "finding-solo-away", &[named, ("node", home)]).with_node(home));
+    }
+    if is_solo && group.told_by != "home" && cluster.nodes.iter().all(|node| node.id != group.preferred) {
+        let node = &group.preferred;
+        add(new_finding("removal-unfinished", "finding-removal-unfinished", &[named, ("node", node)])
+            .with_node(node));
     }
     let counted = |code: &str, key: &'static str, there: usize, all: usize| {
         new_finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])
@@ -635,6 +654,15 @@ mod tests {
                 cluster.nodes[1].liveness = "down".to_owned();
             },
             &["node-down", "solo-away"],
+        );
+        assert_findings(
+            |cluster| {
+                solo(cluster);
+                cluster.nodes.remove(1);
+                cluster.groups[0].told_by = "replica".to_owned();
+                cluster.groups[0].venues = 0;
+            },
+            &["home-silent", "removal-unfinished"],
         );
     }
 

@@ -6,8 +6,10 @@ use std::time::{Duration, SystemTime};
 use futures_util::{FutureExt, StreamExt, stream};
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::divergence_repair;
+use marquee_cluster::migration::progress::MovePhase;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::placement_check::{self, PlacementProblem};
+use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::rpc::{COMMIT_STALL_MS_MAX, GroupStatus};
 use marquee_cluster::workers::{self, WorkerId};
 use marquee_compile_once::compile_once;
@@ -90,6 +92,7 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
         findings.extend(failing.iter().map(|worker| health_checks::failing_worker_finding(node, worker)));
     }
     findings.extend(health_checks::check_sellers(&context.copy.read(), services.replica().clock_ms()));
+    findings.extend(frozen_venues(context, &view).boxed().await);
     let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
@@ -149,6 +152,22 @@ fn venue_names(services: &dyn NodeServices, numbers: &BTreeSet<u32>) -> BTreeMap
     let index = services.replica().catalog_cache().read();
     let venues = index.venues_all().filter(|venue| numbers.contains(&venue.id.partition()));
     venues.map(|venue| (venue.id.partition(), venue.facts.name.clone())).collect()
+}
+
+/// Reports the venues that sell nowhere, because their move was interrupted during the handover.
+async fn frozen_venues(context: &NodeContext, view: &DirectoryView) -> Vec<HealthFinding> {
+    let moving: Vec<Placement> =
+        view.placements().values().filter(|placement| placement.moving_to.is_some()).copied().collect();
+    let checks = stream::iter(moving).map(|placement| async move {
+        let query = context.query(placement.group, MoveProgressQuery(placement.venue));
+        let progress = tokio::time::timeout(LEADER_TIMEOUT, query).await.ok()?.ok()??;
+        let destination = placement.moving_to?;
+        let is_stuck = progress.epoch > placement.epoch
+            && progress.phase == MovePhase::Frozen
+            && progress.halted.is_some();
+        is_stuck.then(|| health_checks::frozen_venue_finding(placement.venue, placement.group, destination))
+    });
+    checks.buffered(MAX_CONCURRENT_QUERIES).filter_map(std::future::ready).collect().await
 }
 
 /// Compares the directory with the data of the groups whose leaders have just responded.
@@ -282,7 +301,11 @@ async fn collect_groups(
     let mut conflicts = ConflictCounts::new();
     let mut groups = Vec::with_capacity(told.len());
     let mut voters = VoterCounts::new();
-    for ((id, group), told, quorum) in told {
+    for ((id, mut group), told, quorum) in told {
+        // Replicas remember their last leader, which cannot lead without a quorum.
+        if quorum.as_ref().is_some_and(|quorum| quorum.count().spare().is_none()) {
+            group.home = None;
+        }
         voters.extend(quorum.map(|quorum| (group.id.clone(), quorum.count())));
         conflicts.extend(told.map(|told| (id, told)));
         groups.push((id, group));

@@ -121,7 +121,10 @@ impl HealthFinding {
     #[must_use]
     pub fn localized_action(&self, texts: Texts) -> String {
         let (_severity, key) = super::health_checks::classify(&self.code);
-        texts.with(key, "code", &self.code)
+        let mut arguments = self.sentence.arguments.clone();
+        arguments.retain(|(name, _value)| *name != "code");
+        arguments.push(("code", self.code.clone()));
+        texts.with_all(key, &arguments)
     }
 }
 
@@ -183,7 +186,7 @@ pub struct GroupStatusBody {
     pub kind: String,
     /// The preferred leader.
     pub preferred: String,
-    /// The current leader.
+    /// The current leader; null if there is none, or if the group has no quorum.
     pub home: Option<String>,
     /// The current Raft term.
     pub term: u64,

@@ -53,7 +53,8 @@ fn format_heading(cluster: &ClusterStatus) -> String {
         None => "Standalone node".to_owned(),
     };
     let alive = cluster.nodes.iter().filter(|node| node.liveness == "alive").count();
-    let homes = cluster.groups.iter().filter(|group| group.home.is_some()).count();
+    // An offline box office is still the last known leader of its group.
+    let homes = cluster.groups.iter().filter(|group| group.home.is_some() && group.told_by == "home").count();
     format!(
         "{name}, as reported by {by} at {}\n{alive} of {} alive, {homes} of {} with a \
          leader, {}.\n",

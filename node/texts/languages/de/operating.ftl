@@ -78,14 +78,16 @@ finding-node-replaced = { $id } ({ $name }) antwortet nicht, und andere Knoten h
 finding-node-left = { $id } ({ $name }) wurde angehalten.
 finding-node-unknown = { $id } ({ $name }) wurde nicht gesehen, seit dieser Knoten läuft.
 finding-takeover-under-way = { $name } (Spielstätte { $venue }) wird gerade von { $from } an { $to } übernommen.
-finding-loss-unknown = { $name } (Spielstätte { $venue }) wurde von { $from } übernommen, das noch nicht gesagt hat, was es seit { $since } verkauft hat. Ist das endgültig verloren: den Knoten mit `marquee cluster remove` entfernen, dann `conflicts { $venue } --settle`.
-finding-loss-unknown-time = { $name } (Spielstätte { $venue }) wurde von { $from } übernommen, das noch nicht gesagt hat, was es inzwischen verkauft hat. Ist das endgültig verloren: den Knoten mit `marquee cluster remove` entfernen, dann `conflicts { $venue } --settle`.
+finding-loss-unknown = { $name } (Spielstätte { $venue }) wurde von { $from } übernommen, das noch nicht gesagt hat, was es seit { $since } verkauft hat. Ist das endgültig verloren: den Knoten mit `marquee cluster remove NODE --accept-loss` entfernen.
+finding-loss-unknown-time = { $name } (Spielstätte { $venue }) wurde von { $from } übernommen, das noch nicht gesagt hat, was es inzwischen verkauft hat. Ist das endgültig verloren: den Knoten mit `marquee cluster remove NODE --accept-loss` entfernen.
 finding-taken-over = { $name } (Spielstätte { $venue }) wurde von { $from } übernommen. Keine Bestellung ist strittig; was sonst abweicht, zeigt `marquee cluster conflicts { $venue }`.
 finding-conflicts = { $open } der Bestellungen, die { $from } für { $name } (Spielstätte { $venue }) verkauft hat, sind strittig: siehe `marquee cluster conflicts { $venue }`.
 finding-certificate-ends = Das Zertifikat von { $id } ({ $name }) endet am { $until } und wurde nicht erneuert: siehe sein Protokoll.
 finding-no-home = { $group } hat keinen Leader. Für ihre Spielstätten können keine Tickets verkauft werden.
 finding-home-silent = Der Leader von { $group }, { $node }, meldet seinen Status nicht.
-finding-solo-away = { $group } ist die Sologruppe von { $node }, das nicht antwortet: Andere verkaufen ihre Spielstätten erst nach `marquee cluster promote { $node } --accept-loss`.
+finding-solo-away = Die Kasse { $node } antwortet nicht. Die Spielstätten von { $group } verkaufen deshalb nicht online.
+finding-venue-frozen = Spielstätte { $venue } verkauft nicht, weil ihr Umzug von { $group } nach { $to } unterbrochen wurde.
+finding-removal-unfinished = Die Kasse { $node } wurde entfernt, aber ihre Gruppe { $group } ist noch nicht aufgelöst.
 finding-no-quorum = { $group } hat seine Mehrheit verloren: { $there } von { $all } Stimmberechtigten { $there ->
     [one] antwortet
    *[other] antworten
@@ -115,7 +117,7 @@ finding-clock-behind = Die Uhr von { $name } ({ $id }) geht den anderen { $minut
     [one] { $minutes } Minute
    *[other] { $minutes } Minuten
 } nach, deren Zeit zählt: Stellen Sie sie.
-finding-sales-paused = Der Online-Verkauf von Spielstätten in { $group } ist unterbrochen, weil Verkäufe verloren sein können. Führen Sie `marquee payments reconcile` aus, erfassen Sie verlorene Kassenverkäufe erneut und führen Sie `marquee cluster reopen-sales` aus.
+finding-sales-paused = Der Onlineverkauf der Spielstätten in { $group } ist angehalten, weil Verkäufe verloren sein können. Ist eine Kasse offline, verbinden Sie sie zuerst wieder oder beenden Sie dort den Verkauf. Führen Sie `marquee payments reconcile` aus, erfassen Sie verlorene Kassenverkäufe erneut, klären Sie verlorene Zahlungen mit `marquee payments reconcile --rebook --refund` und führen Sie dann `marquee cluster reopen-sales` aus.
 finding-time-ahead = Die Log-Zeit von { $group } geht der Systemuhr { $minutes ->
     [one] { $minutes } Minute
    *[other] { $minutes } Minuten
@@ -162,7 +164,11 @@ finding-refunds-failed = Fehlgeschlagene Erstattungen, die noch geschuldet sind:
 finding-disputes-open = Bestellungen mit angefochtener Zahlung: { $amount }. Die älteste Anfechtung betrifft die Bestellung { $order }.
 finding-sales-indexing = Die Gruppe { $group } indiziert noch ältere Verkäufe. Offene Anfechtungen, Suchen und Berichte können unvollständig sein.
 finding-omitted = Weitere nicht aufgeführte Probleme der Art { $code } auf { $id } ({ $name }): { $amount }.
-advice-start-node = Starten Sie die ausgefallenen Knoten oder stellen Sie ihre Netzwerkverbindung wieder her. Ersetzen Sie einen verlorenen Knoten.
+advice-start-node = Starten Sie die ausgefallenen Knoten oder stellen Sie ihre Netzwerkverbindung wieder her. Ist ein Knoten endgültig verloren, führen Sie `marquee cluster remove NODE --yes` aus.
+advice-recover = Starten Sie die ausgefallenen Knoten; dabei gehen keine Daten verloren. Sind sie endgültig verloren, führen Sie `marquee cluster recover --config FILE --lost NODE…` auf einem verbliebenen vollwertigen Knoten aus.
+advice-box-office = Warten ist meist richtig, denn eine Kasse verkauft und scannt auch offline. Kann sie zurückkehren, der Onlineverkauf aber nicht warten, führen Sie `marquee cluster promote { $node } --accept-loss` aus. Ist sie endgültig verloren, führen Sie `marquee cluster remove { $node } --accept-loss` aus.
+advice-frozen-venue = Verbinden Sie die Knoten von { $to } wieder oder brechen Sie den Umzug mit `marquee cluster move { $venue } --to { $group }` ab.
+advice-finish-removal = Führen Sie `marquee cluster remove { $node } --accept-loss` aus.
 advice-check-node = Falls das anhält, prüfen Sie Netzwerk, Festplatte und CPU-Last der Knoten dieser Gruppe.
 advice-wait = Warten Sie, bis die Daten kopiert sind. Falls das anhält, lesen Sie das Log des Leaders der Gruppe.
 advice-rebalance = Prüfen Sie `marquee cluster rebalance --plan` und führen Sie den Befehl zu einer ruhigen Zeit ohne `--plan` aus.

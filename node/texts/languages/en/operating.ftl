@@ -78,14 +78,16 @@ finding-node-replaced = { $id } ({ $name }) is not responding, and other nodes h
 finding-node-left = { $id } ({ $name }) was stopped.
 finding-node-unknown = { $id } ({ $name }) has not been seen since this node started.
 finding-takeover-under-way = { $name } (venue { $venue }) is being taken over from { $from } by { $to }.
-finding-loss-unknown = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its sales since { $since }. If its data is permanently lost, remove its node with `marquee cluster remove`, then run `marquee cluster conflicts { $venue } --settle`.
-finding-loss-unknown-time = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its latest sales. If its data is permanently lost, remove its node with `marquee cluster remove`, then run `marquee cluster conflicts { $venue } --settle`.
+finding-loss-unknown = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its sales since { $since }. If its data is permanently lost, remove its node with `marquee cluster remove NODE --accept-loss`.
+finding-loss-unknown-time = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its latest sales. If its data is permanently lost, remove its node with `marquee cluster remove NODE --accept-loss`.
 finding-taken-over = { $name } (venue { $venue }) was taken over from { $from }. No orders conflict. Run `marquee cluster conflicts { $venue }` to see other differences.
 finding-conflicts = Conflicting orders sold by { $from } for { $name } (venue { $venue }): { $open }. Run `marquee cluster conflicts { $venue }` to review them.
 finding-certificate-ends = The certificate of { $id } ({ $name }) expires at { $until } and has not been renewed. Check that node’s log.
 finding-no-home = { $group } has no leader, so tickets for its venues cannot be sold.
 finding-home-silent = The leader of { $group }, { $node }, is not reporting its status.
-finding-solo-away = { $group } is the solo group of { $node }, which is not responding. Other nodes can sell for its venues only after `marquee cluster promote { $node } --accept-loss`.
+finding-solo-away = The box office { $node } is not responding, so the venues of { $group } do not sell online.
+finding-venue-frozen = Venue { $venue } is not selling, because its move from { $group } to { $to } was interrupted.
+finding-removal-unfinished = The box office { $node } was removed, but its group { $group } is not retired yet.
 finding-no-quorum = { $group } has lost its quorum. Voters responding: { $there } of { $all }.
 finding-commits-stalled = { $group } does not commit writes, although its leader { $node } is responding.
 finding-one-loss-away = { $group } will stop if it loses one more replica: { $there } of { $all } { $there ->
@@ -112,7 +114,7 @@ finding-clock-behind = The clock of { $name } ({ $id }) is { $minutes ->
     [one] { $minutes } minute
    *[other] { $minutes } minutes
 } behind the other nodes, whose time is used instead. Correct its system time.
-finding-sales-paused = Online sales of venues in { $group } are paused, because sales may have been lost. Run `marquee payments reconcile`, enter lost till sales again, and run `marquee cluster reopen-sales`.
+finding-sales-paused = Online sales of venues in { $group } are paused, because sales may have been lost. If a box office is offline, reconnect it or stop its tills first. Run `marquee payments reconcile`, enter lost till sales again, resolve lost payments with `marquee payments reconcile --rebook --refund`, and then run `marquee cluster reopen-sales`.
 finding-time-ahead = The log time of { $group } is { $minutes ->
     [one] { $minutes } minute
    *[other] { $minutes } minutes
@@ -159,7 +161,11 @@ finding-refunds-failed = Failed refunds that are still owed: { $amount }. The ol
 finding-disputes-open = Orders with an open dispute: { $amount }. The oldest dispute concerns order { $order }.
 finding-sales-indexing = Group { $group } is still indexing older sales. Open disputes, searches and reports may be incomplete.
 finding-omitted = Further { $code } problems on { $id } ({ $name }) that are not listed: { $amount }.
-advice-start-node = Start the nodes that are down, or restore their network connection. Replace a node that is lost.
+advice-start-node = Start the nodes that are down, or restore their network connection. If a node is permanently lost, run `marquee cluster remove NODE --yes`.
+advice-recover = Start the nodes that are down, which loses no data. If they are permanently lost, run `marquee cluster recover --config FILE --lost NODE…` on a surviving full node.
+advice-box-office = Waiting is usually right, because an offline box office keeps selling and scanning. If it may return but online sales cannot wait, run `marquee cluster promote { $node } --accept-loss`. If it is permanently lost, run `marquee cluster remove { $node } --accept-loss`.
+advice-frozen-venue = Reconnect the nodes of { $to }, or cancel the move with `marquee cluster move { $venue } --to { $group }`.
+advice-finish-removal = Run `marquee cluster remove { $node } --accept-loss`.
 advice-check-node = If this persists, check the network, disk and CPU load of the group’s nodes.
 advice-wait = Wait until the data has been copied. If this persists, read the log of the group’s leader.
 advice-rebalance = Review `marquee cluster rebalance --plan`, then run the command without `--plan` at a quiet time.

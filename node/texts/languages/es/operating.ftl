@@ -78,14 +78,16 @@ finding-node-replaced = { $id } ({ $name }) no responde y otros nodos han sustit
 finding-node-left = { $id } ({ $name }) fue detenido.
 finding-node-unknown = { $id } ({ $name }) no ha sido visto desde que arrancó este nodo.
 finding-takeover-under-way = { $name } (recinto { $venue }) está pasando de { $from } a { $to }.
-finding-loss-unknown = { $name } (recinto { $venue }) se tomó de { $from }, que todavía no ha dicho qué vendió desde { $since }. Si eso se perdió para siempre: retire su nodo con `marquee cluster remove` y después `conflicts { $venue } --settle`.
-finding-loss-unknown-time = { $name } (recinto { $venue }) se tomó de { $from }, que todavía no ha dicho qué vendió mientras tanto. Si eso se perdió para siempre: retire su nodo con `marquee cluster remove` y después `conflicts { $venue } --settle`.
+finding-loss-unknown = { $name } (recinto { $venue }) se tomó de { $from }, que todavía no ha dicho qué vendió desde { $since }. Si eso se perdió para siempre: retire su nodo con `marquee cluster remove NODE --accept-loss`.
+finding-loss-unknown-time = { $name } (recinto { $venue }) se tomó de { $from }, que todavía no ha dicho qué vendió mientras tanto. Si eso se perdió para siempre: retire su nodo con `marquee cluster remove NODE --accept-loss`.
 finding-taken-over = { $name } (recinto { $venue }) se tomó de { $from }. Ningún pedido está en conflicto; vea en `marquee cluster conflicts { $venue }` qué más difiere.
 finding-conflicts = { $open } de los pedidos que { $from } vendió de { $name } (recinto { $venue }) están en conflicto: vea `marquee cluster conflicts { $venue }`.
 finding-certificate-ends = El certificado de { $id } ({ $name }) termina el { $until } y no se renovó: vea su registro.
 finding-no-home = { $group } no tiene líder, por lo que no se pueden vender entradas de sus recintos.
 finding-home-silent = El líder de { $group }, { $node }, no informa de su estado.
-finding-solo-away = { $group } es el grupo individual de { $node }, que no responde: otros venden sus recintos solo después de `marquee cluster promote { $node } --accept-loss`.
+finding-solo-away = La taquilla { $node } no responde, por lo que los recintos de { $group } no venden en línea.
+finding-venue-frozen = El recinto { $venue } no vende porque se interrumpió su traslado de { $group } a { $to }.
+finding-removal-unfinished = La taquilla { $node } se retiró, pero su grupo { $group } todavía existe.
 finding-no-quorum = { $group } ha perdido su quórum: { $there ->
     [one] responde { $there }
    *[other] responden { $there }
@@ -115,7 +117,7 @@ finding-clock-behind = El reloj de { $name } ({ $id }) va { $minutes ->
     [one] { $minutes } minuto
    *[other] { $minutes } minutos
 } por detrás de los demás, cuya hora cuenta: póngalo en hora.
-finding-sales-paused = La venta en línea de recintos de { $group } está en pausa porque pueden haberse perdido ventas. Ejecute `marquee payments reconcile`, vuelva a registrar las ventas de taquilla perdidas y ejecute `marquee cluster reopen-sales`.
+finding-sales-paused = La venta en línea de los recintos de { $group } está en pausa porque pueden haberse perdido ventas. Si una taquilla está sin conexión, primero reconéctela o detenga sus ventas. Ejecute `marquee payments reconcile`, vuelva a registrar las ventas de taquilla perdidas, resuelva los pagos perdidos con `marquee payments reconcile --rebook --refund` y después ejecute `marquee cluster reopen-sales`.
 finding-time-ahead = La hora del registro de { $group } va { $minutes ->
     [one] { $minutes } minuto
    *[other] { $minutes } minutos
@@ -162,7 +164,11 @@ finding-refunds-failed = Reembolsos fallidos que aún se deben: { $amount }. El 
 finding-disputes-open = Pedidos con una disputa abierta: { $amount }. La disputa más antigua es del pedido { $order }.
 finding-sales-indexing = El grupo { $group } todavía está indexando ventas anteriores. Las disputas abiertas, las búsquedas y los informes pueden estar incompletos.
 finding-omitted = Otros problemas de tipo { $code } en { $id } ({ $name }) que no aparecen en la lista: { $amount }.
-advice-start-node = Inicie los nodos caídos o restablezca su conexión de red. Sustituya un nodo que se haya perdido.
+advice-start-node = Inicie los nodos caídos o restablezca su conexión de red. Si un nodo se ha perdido definitivamente, ejecute `marquee cluster remove NODE --yes`.
+advice-recover = Inicie los nodos caídos; así no se pierden datos. Si se han perdido definitivamente, ejecute `marquee cluster recover --config FILE --lost NODE…` en un nodo completo que siga activo.
+advice-box-office = Normalmente conviene esperar, porque una taquilla sin conexión sigue vendiendo y escaneando. Si puede volver pero la venta en línea no puede esperar, ejecute `marquee cluster promote { $node } --accept-loss`. Si se ha perdido definitivamente, ejecute `marquee cluster remove { $node } --accept-loss`.
+advice-frozen-venue = Reconecte los nodos de { $to } o cancele el traslado con `marquee cluster move { $venue } --to { $group }`.
+advice-finish-removal = Ejecute `marquee cluster remove { $node } --accept-loss`.
 advice-check-node = Si persiste, compruebe la red, el disco y la carga de CPU de los nodos del grupo.
 advice-wait = Espere a que se copien los datos. Si persiste, lea el registro del líder del grupo.
 advice-rebalance = Revise `marquee cluster rebalance --plan` y ejecute el comando sin `--plan` en un momento de poca actividad.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody, PlanStepBody, VenueMoveBody};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::sleep;
 
 use super::plan::{RemovalPlan, Step, has_replica};
@@ -141,10 +141,7 @@ impl StepRunner<'_> {
             return Err(CliError::new(format!("{id} has received a venue since the plan was made")));
         }
         let path = format!("/v1/cluster/groups/{id}/write-off");
-        match self.client.request_json::<Value>("POST", &path, Some(&json!({"accept_loss": true}))).await {
-            Err(error) if is_refusal(&error, "unknown-group") => Ok(()),
-            result => result.map(drop),
-        }
+        self.client.send_ignoring_body("POST", &path, &json!({"accept_loss": true})).await
     }
 
     async fn wait_for(
