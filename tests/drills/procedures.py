@@ -1,6 +1,7 @@
 """The procedures of the manual, command by command. Each docstring names its section."""
 
 import json
+import re
 import secrets
 import shutil
 import time
@@ -21,7 +22,7 @@ def replace(shop: Shop) -> None:
     with selling(shop, shop.venues):
         deployment.run("cluster drain", node.name)
         node.stop()
-        deployment.run("cluster remove", node.name)
+        deployment.run("cluster remove --yes", node.name)
         deployment.add_node(node.name)
         deployment.run("cluster rebalance --plan")
         deployment.run("cluster rebalance")
@@ -68,33 +69,20 @@ def promote(shop: Shop) -> None:
     # Without the full nodes, the box office is offline and its sale is not replicated.
     for node in nodes:
         node.stop()
-    offline_sale = shop.sell_at_till()
+    shop.sell_at_till()
     box_office.kill()
     start(*nodes)
     wait_until_down(deployment, [box_office])
-    deployment.run("cluster promote --plan", box_office.name)
-    output = deployment.run("cluster promote --accept-loss", box_office.name)
+    promotion, _removal = advised_commands(deployment, "solo-away")
+    deployment.run(promotion, "--plan")
+    output = deployment.run(promotion)
     require(venue.name in output, f"the report does not name the paused venue: {output}")
     shop.require_paused([venue])
-    deployment.run("payments reconcile --rebook --refund")
-
-    def wait_for_conflicts(count: int) -> None:
-        deployment.wait(
-            f"the number of open conflicts to be {count}",
-            lambda: [each for each in deployment.status()["takeovers"] if each["open"] != count],
-        )
-
+    reopen_as_advised(shop, [venue], has_lost_payments=False)
     start(box_office)
-    wait_for_conflicts(1)
-    # The command exits with 1 until the list is closed.
-    conflicts = json.loads(deployment.run("cluster conflicts --json", venue.name, status=1))["conflicts"]
-    require([each["order"] for each in conflicts] == [offline_sale.id], f"the conflicts are {conflicts}")
-    deployment.run("cluster conflicts", venue.name, "--keep", offline_sale.id, status=1)
-    wait_for_conflicts(0)
-    deployment.run("cluster conflicts --settle", venue.name)
-    deployment.run("cluster reopen-sales", venue.name)
-    shop.require_paused([])
     deployment.wait_until_healthy()
+    shop.require_single_use()
+    shop.require_paused([])
     shop.move(venue, box_office)
 
 
@@ -215,12 +203,26 @@ def lose_cluster_and_restore(shop: Shop, source: list[object]) -> None:
     start(deployment.box_office)
     deployment.edge.stop()
     deployment.start_edge("restored")
-    deployment.run("payments reconcile", status=1)
-    result = json.loads(deployment.run("payments reconcile --rebook --refund --json"))
-    paused = [venue["name"] for venue in result["paused"]["venues"]]
-    require(all(venue.name in paused for venue in shop.regional_venues), f"the paused venues are {paused}")
-    deployment.run("cluster reopen-sales")
+    reopen_as_advised(shop, shop.regional_venues, has_lost_payments=True)
+    shop.require_single_use()
     deployment.run("cluster rebalance")
+
+
+def advised_commands(deployment: Deployment, code: str) -> list[str]:
+    """Returns the commands that the status prints for the first finding with this code, in their order."""
+    findings = json.loads(deployment.run("cluster status --json", status=1))["findings"]
+    advice = [f"{finding['words']} {finding['action']}" for finding in findings if finding["code"] == code]
+    require(bool(advice), f"the status lacks {code}: {findings}")
+    return re.findall(r"`marquee ([^`]+)`", advice[0])
+
+
+def reopen_as_advised(shop: Shop, venues: list[Venue], *, has_lost_payments: bool) -> None:
+    """Follows the status, and checks that only its last command reopens these venues."""
+    deployment = shop.deployment
+    for command in advised_commands(deployment, "sales-paused"):
+        paused = [venue["name"] for venue in deployment.get("/v1/cluster/sales/pauses")["venues"]]
+        require(all(venue.name in paused for venue in venues), f"before `{command}`, only {paused} are paused")
+        deployment.run(command, status=int(has_lost_payments and command == "payments reconcile"))
 
 
 def finish_recovery(shop: Shop, affected: list[Venue], lost: list[Machine]) -> None:

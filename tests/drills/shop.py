@@ -30,10 +30,11 @@ class Order:
     id: str
     # A cash sale has none.
     email: str | None = None
-    # Only an API client receives these two.
+    # Only an API client receives these two. A till receives the ticket.
     token: str = ""
     ticket: Any = None
     is_refunded: bool = False
+    is_scanned: bool = False
     sold_at: float = field(default_factory=time.monotonic)
 
 
@@ -97,7 +98,8 @@ class Shop:
     def sell_at_till(self) -> Order:
         sale = {"performance_id": self.office_venue.performance.id, "selection": {"best_available": {"quantity": 1}}}
         receipt = self._staff(self.deployment.box_office).post(f"{self._till}/trades", {"sale": sale, "tender": "cash"})
-        return self._record(Order(self.office_venue, receipt["booking"]["id"]))
+        booking = receipt["booking"]
+        return self._record(Order(self.office_venue, booking["id"], ticket=booking["tickets"][0]))
 
     def require_paused(self, venues: list[Venue]) -> None:
         """Checks that these venues reject online buyers, and that all others sell."""
@@ -108,6 +110,18 @@ class Shop:
                 require('"sales-paused"' in response.text(), f"{venue.name} is not paused: {response.text()}")
             else:
                 self.buy(venue, self.deployment.edge)
+
+    def require_single_use(self) -> None:
+        """Tries to buy every sold seat again, and scans every ticket twice."""
+        report(f"trying to buy and scan {len(self.orders)} tickets again")
+        client = Client(self.deployment.nodes[0].port)
+        for order in self.orders:
+            path = order.venue.performance.api_path
+            seats = client.get(f"{path}/seats").json()["seats"]
+            [seat] = [each["id"] for each in seats if seat_of(each) == seat_of(order.ticket)]
+            response = client.post(f"{path}/holds", {"seats": [seat]})
+            require('"seats-taken"' in response.text(), f"the seat of {order.id} is not taken: {response.text()}")
+            self._scan(order)
 
     def check(self) -> None:
         """Ends a drill: purchases, e-mails, refunds, scans, an audit, a backup and a clean status."""
@@ -165,7 +179,9 @@ class Shop:
         door = self._staff(self.deployment.edge)
         scans = [door.post("/v1/checkins", {"code": order.ticket["code"], "gate": gate}) for gate in ("East", "West")]
         admissions = [scan["result"] == "admitted" for scan in scans]
-        require(admissions == [True, False], f"the ticket of {order.id} must admit exactly once: {scans}")
+        expected = [not order.is_scanned, False]
+        require(admissions == expected, f"the ticket of {order.id} must admit exactly once: {scans}")
+        order.is_scanned = True
 
     def _refund(self, order: Order) -> None:
         gateway = self.deployment.gateway
