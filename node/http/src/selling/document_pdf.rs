@@ -109,12 +109,17 @@ fn amount_lines(texts: Texts, document: &Document, details: Option<&DocumentDeta
         details.and_then(|details| TaxDescription::find(&details.taxes, rate)).cloned().unwrap_or_default()
     };
     let mut lines = Vec::new();
-    for line in &document.lines {
-        let mut words = describe_item(texts, &line.item);
+    for group in group_lines(&document.lines) {
+        let line = group[0];
+        let mut words = describe_item(texts, &line.item, group.len());
         if let Some(rate) = line.tax_rate {
             words = format!("{words} ({})", tax_label(texts, &describe(line.tax_rate).name, rate));
         }
-        lines.push(Pair(words, money(line.net + line.tax)));
+        lines.push(Pair(words, money(group.iter().map(|line| line.net + line.tax).sum::<i64>())));
+        let seats: Vec<String> = group.iter().filter_map(|line| describe_seat(texts, &line.item)).collect();
+        if seats.len() > 1 {
+            lines.push(Text(seats.join("; ")));
+        }
         if details.is_some() && document.is_tax_recorded {
             lines.push(Text(texts.with("invoicing-unit-price", "amount", money(net_unit_price(line)))));
         }
@@ -142,6 +147,27 @@ fn amount_lines(texts: Texts, document: &Document, details: Option<&DocumentDeta
     }
     lines.push(Total(texts.t("total").into_owned(), money(document.total())));
     lines
+}
+
+/// Groups the lines that differ only in their seat, in the order of their first occurrence.
+fn group_lines(lines: &[DocumentLine]) -> Vec<Vec<&DocumentLine>> {
+    let is_equal = |first: &DocumentLine, second: &DocumentLine| {
+        let is_same_item = match (&first.item, &second.item) {
+            (DocumentItem::Ticket(first), DocumentItem::Ticket(second)) => {
+                first.concession == second.concession && first.section == second.section
+            }
+            (first, second) => first == second,
+        };
+        is_same_item && (first.tax_rate, first.net, first.tax) == (second.tax_rate, second.net, second.tax)
+    };
+    let mut groups: Vec<Vec<&DocumentLine>> = Vec::new();
+    for line in lines {
+        match groups.iter_mut().find(|group| is_equal(group[0], line)) {
+            Some(group) => group.push(line),
+            None => groups.push(vec![line]),
+        }
+    }
+    groups
 }
 
 /// Returns the price of one unit after discounts and without tax, rounded to a minor unit.
@@ -186,17 +212,23 @@ fn payment_lines(texts: Texts, document: &Document, details: Option<&DocumentDet
     lines
 }
 
-fn describe_item(texts: Texts, item: &DocumentItem) -> String {
+fn describe_seat(texts: Texts, item: &DocumentItem) -> Option<String> {
+    let DocumentItem::Ticket(TicketLabel { row, seat, .. }) = item else { return None };
+    (!seat.is_empty()).then(|| texts.with2("invoicing-seat", "row", row, "seat", seat))
+}
+
+/// Describes `count` equal lines. Only a single ticket's description includes its seat.
+fn describe_item(texts: Texts, item: &DocumentItem, count: usize) -> String {
     match item {
-        DocumentItem::Ticket(TicketLabel { concession, section, row, seat }) => {
+        DocumentItem::Ticket(TicketLabel { concession, section, .. }) => {
             let mut parts = vec![texts.word("concession", concession), section.clone()];
-            if !seat.is_empty() {
-                parts.push(texts.with2("invoicing-seat", "row", row, "seat", seat));
+            if count == 1 {
+                parts.extend(describe_seat(texts, item));
             }
             parts.retain(|part| !part.is_empty());
-            texts.with("invoicing-ticket", "details", parts.join(", "))
+            format!("{count} × {}", texts.with("invoicing-ticket", "details", parts.join(", ")))
         }
-        DocumentItem::Extra { name, quantity } => format!("{quantity} × {name}"),
+        DocumentItem::Extra { name, quantity } => format!("{} × {name}", count * usize::from(*quantity)),
         DocumentItem::Retained => texts.t("invoicing-retained").into_owned(),
         DocumentItem::Goodwill => texts.t("invoicing-goodwill").into_owned(),
     }
@@ -294,6 +326,20 @@ mod tests {
         details.paid_at = Some((unix_ms("2026-10-01T22:30:00Z"), SUMMER_OFFSET_S));
         details.due_utc_offset_s = SUMMER_OFFSET_S;
         details
+    }
+
+    #[test]
+    fn equal_lines_are_one_item_that_lists_its_seats() {
+        let mut invoice = invoice();
+        invoice.lines.extend_from_within(..);
+        let DocumentItem::Ticket(label) = &mut invoice.lines[2].item else { panic!("not a ticket") };
+        label.seat = "2".to_owned();
+        let lines = amount_lines(Texts::for_language(Language::English), &invoice, None);
+        let [Pair(tickets, price), Text(seats), Pair(programs, _), Rule, ..] = lines.as_slice() else {
+            panic!("the lines are not grouped")
+        };
+        assert!(tickets.starts_with("2 × Ticket: Adult, Stalls ("), "{tickets}");
+        assert_eq!([price, seats, programs], ["$229.96", "row A, seat 1; row A, seat 2", "6 × Program"]);
     }
 
     #[test]
