@@ -8,9 +8,9 @@ use futures_util::future::join_all;
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::RemoteQuery;
 use marquee_cluster::queries::accounting::{
-    JournalFilter, JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PeriodsQuery,
+    JournalFilter, JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PAGE_SIZE_MAX, PeriodsQuery,
 };
-use marquee_cluster::queries::books::{BooksPage, BooksQuery, BooksReport, GuestPeriodsQuery};
+use marquee_cluster::queries::books::{BookEntry, BooksPage, BooksQuery, BooksReport, GuestPeriodsQuery};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::book_sums::BookSums;
 use marquee_compile_once::compile_once;
@@ -26,6 +26,9 @@ use crate::selling::{SalesError, unexpected_outcome};
 /// The time that a venue's home node has to answer one query.
 pub(crate) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_CONCURRENT_VENUES: usize = 16;
+/// The limits of one search for [late entries](Books::late_entries): the journal pages read, and the entries found.
+const LATE_PAGES_MAX: usize = 100;
+const LATE_ENTRIES_MAX: usize = 500;
 
 /// A position in [`Books::journal_page`]: a venue, and the number of the last entry that was read there.
 pub type JournalCursor = (VenueId, u64);
@@ -125,6 +128,36 @@ impl Books {
         let page = self.read_page(venue, after, BooksReport::Entries(limit)).await?;
         let next = self.next_cursor(venue, page.next);
         Ok(Some((venue, page, next)))
+    }
+
+    /// Returns the entries that were recorded after the selected time but have a value date in it, each with its venue.
+    /// Also returns whether the search reached the end of every journal.
+    #[compile_once]
+    pub async fn late_entries(&self) -> (Vec<(&VenueBooks, BookEntry)>, bool) {
+        let mut found = Vec::new();
+        let mut pages_left = LATE_PAGES_MAX;
+        for venue in &self.venues {
+            let later = VenueBooks { time: venue.time.end..u64::MAX, period: None, ..venue.clone() };
+            let mut cursor = Some(0);
+            while let Some(after) = cursor {
+                let Ok(page) = self.read_page(&later, after, BooksReport::Entries(PAGE_SIZE_MAX)).await
+                else {
+                    return (found, false);
+                };
+                for entry in page.entries {
+                    if venue.time.contains(&entry.row.value_at_ms()) {
+                        found.push((venue, entry));
+                    }
+                }
+                cursor = page.next;
+                pages_left -= 1;
+                if pages_left == 0 || found.len() > LATE_ENTRIES_MAX {
+                    found.truncate(LATE_ENTRIES_MAX);
+                    return (found, false);
+                }
+            }
+        }
+        (found, true)
     }
 
     /// Sums the selected entries by day, account and tax rate, and by payment method. Also returns the venues that are

@@ -5,6 +5,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use marquee_cluster::queries::books::BookEntry;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::accounting::{GatewayChoice, PeriodChoice, VenueChoice};
 use marquee_http::selling::comparison_job::BackgroundChoice;
@@ -43,6 +44,8 @@ struct AccountingPage {
     comparison_job: Option<JobView>,
     warnings: Vec<String>,
     sections: Vec<ReportSection>,
+    /// The description and amount of each later entry with a value date in the selection, if they were requested.
+    late_entries: Option<Vec<(String, String)>>,
     /// `None` unless one venue is selected and has responded.
     periods: Option<PeriodsView>,
 }
@@ -78,6 +81,12 @@ enum SettlementTable {
     Differences,
 }
 
+/// Requests the search for later entries, which reads the rest of the journal.
+#[derive(Debug, Deserialize)]
+pub(super) struct LateChoice {
+    late: Option<bool>,
+}
+
 /// The table to export.
 #[derive(Debug, Deserialize)]
 pub(super) struct TableChoice {
@@ -101,6 +110,7 @@ pub(super) async fn show_accounting(
     Query(days): Query<ReportPeriod>,
     Query(GatewayChoice { gateway }): Query<GatewayChoice>,
     Query(choice): Query<BackgroundChoice>,
+    Query(LateChoice { late }): Query<LateChoice>,
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let (app, localizer, is_compared) =
@@ -130,11 +140,21 @@ pub(super) async fn show_accounting(
     {
         periods = Some(PeriodsView::new(&organizer, only, &closed));
     }
+    let mut warnings = Vec::new();
+    let mut late_entries = None;
+    if late == Some(true) {
+        let (entries, is_complete) = books.late_entries().await;
+        warnings.extend((!is_complete).then(|| localizer.t("accounting-late-incomplete")));
+        let described = entries.iter().map(|(venue, entry)| describe_late_entry(localizer, venue, entry));
+        late_entries = Some(described.collect::<Vec<_>>());
+    }
     let settlement = Settlement::load(app, books, is_compared).await;
     let missing = settlement.unreachable.iter();
-    let mut warnings: Vec<String> = missing
-        .map(|(missing, _failure)| localizer.with("accounting-venue-unavailable", "venue", &missing.name))
-        .collect();
+    warnings.extend(
+        missing.map(|(missing, _failure)| {
+            localizer.with("accounting-venue-unavailable", "venue", &missing.name)
+        }),
+    );
     let mut tables = vec![SettlementTable::Sales, SettlementTable::Payments, SettlementTable::Accounts];
     tables.extend((!settlement.totals.write_offs.is_empty()).then_some(SettlementTable::WriteOffs));
     match &settlement.comparison {
@@ -163,8 +183,24 @@ pub(super) async fn show_accounting(
         comparison_job: settlement.comparison_job.as_ref().map(|job| JobView::new(localizer, job, &zone)),
         warnings,
         sections: sections.collect(),
+        late_entries,
         periods,
     })
+}
+
+/// Returns the entry's description and the sum of its debits.
+fn describe_late_entry(localizer: &Localizer, venue: &VenueBooks, entry: &BookEntry) -> (String, String) {
+    let row = &entry.row;
+    let description = localizer.texts().with3(
+        "accounting-late-entry",
+        ("number", entry.number),
+        ("value", local_date(row.value_at_ms(), &venue.zone)),
+        ("recorded", local_date(row.at_ms(), &venue.zone)),
+    );
+    let subject =
+        row.order().map_or_else(|| venue.name.clone(), |order| BookingNumber::from(order.id).to_string());
+    let amount = row.lines().iter().map(|line| line.amount.max(0)).sum();
+    (format!("{subject} · {description}"), localizer.format_money(amount, row.currency()))
 }
 
 /// Closes the seller's period through the chosen month, and shows the period.
