@@ -3,6 +3,7 @@
 //! Seats 0 to 9 cost 10.00, and seats 10 to 19 cost 20.00. `LATER` is one week after `PERFORMANCE`, and costs three
 //! times as much.
 
+mod add_ons;
 mod discarded;
 mod discounts;
 mod imported;

@@ -12,7 +12,7 @@ use super::*;
 
 const PARKING: &str = "parking";
 
-fn tier_rules() -> SalesRules {
+pub(super) fn tier_rules() -> SalesRules {
     let tier =
         |name: &str, ends, off| Tier { name: name.to_owned(), ends, reduction: Reduction::Amount(off) };
     let (key, name) = (PARKING.to_owned(), "Parking".to_owned());
@@ -82,7 +82,7 @@ impl Theater {
         order
     }
 
-    fn buy_with_parking(&mut self, seats: &[u32], quantity: u16) -> OrderId {
+    pub(super) fn buy_with_parking(&mut self, seats: &[u32], quantity: u16) -> OrderId {
         let held = self.hold_with_parking(seats, quantity).unwrap();
         let order = self.order_as_ann(&held);
         assert_eq!(self.capture(order), OrderStatus::Booked);

@@ -81,6 +81,7 @@ pub(super) struct LineBooks {
     pub(super) refund: LineRefund,
     /// Whether this is the ticket's own line, and not one of its fees.
     pub(super) is_ticket: bool,
+    pub(super) is_add_on: bool,
     /// Refunds that name no ticket, and so count against the next one that is canceled.
     pub(super) unassigned: i64,
     /// Such refunds that a rebooked exchange has carried over from the replaced lines. They stay with this line.
@@ -110,6 +111,7 @@ impl OrderBooks {
             rate,
             refund,
             is_ticket: true,
+            is_add_on: false,
             unassigned: 0,
             carried: 0,
             withheld: 0,
@@ -127,6 +129,7 @@ impl OrderBooks {
             let rate = ordered.tax_rate.map_or(TaxClass::None, TaxClass::Rate);
             lines.push(LineBooks {
                 is_ticket: matches!(ordered.kind, LineKind::Ticket(_)),
+                is_add_on: ordered.add_on().is_some(),
                 ..line(ordered.ticket(), rate, ordered.refund, Amount::new(ordered.net, ordered.tax))
             });
         }

@@ -64,7 +64,7 @@ pub(super) struct TillContents {
     /// The cash and card takings of the open session that predate feature level 15.
     pub(super) before_upgrade: [i64; 2],
     /// The smallest cash amount.
-    increment: i64,
+    pub(super) increment: i64,
 }
 
 impl Counters {

@@ -323,20 +323,36 @@ impl Exchange<'_> {
 
     /// Returns the lines of an old ticket, or the extras that move, at their open amounts and the new tax rate.
     fn carried_lines(&self, ticket: Option<usize>) -> Vec<OrderLine> {
-        let OrderBooks { order, lines, .. } = self.old;
-        let old_rate = order.pricing.as_ref().and_then(|pricing| pricing.tax).map(|tax| tax.rate);
+        let old = &self.old.order;
+        let old_rate = old.pricing.as_ref().and_then(|pricing| pricing.tax).map(|tax| tax.rate);
         let mut carried = Vec::new();
-        for (index, booked) in lines.iter().enumerate().filter(|(_index, line)| line.ticket == ticket) {
-            let plain = || self.tariff.line(LineKind::Ticket(0), "", booked.price.gross(), 0);
-            let mut line = order.lines().get(index).cloned().unwrap_or_else(plain);
-            if line.tax_rate == old_rate && !matches!(line.kind, LineKind::OrderFee | LineKind::Donation) {
-                line.tax_rate = self.tariff.rate();
+        let mut chain = Vec::from_iter(self.chain.iter().filter(|books| books.order.id != old.id));
+        chain.insert(chain.partition_point(|books| books.order.id < old.id), self.old);
+        for OrderBooks { order, lines, .. } in chain {
+            for (index, booked) in lines.iter().enumerate().filter(|(_index, line)| line.ticket == ticket) {
+                let plain = || self.tariff.line(LineKind::Ticket(0), "", booked.price.gross(), 0);
+                let mut line = order.lines().get(index).cloned().unwrap_or_else(plain);
+                if line.tax_rate == old_rate && !matches!(line.kind, LineKind::OrderFee | LineKind::Donation)
+                {
+                    line.tax_rate = self.tariff.rate();
+                }
+                set_amount(&mut line, booked.open.gross());
+                let moves = if booked.is_add_on && self.performance != old.performance {
+                    booked.is_sold && order.performance == old.performance && self.moves_add_ons()
+                } else {
+                    order.id == old.id && (ticket.is_some() || (booked.is_sold && self.takes_last_ticket()))
+                };
+                carried.extend(moves.then_some(line));
             }
-            set_amount(&mut line, booked.open.gross());
-            carried
-                .extend((ticket.is_some() || (booked.is_sold && self.takes_last_ticket())).then_some(line));
         }
         carried
+    }
+
+    /// Add-ons leave a performance with its last ticket, if the new one offers them.
+    fn moves_add_ons(&self) -> bool {
+        let here = self.chain.iter().filter(|books| books.order.performance == self.old.order.performance);
+        here.flat_map(|books| books.order.valid_tickets()).count() == self.tickets.len()
+            && !self.tariff.terms.rules().add_ons.is_empty()
     }
 
     fn takes_last_ticket(&self) -> bool {

@@ -19,6 +19,7 @@
 //! | [`answers`] | separate sequences in which staff correct answers |
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
+//! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
 //! | [`transactions`] | the sequences at the newest feature level |
@@ -70,6 +71,7 @@ mod books;
 mod cancellations;
 mod checkout;
 mod codes;
+mod corrections;
 mod counter;
 mod coverage;
 mod exchange_prices;

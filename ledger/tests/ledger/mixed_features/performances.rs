@@ -32,8 +32,11 @@ impl Purchase {
 
 impl World {
     /// Opens it with its own tax and refund policy. Only its second category costs the same.
-    pub(super) fn open_later_performance(&mut self) {
-        let rules = SalesRules { tax: pick_tax(&mut self.rng), ..self.terms.rules().clone() };
+    pub(super) fn open_later_performance(&mut self, offers_add_on: bool) {
+        let mut rules = SalesRules { tax: pick_tax(&mut self.rng), ..self.terms.rules().clone() };
+        if !offers_add_on {
+            rules.add_ons.clear();
+        }
         let mut terms = Terms { rules: Some(Arc::new(rules)), occupancy: None, ..self.terms.clone() };
         terms.starts_at_ms += 7 * 24 * 3_600_000;
         terms.prices[0].amount = 1_500;

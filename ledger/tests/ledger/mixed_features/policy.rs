@@ -10,10 +10,11 @@ use marquee_ledger::exchange::Replacement;
 use marquee_ledger::history::Actor;
 use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund};
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, levels};
+use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
 
 use super::abandoned_exchanges::AbandonedRefunds;
 use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
+use super::corrections::refunds_only_line;
 use super::oracle::Invariant;
 use super::prices::ticket_lines;
 use super::rounding::{apportion, round_shares};
@@ -33,6 +34,8 @@ pub(super) enum Intent {
     CancelsWithRefund(i64),
     /// Lowers the price of an order or of one ticket, by an amount or as far as the payments reach.
     Reduces(OrderId, Option<usize>, Option<i64>),
+    /// Refunds an amount of the order's line with this index, or all of it.
+    RefundsLine(OrderId, usize, Option<i64>),
     Gateway(GatewayRefundState),
     /// The gateway has paid a refund that the ledger had offset.
     PaysDroppedRefund,
@@ -66,12 +69,10 @@ pub(super) struct Agreed {
 /// One command's changes to a chain.
 #[derive(Debug, Default)]
 pub(super) struct Step {
-    /// The reversed lines, as they were before. The add-ons that an exchange strands are not part of its price, and are
-    /// [checked separately](World::ends_stranded_add_ons).
+    /// The reversed lines, as they were before.
     pub(super) ended: Vec<LineBooks>,
     /// The part of them that the seller keeps.
     pub(super) retained: i64,
-    retained_of_stranded: i64,
     /// The open amount of the newly sold lines, and how far it is below their value.
     pub(super) sold: i64,
     pub(super) discount: i64,
@@ -146,6 +147,9 @@ impl Intent {
                 RefundCommand::Reduce { order, ref tickets, amount, .. } => {
                     Self::Reduces(order, tickets[0].index().map(usize::from), amount)
                 }
+                RefundCommand::Lines { order, ref lines, amount, .. } => {
+                    Self::RefundsLine(order, lines[0].into(), amount)
+                }
                 _ => panic!("the model lacks {command:?}"),
             }
         } else if matches!(command, ExtendedCommand::Recovery(_)) {
@@ -159,8 +163,7 @@ impl Intent {
 }
 
 impl Step {
-    /// `replaced` is the order whose tickets the command exchanges, if any.
-    fn add(&mut self, before: &OrderBooks, after: &OrderBooks, replaced: Option<OrderId>) {
+    fn add(&mut self, before: &OrderBooks, after: &OrderBooks) {
         for (old, new) in before.lines.iter().zip(&after.lines) {
             let change = new.open.gross() - old.open.gross();
             match (old.is_sold, new.is_sold) {
@@ -172,9 +175,6 @@ impl Step {
                 (false, true) => {
                     self.sold += new.open.gross();
                     self.discount += old.value - new.open.gross();
-                }
-                (true, false) if replaced.is_some_and(|id| id != after.order.id) => {
-                    self.retained_of_stranded += new.open.gross()
                 }
                 (true, false) => {
                     self.ended.push(LineBooks { reversed: new.reversed, ..*old });
@@ -227,13 +227,14 @@ impl World {
         let link = before.iter().zip(&after).find_map(|(old, new)| {
             Some((new.order.id, new.order.successors().get(old.order.successors().len())?.order))
         });
-        let (mut step, (replaced, exchange)) = (Step::default(), link.unzip());
+        let exchange = link.map(|(_replaced, new)| new);
+        let mut step = Step::default();
         for (old, new) in before.iter().zip(&after) {
-            step.add(old, new, replaced);
+            step.add(old, new);
         }
         let mut history = self.books.chains.get(&first).copied().unwrap_or_default();
         let (lowered, lost_extras) = (step.lowered(), self.recovery.submitted.cancellations.extras.clone());
-        let fees = step.retained + step.retained_of_stranded + step.on_reversed.max(0);
+        let fees = step.retained + step.on_reversed.max(0);
         let (holds, invariant) = match (intent, exchange) {
             (Intent::Adopts, _) => return self.adopt_code_uses(&after),
             (Intent::Recovers, _) => {
@@ -263,6 +264,9 @@ impl World {
                     [lowered; 2] == [step.balances.owed, amount.unwrap_or_else(|| open.min(funds.sum()))];
                 (step.lowers_only() && is_exact, Invariant::RefundFollowsPolicy)
             }
+            (Intent::RefundsLine(order, line, amount), _) => {
+                (refunds_only_line(&before, &after, (order, line), amount), Invariant::RefundFollowsPolicy)
+            }
             (Intent::Gateway(Refunded), _) => {
                 (step.lowers_only() && step.balances.owed <= 0, Invariant::RefundFollowsPolicy)
             }
@@ -285,7 +289,8 @@ impl World {
         self.log_step(first, &step);
         self.require(holds, invariant, &(first, intent, &step, history));
         let keeps_extras = match link {
-            Some(link) => self.ends_stranded_add_ons(&before, &after, link, intent),
+            Some(link) => self.leaves_no_add_on(&before, &after, link.0),
+            None if matches!(intent, Intent::RefundsLine(..)) => true,
             None => keeps_extras(&before, &after, &lost_extras),
         };
         self.require(keeps_extras, Invariant::RefundFollowsPolicy, &(first, &step));
@@ -306,6 +311,7 @@ impl World {
             None if matches!(
                 intent,
                 Intent::Reduces(..)
+                    | Intent::RefundsLine(..)
                     | Intent::Gateway(Refunded)
                     | Intent::Recovers
                     | Intent::PaysDroppedRefund
@@ -502,20 +508,26 @@ impl World {
         let is_same_performance = old.performance == order.performance;
         let is_reseating =
             is_same_performance && kinds(old, quote.indices()) == kinds(order, order.valid_ticket_indices());
-        let (unit, surplus) = (self.terms.currency.price_step(), (step.reversed() - step.sold).max(0));
+        let lacks_add_on = self.terms_of(order.performance).rules().add_ons.is_empty();
+        let (ended, replaced): (Vec<LineBooks>, Vec<LineBooks>) =
+            step.ended.iter().copied().partition(|line| line.is_add_on && lacks_add_on);
+        let surplus = (replaced.iter().map(|line| line.open.gross()).sum::<i64>() - step.sold).max(0);
+        let unit = self.terms.currency.price_step();
         let (mut fee, mut is_covered) = (0, true);
         if quote.by == Actor::Buyer && !self.quotes[&new].has_full_refund {
             // Canceling the new tickets must leave the seller what canceling the old ones would have.
             let lines = &self.books.orders[&new].lines;
             let avoided =
-                |parts| cancellation_fee(old, &step.ended, parts) - cancellation_fee(old, lines, parts);
+                |parts| cancellation_fee(old, &replaced, parts) - cancellation_fee(old, lines, parts);
             fee = surplus - (surplus - avoided(1)).clamp(0, surplus) / unit * unit;
             // The fee cannot exceed the surplus. If the new lines only round in the buyer's favor, it must cover the
             // unrounded amount.
             is_covered = fee >= avoided(1) || fee * BASIS_POINTS >= avoided(BASIS_POINTS);
             self.reached.extend((fee < avoided(1)).then_some("ExchangeRoundedForBuyer"));
+            fee += cancellation_fee(old, &ended, 1) / unit * unit;
         }
         self.reached.extend((!is_same_performance).then_some("ExchangeAcrossPerformances"));
+        self.reached.extend((!ended.is_empty()).then_some("AddOnNotOffered"));
         self.reached.extend(is_reseating.then_some("Reseated"));
         [step.on_sold, step.on_reversed, step.discount] == [0; 3]
             && (step.retained, step.reversed()) == (quote.fee, quote.credit + quote.refund + quote.fee)
@@ -524,41 +536,23 @@ impl World {
             && (!is_reseating || (step.sold, step.retained) == (step.reversed(), 0))
     }
 
-    /// Outside the replaced order, an exchange ends only the add-ons whose performance has no valid ticket left. The seller
-    /// keeps what canceling them would leave. A rebooked exchange leaves them to the lost refund.
-    fn ends_stranded_add_ons(
-        &mut self,
-        before: &[&OrderBooks],
-        after: &[OrderBooks],
-        (replaced, new): (OrderId, OrderId),
-        intent: Intent,
-    ) -> bool {
-        let is_enabled = self.ledger.level >= levels::STRANDED_ADD_ONS && intent != Intent::Recovers;
-        let (mut stranded, mut retained) = (Vec::new(), Vec::new());
-        for (old, books) in before.iter().zip(after).filter(|(_old, books)| books.order.id != replaced) {
-            let has_ticket = after.iter().any(|other| {
-                other.order.performance == books.order.performance
-                    && other.order.valid_tickets().next().is_some()
-            });
-            for (index, line) in
-                books.lines.iter().enumerate().filter(|(index, _line)| old.lines[*index].is_sold)
-            {
-                let is_add_on = books.order.lines().get(index).is_some_and(|line| line.add_on().is_some());
-                let must_end = is_enabled && is_add_on && !has_ticket;
-                let is_right =
-                    if must_end { !self.is_line_sold(books.order.id, index) } else { line.is_sold };
-                if !is_right {
-                    return false;
-                } else if !line.is_sold {
-                    stranded.push(*line);
-                    retained.push(line.open.gross());
+    /// An exchange reverses the add-ons of the performance that it leaves without a valid ticket. Outside the replaced
+    /// order, it reverses nothing else.
+    fn leaves_no_add_on(&self, before: &[&OrderBooks], after: &[OrderBooks], replaced: OrderId) -> bool {
+        let performance = self.books.orders[&replaced].order.performance;
+        let is_left = after.iter().all(|books| {
+            books.order.performance != performance || books.order.valid_tickets().next().is_none()
+        });
+        before.iter().zip(after).all(|(old, new)| {
+            let mut sold = new.lines.iter().enumerate().filter(|(index, _line)| old.lines[*index].is_sold);
+            sold.all(|(index, line)| {
+                if is_left && line.is_add_on && new.order.performance == performance {
+                    !self.is_line_sold(new.order.id, index)
+                } else {
+                    line.is_sold || new.order.id == replaced
                 }
-            }
-        }
-        self.reached.extend((!stranded.is_empty()).then_some("AddOnStranded"));
-        let [old, new] = [replaced, new].map(|id| &self.books.orders[&id].order);
-        let has_fee = new.replacement().unwrap().by == Actor::Buyer && !self.has_full_refund(old);
-        retained == if has_fee { policy_fees(old, &stranded) } else { vec![0; stranded.len()] }
+            })
+        })
     }
 
     /// Refunds that no gateway is working on stay owed less the chargeback, and used tickets stay valid.

@@ -133,13 +133,20 @@ impl World {
         let ((first, seats), id) = (ticket_types(selection), replaced[0].order());
         let unconverted = OrderBooks::new(self.purchases[self.index_of(id)].order.clone().unwrap());
         let mut chain = Vec::from_iter(self.books.chain(unconverted.order.purchase_id()).cloned());
+        let has_ticket = |performance| {
+            chain.iter().any(|books| {
+                books.order.performance == performance && books.order.valid_tickets().next().is_some()
+            })
+        };
+        let with_add_on = chain.iter().rfind(|books| books.lines.iter().any(|line| line.is_add_on));
+        let with_add_on =
+            with_add_on.filter(|books| has_ticket(books.order.performance)).map(|books| books.order.id);
         for OrderBooks { order, lines, .. } in &mut chain {
             // No transaction shows whether a free extra is sold.
             let has_moved = order.successors().iter().any(|new| self.quotes[&new.order].moves_extras);
-            lines
-                .iter_mut()
-                .filter(|line| line.ticket.is_none() && line.price.gross() == 0)
-                .for_each(|line| line.is_sold = !has_moved);
+            lines.iter_mut().filter(|line| line.ticket.is_none() && line.price.gross() == 0).for_each(
+                |line| line.is_sold = if line.is_add_on { with_add_on == Some(order.id) } else { !has_moved },
+            );
         }
         let old = chain.iter().find(|books| books.order.id == id).unwrap_or(&unconverted);
         let mut tickets = Vec::from_iter(replaced.iter().map(|ticket| usize::from(ticket.index().unwrap())));

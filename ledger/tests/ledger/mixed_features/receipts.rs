@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::TaxClass;
-use marquee_ledger::commerce::{Amount, ChargeKind, Initiator, Tender, Transaction, TransactionCause};
+use marquee_ledger::commerce::{Amount, ChargeKind, Initiator, Tender, Transaction};
 use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session};
 use marquee_ledger::order::RefundStatus;
 use marquee_ledger::quote::Payout;
@@ -49,22 +49,13 @@ impl World {
                 }
             }
         }
-        // Refunds draw on the newest payment first.
-        let is_exchange =
-            transactions.iter().any(|transaction| transaction.cause == TransactionCause::Exchange);
-        let (ended, others): (Vec<&Transaction>, Vec<&Transaction>) = transactions
-            .iter()
-            .filter(is_own)
-            .partition(|transaction| is_exchange && transaction.cause == TransactionCause::Cancellation);
-        let [mut stranded, mut caused] = [ended, others].map(|part| sum_shares(released(part.into_iter())));
+        // The refund from the newest payment takes its share first.
+        let mut caused = sum_shares(released(transactions.iter().filter(is_own)));
         for (old, new) in chain.iter().rev().filter(|(old, new)| {
             new.balances.owed > old.balances.owed && new.order.payout() == Payout::BoxOffice
         }) {
             for (index, refund) in new.order.refunds.iter().enumerate().skip(old.order.refunds.len()) {
-                // The add-ons that an exchange strands have their own refunds.
-                let tax =
-                    if is_exchange && refund.reason.contains("add-on") { &mut stranded } else { &mut caused };
-                granted.push(((new.order.id, index), take_share(tax, refund.amount)));
+                granted.push(((new.order.id, index), take_share(&mut caused, refund.amount)));
             }
         }
         self.books.refund_tax.extend(granted);

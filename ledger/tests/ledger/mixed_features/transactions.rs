@@ -8,7 +8,7 @@ use super::{
     ACTIONS, Action, ORDER_LINE_ACTIONS, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps,
 };
 
-pub(super) const NEWEST_LEVEL: Level = levels::BOUNDED_CLEANUP;
+pub(super) const NEWEST_LEVEL: Level = levels::PURCHASE_CORRECTIONS;
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[
@@ -131,7 +131,7 @@ pub(super) fn run_sequence_with(seed: u64, further: &[(u32, Action)]) -> World {
         world.check_out();
     }
     if seed % 11 < 4 {
-        world.open_later_performance();
+        world.open_later_performance(seed % 11 < 3);
     }
     if seed % 7 == 3 {
         (world.is_buyers_only, first_step) = (true, 60);

@@ -122,6 +122,32 @@ async fn return_credits_an_unpaid_invoice_and_pays_nothing_out() {
 }
 
 #[tokio::test]
+async fn till_settles_an_invoice_whose_mistyped_payment_was_reversed() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let sale = json!({"sale": best_seats_sale(show.performance, 2), "tender": "invoice", "note": "School"});
+    let booking = clerk.post(&till_path(office, "/trades"), sale).await["booking"].take();
+    let path = |action: &str| format!("bookings/{}/{action}", expect_str(&booking["id"]));
+    organizer.post(&path("invoice-payments"), json!({"amount": 90_000, "reason": "Statement 12"})).await;
+    for (action, body) in [
+        ("payment-reversals", json!({"amount": 90_001, "reason": "Typo"})),
+        ("refunds", json!({"lines": [2], "reason": "Sightline"})),
+    ] {
+        assert_eq!(organizer.send("POST", &path(action), body).await.status.as_u16(), 422);
+    }
+    let order = organizer.post(&path("payment-reversals"), json!({"reason": "Typo"})).await;
+    assert_eq!(order["payment"]["status"], "invoiced");
+
+    let settlements = till_path(office, "/settlements");
+    let cash = |amount: i64| json!({"booking_id": booking["id"], "amount": amount, "tender": "cash"});
+    clerk.send("POST", &settlements, cash(9_001)).await.assert_problem(409, "other-amount");
+    assert_eq!(clerk.post(&settlements, cash(9_000)).await["kind"], "payment");
+    organizer.post(&path("refunds"), json!({"lines": [0], "amount": 500, "reason": "Sightline"})).await;
+    assert_eq!(clerk.post(&settlements, cash(-500)).await["cash"], -500);
+    assert_eq!(clerk.get(&till_path(office, "")).await["session"]["drawer"], 18_500);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn repeated_receipt_omits_a_replaced_code() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let (trades, handouts) = (till_path(office, "/trades"), till_path(office, "/handouts"));
