@@ -176,7 +176,15 @@ impl Order {
     /// Returns the part of the total that exchanges moved to later orders, in minor units.
     #[must_use]
     pub fn exchanged_amount(&self) -> i64 {
-        self.successors().iter().map(|later| later.credit).sum()
+        // A successor's credit can include another order's add-ons, but the posting of each reversal has only its own part.
+        let is_reversal = |line: &(PostingAccount, i64)| line.0 == PostingAccount::Sales && line.1 > 0;
+        let mut reversals =
+            self.postings.iter().filter(|posting| posting.lines.iter().any(is_reversal)).peekable();
+        if reversals.peek().is_none() {
+            return self.successors().iter().map(|later| later.credit).sum();
+        }
+        let lines = reversals.flat_map(|posting| &posting.lines);
+        lines.filter(|line| line.0 == PostingAccount::Exchange).map(|line| -line.1).sum()
     }
 
     /// Returns the indices of the tickets that the buyer can exchange at `now_ms`. `rules` are those of the order's

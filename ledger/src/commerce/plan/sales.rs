@@ -55,10 +55,10 @@ impl Draft<'_> {
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);
         let retained = steps.spread_exchange_fee(self, old, new, &lines, fee.min(surplus));
+        self.assign_credit(old, new, &lines, &retained, credit);
         let released = self.reverse(&lines, &retained);
         // An exchange that was priced below feature level 15 ignored reductions. They stay with the tickets.
         self.reduce_lines(&self.lines_where(|order, _line| order == new), -surplus);
-        (self.changes[new].exchange_credit, self.changes[old].exchange_credit) = (credit, -credit);
 
         let (first_order, order) = (self.order(0).id, self.order(new).id);
         let part = self.order_mut(old).purchase_part();
@@ -77,6 +77,17 @@ impl Draft<'_> {
             self.notify(0, OrderNotice::Refunded { refund: refund.id });
         }
         Ok(())
+    }
+
+    /// Moves `credit` to the order `new`. The add-ons of other orders give their part, and the order `old` the rest.
+    fn assign_credit(&mut self, old: usize, new: usize, lines: &[LineId], retained: &[i64], mut credit: i64) {
+        self.changes[new].exchange_credit = credit;
+        for (id, retained) in lines.iter().zip(retained).filter(|(id, _retained)| id.0 != old) {
+            let part = credit.min(self.line(*id).open().gross() - retained);
+            self.changes[id.0].exchange_credit -= part;
+            credit -= part;
+        }
+        self.changes[old].exchange_credit = -credit;
     }
 
     /// Divides the `fee` of an exchange among the replaced `lines`. Add-ons that end bear their own share. The rest is

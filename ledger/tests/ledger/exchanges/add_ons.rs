@@ -69,4 +69,5 @@ fn an_add_on_moves_with_the_last_ticket_for_its_performance() {
     let last = theater.exchange(request(reseated, third, &[1]));
     assert_eq!((theater.order(last).extras(), theater.counts()[2]), (200, (0, 0)));
     assert_eq!(theater.sent([order, reseated]), [0; 2]);
+    assert_eq!([order, reseated].map(|id| theater.order(id).refunded_total()), [0; 2]);
 }
