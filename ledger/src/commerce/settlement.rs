@@ -102,7 +102,9 @@ impl Order {
         self.debts_for_till().iter().map(|debt| debt.amount).sum()
     }
 
-    pub(crate) fn has_reversed_payment(&self) -> bool {
+    /// Returns whether staff took back a recorded payment of the order.
+    #[must_use]
+    pub fn has_reversed_payment(&self) -> bool {
         self.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::InvoicePaid(..0)))
     }
 

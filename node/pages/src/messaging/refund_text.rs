@@ -87,6 +87,7 @@ pub(crate) fn describe_refund(texts: Texts, order: &Order, id: RefundId) -> Opti
             let failed = texts.with("letter-refund-failed-words", "amount", amount);
             return Some(format!("{failed} {}", texts.t("letter-refund-still-owed")));
         }
+        RefundStatus::Dropped if order.has_reversed_payment() => return None,
         RefundStatus::Dropped => "letter-refund-dropped",
         RefundStatus::PaidOtherwise => "letter-refund-paid-otherwise",
         RefundStatus::WrittenOff

@@ -153,8 +153,8 @@ pub(super) fn build_extras_notice(texts: Texts, inherited: &[OrderLine]) -> Opti
 pub(super) fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> Option<RefundView> {
     let (key, name, kind) = match refund.status {
         RefundStatus::Retried => return None,
-        // The money of an expired order paid for its tickets after all.
-        RefundStatus::Dropped if order.is_paid_by_transfer() => return None,
+        // The money of an expired order paid for its tickets after all, or was recorded by mistake.
+        RefundStatus::Dropped if order.is_paid_by_transfer() || order.has_reversed_payment() => return None,
         RefundStatus::Requested if order.is_refunded_by_transfer() => {
             ("requested", "refund-by-transfer", "warn")
         }
