@@ -1,4 +1,4 @@
-/** A new installation from `marquee init`, with the sandbox gateway. */
+/** A new installation from `marquee init`, with the sandbox gateway and the default limits. */
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -44,7 +44,7 @@ export async function install() {
     ]);
     const gateway = start("gateway", "--listen", "127.0.0.1:0", "--node", url);
     const [line] = await once(createInterface({ input: gateway.stdout }), "line");
-    await appendFile(config, `\n[cluster.payments]\nurl = "${line.split(" ").at(-1)}"\n[limits]\nloopback_exempt = true\n[logging]\nfilter = "error"\n`);
+    await appendFile(config, `\n[cluster.payments]\nurl = "${line.split(" ").at(-1)}"\n[logging]\nfilter = "error"\n`);
     await once(reservation.close(), "close");
     start("serve", "--config", config).stdout.resume();
     await eventually("the node to start", () => fetch(`${url}/v1/events`).then((response) => response.ok, () => false));

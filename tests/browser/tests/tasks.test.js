@@ -1,4 +1,4 @@
-/** The effort of a seller's most common tasks, on a new installation. */
+/** The effort of a seller's most common tasks on a new installation, and the sales of their second day. */
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -8,8 +8,12 @@ import { measureEffort } from "../src/effort.js";
 import { install } from "../src/installation.js";
 import { api, signedIn } from "../src/marquee.js";
 import { book, signInAs } from "../src/pages.js";
+import { chooseCard } from "../src/paying.js";
+
+/** @import { Page } from "playwright-core" */
 
 const DAY_MS = 86_400_000;
+const PHONE = { width: 390, height: 844 };
 /** This city has no daylight saving time. */
 const CITY = { city: "Phoenix", zip: "85004", country: "US" };
 const SEAT_MAP = {
@@ -95,8 +99,79 @@ const start = (performance) => performance.local_starts_at.slice(0, 16);
 const buy = async ({ id }, ...concessions) =>
   book(guest, id, await select(id, concessions), { email: "ada@example.org", name: "Ada" });
 
+/** @type {(page: Page, title: string) => Promise<void>} Opens the seller's page of an event. */
+async function manage(page, title) {
+  const { items } = await guest("GET", "/v1/events");
+  await page.goto(`/organizer/events/${items.find((item) => item.title === title).id}`);
+}
+
+/** @type {(page: Page, title: string, width: number, height: number) => Promise<void>} The title runs from edge to edge. */
+async function uploadArtwork(page, title, width, height) {
+  await manage(page, title);
+  await page.getByTestId("event-pictures").click();
+  await page.locator(".album[data-ready]").waitFor();
+  const dataUrl = await page.evaluate(({ title, width, height }) => {
+    const canvas = Object.assign(document.createElement("canvas"), { width, height });
+    const context = canvas.getContext("2d");
+    context.fillRect(0, 0, width, height);
+    Object.assign(context, { fillStyle: "gold", font: `bold ${width / 4}px sans-serif` });
+    context.fillText(title.toUpperCase(), 0, height / 2, width);
+    return canvas.toDataURL();
+  }, { title, width, height });
+  const buffer = Buffer.from(dataUrl.split(",")[1], "base64");
+  await page.locator("#album-files").setInputFiles({ name: "artwork.png", mimeType: "image/png", buffer });
+  await page.locator(".album img[src*='/pictures/']").first().waitFor();
+}
+
+/** @type {(page: Page, price: string) => Promise<void>} Saves the adult price of the open event or price list. */
+async function changePrice(page, price) {
+  await fill(page, { "All categories, Adult": price });
+  await follow(page, "Save");
+  await follow(page, "Save and apply");
+}
+
+/** @type {(sellerPage: Page, title: string) => ReturnType<typeof newPerson>} A buyer finds an event in the storefront, on a phone. */
+async function visitEvent(sellerPage, title) {
+  await sellerPage.goto("/organizer/storefront");
+  const storefront = await sellerPage.getByTestId("storefront-url").getAttribute("href");
+  const buyer = await newPerson(browser, node.url, { viewport: PHONE });
+  await buyer.page.goto(storefront);
+  await follow(buyer.page, title);
+  const image = buyer.page.locator(".hero img[srcset]");
+  assert.equal(await image.evaluate((element) => getComputedStyle(element).objectFit), "contain", "the artwork is not cropped");
+  const [artwork, heading, button] = await Promise.all(
+    [image, buyer.page.locator("h1"), buyer.page.getByTestId("get-tickets")].map((element) => element.boundingBox()),
+  );
+  assert.ok(heading.y >= artwork.y + artwork.height, "the title is not on the artwork");
+  assert.ok(button.y + button.height <= PHONE.height, "the way to buy is on the first screen");
+  return buyer;
+}
+
+/** @param {Page} page a performance's seat map */
+async function chooseSeat(page) {
+  await page.locator("[data-testid=seat-page][data-ready=true]").waitFor();
+  await page.locator("[data-testid=live][data-state=live]").waitFor();
+  await page.getByTestId("best-available").getByLabel("Tickets").fill("1");
+  await page.getByRole("button", { name: "Find the best seats" }).click();
+  await page.getByTestId("proposal").waitFor();
+  await page.locator("[data-continue]:visible").click();
+}
+
+/** @type {(buyer: Awaited<ReturnType<typeof newPerson>>, total: RegExp) => Promise<void>} */
+async function pay({ context, page, wrong }, total) {
+  await page.waitForURL("**/checkout/**");
+  await page.getByLabel("E-mail", { exact: true }).fill("nina@example.org");
+  await page.getByLabel("Name").fill("Nina Novak");
+  await chooseCard(page);
+  assert.match(await page.getByTestId("pay").innerText(), total);
+  await page.getByTestId("pay").click();
+  await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  assert.deepEqual(wrong, []);
+  await context.close();
+}
+
 test("a club publishes a standing night", async (t) => {
-  const { page, wrong, effort } = await newSeller("club");
+  const { seller, page, wrong, effort } = await newSeller("club");
   await follow(page, "Events");
   await follow(page, "New standing event");
   await fill(page, {
@@ -110,6 +185,26 @@ test("a club publishes a standing night", async (t) => {
   assert.deepEqual(nights.map((night) => [start(night), night.venue.name, night.availability.capacity]), [[`${day(6)}T22:00`, "The Basement", 250]]);
   const { total } = await buy(nights[0], "adult", "adult");
   assert.deepEqual([total.amount, total.currency], [3000, "USD"]);
+
+  await t.test("raises the price, and sells after the start", async () => {
+    await uploadArtwork(page, "Basement Night", 400, 200);
+    // The node's clock cannot be advanced, so the night moves instead.
+    const startMs = Date.now() + 3000;
+    const [starts_at, on_sale_until] = [startMs, startMs + 3_600_000].map((ms) => new Date(ms).toISOString());
+    await seller("POST", `/v1/performances/${nights[0].id}/reschedule`, { starts_at, on_sale_until });
+    await manage(page, "Basement Night");
+    await follow(page, "Prices and rules");
+    await changePrice(page, "20");
+    assert.match(await page.getByTestId("current-price").innerText(), /\$20\.00/);
+    await eventually("the night to start", () => Date.now() > startMs);
+
+    const buyer = await visitEvent(page, "Basement Night");
+    await follow(buyer.page, "Get tickets");
+    await buyer.page.locator("#ticket-form[data-ready]").waitFor();
+    await buyer.page.getByLabel(/^Quantity/).fill("1");
+    await buyer.page.getByRole("button", { name: "Continue" }).click();
+    await pay(buyer, /\$20\b/);
+  });
   assert.deepEqual(wrong, []);
 });
 
@@ -139,6 +234,19 @@ test("a theater with a hall publishes six performances with two ticket types and
     const booking = await buy(performance, "adult", "student");
     assert.deepEqual([booking.total.amount, booking.tax.amount], [5500, 500]);
   }
+
+  await t.test("changes the price of the run, and sells at it", async () => {
+    await uploadArtwork(page, "Uncle Vanya", 200, 300);
+    await manage(page, "Uncle Vanya");
+    await follow(page, "Prices and rules");
+    await changePrice(page, "40");
+    assert.match(await page.getByTestId("current-price").innerText(), /\$44\.00.*\$22\.00.*6.* performances/);
+
+    const buyer = await visitEvent(page, "Uncle Vanya");
+    await buyer.page.getByTestId("performance").first().click();
+    await chooseSeat(buyer.page);
+    await pay(buyer, /\$44\b/);
+  });
   assert.deepEqual(wrong, []);
 });
 
@@ -183,6 +291,28 @@ test("a cinema with its films and price lists", async (t) => {
     await follow(page, "Publish this week");
     assertAtMost(t, await effort(), { clicks: 3 });
     await assertProgram(14);
+  });
+
+  await t.test("adds a late show to Friday, and sells it at Friday's new price", async () => {
+    await page.goto(`/organizer/calendar?from=${day(5)}`);
+    for (const [nth, box] of (await group(page, "Days").getByRole("checkbox").all()).entries()) await box.setChecked(nth === 0);
+    await field(page, "Film or event").selectOption({ label: "Nosferatu · 100 min" });
+    await field(page, "Hall").selectOption({ label: "Screen 2" });
+    await fill(page, { "Times 1": "00:30" });
+    await follow(page, "Add as drafts");
+    await follow(page, "Publish this week");
+    await uploadArtwork(page, "Nosferatu", 240, 240);
+    await page.goto("/organizer/price-lists/new");
+    await fill(page, { Name: "Friday" });
+    for (const name of ["Apply automatically", "Fri"]) await page.getByRole("checkbox", { name }).check();
+    await changePrice(page, "16");
+
+    const buyer = await visitEvent(page, "Nosferatu");
+    const storefront = await buyer.page.getByTestId("brand").getAttribute("href");
+    await buyer.page.goto(`${storefront}/timetable?day=${day(5)}`);
+    await buyer.page.getByTestId("performance").filter({ hasText: /night from .*Fri.* to .*Sat/ }).click();
+    await chooseSeat(buyer.page);
+    await pay(buyer, /\$16\b/);
   });
   assert.deepEqual(wrong, []);
 });
