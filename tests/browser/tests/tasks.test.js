@@ -196,7 +196,7 @@ test("a club publishes a standing night", async (t) => {
     await follow(page, "Prices and rules");
     await changePrice(page, "20");
     assert.match(await page.getByTestId("current-price").innerText(), /\$20\.00/);
-    await eventually("the night to start", () => Date.now() > startMs);
+    await eventually("the night to start", async () => Date.now() > startMs);
 
     const buyer = await visitEvent(page, "Basement Night");
     await follow(buyer.page, "Get tickets");

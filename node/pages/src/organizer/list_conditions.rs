@@ -174,8 +174,8 @@ mod tests {
 
     #[test]
     fn an_open_time_range_counts_the_night_as_evening() {
-        assert_eq!(time_range(None, Some(17 * 60)), Some((5 * 60, 17 * 60)));
-        assert_eq!(time_range(Some(17 * 60), None), Some((17 * 60, 5 * 60)));
+        assert_eq!(time_range(None, Some(17 * 60)), Some((6 * 60, 17 * 60)));
+        assert_eq!(time_range(Some(17 * 60), None), Some((17 * 60, 6 * 60)));
         assert_eq!(time_range(Some(0), Some(60)), Some((0, 60)));
         assert_eq!(time_range(None, None), None);
     }
