@@ -91,13 +91,13 @@ office-objection-other-gate = für einen anderen Eingang
 office-objection-not-inside = Auslass ohne Einlass
 
 office-branches = Verkaufsstellen und Wiederverkäufer
-office-branches-words = Sie verkaufen die Plätze, die Sie ihnen zuteilen. Mit eigenem Knoten geht das auch bei unterbrochener Leitung.
+office-branches-words = Sie verkaufen die Plätze, die Sie ihnen zuteilen. Mit einem Server vor Ort geht das auch ohne Internet.
 office-branch = Verkaufsstelle
 office-branch-exists = Eine Verkaufsstelle dieses Namens gibt es schon. Ändern Sie diese oder wählen Sie einen anderen Namen.
 office-limit = Höchstzahl der Plätze je Termin
-office-node = Knoten
-office-node-hint = Der Name des Knotens, der ihre Bücher führt. Leer: der der Spielstätte.
-office-at-node = Um ohne Leitung zu verkaufen, öffnen Sie die Kasse unter der Adresse des Knotens { $node }.
+office-node = Server vor Ort
+office-node-hint = Nur ausfüllen, wenn Ihre Administration dort einen Server eingerichtet hat.
+office-at-node = Um offline zu verkaufen, öffnen Sie die Kasse auf dem Server { $node }.
 office-rule = Automatisches Kontingent
 office-rule-hint = Geben Sie einen Anteil an, den die Verkaufsstelle von jedem Termin erhält. Ohne ihn gibt es keine Regel.
 office-rule-words = { $percent } % von jedem Termin
@@ -131,7 +131,7 @@ office-allotment-written-off = Abgeschrieben
 office-clashes = Kümmern Sie sich um diese Buchungen: Ihre Plätze waren bei der Meldung schon vergeben oder womöglich doppelt besetzt, oder die Buchungen wurden doppelt erstattet.
 
 office-refused-offline = Keine Verbindung zum Kassenrechner. Prüfen Sie das Netz und ob er läuft.
-office-refused-not-home = Der Knoten, der diese Bücher führt, ist nicht erreichbar. Versuchen Sie es, wenn seine Leitung wieder steht.
+office-refused-not-home = Der Server mit diesen Verkäufen ist nicht erreichbar. Versuchen Sie es erneut, wenn er wieder online ist.
 office-refused-unanswered = Die letzte Eingabe blieb ohne Antwort und kann gebucht sein. Sehen Sie in den Belegen oder Reservierungen nach, bevor Sie sie wiederholen.
 office-refused-credentials-wrong = Name oder Passwort stimmt nicht.
 office-refused-password-unfit = Wählen Sie ein Passwort, das länger oder schwerer zu erraten ist.

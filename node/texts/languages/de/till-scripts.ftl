@@ -178,4 +178,4 @@ till-difference = Differenz
 till-other = Kasse wechseln
 till-prints = Jeden Beleg über diesen Browser drucken
 till-keys = Einzelne Tasten als Kürzel verwenden
-till-id = Unter dieser Kennung stehen Drucker und Terminal der Kasse in den Einstellungen des Knotens:
+till-id = Ihre Administration braucht diese Kassen-ID, um einen Drucker oder ein Kartenterminal einzurichten:

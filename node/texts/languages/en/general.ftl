@@ -10,7 +10,7 @@ cluster = Cluster
 help = Help
 refunds = Refunds
 for-developers = For developers
-promise = No ticket is sold twice. The price you see is the price you pay.
+promise = The price you see is the price you pay.
 # $age: how long ago, such as "12 seconds".
 stale = Last updated { $age } ago. Availability may have changed; booking will be back in a moment.
 site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map and pay what you see.

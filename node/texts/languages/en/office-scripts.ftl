@@ -93,13 +93,13 @@ office-objection-other-gate = wrong gate
 office-objection-not-inside = exit without entry
 
 office-branches = Branches and resellers
-office-branches-words = They sell the seats that you allot to them. A branch with its own node keeps selling while offline.
+office-branches-words = They sell the seats that you allot to them. A branch with a server on site keeps selling without internet.
 office-branch = Branch
 office-branch-exists = A branch with this name already exists. Edit it, or choose another name.
 office-limit = Maximum seats per performance
-office-node = Node
-office-node-hint = The node that stores this branch’s sales. Defaults to the venue’s node.
-office-at-node = To sell offline, open its till at the URL of node { $node }.
+office-node = Server on site
+office-node-hint = Leave this blank unless your administrator has set up a server at this branch.
+office-at-node = To sell offline, open its till on the server { $node }.
 office-rule = Automatic allotment
 office-rule-hint = The branch receives this share of every performance. Leave the share blank to turn this off.
 office-rule-words = { $percent }% of every performance
@@ -133,7 +133,7 @@ office-allotment-written-off = Written off
 office-clashes = These bookings need attention: their seats were no longer available when the branch reported them or may have been occupied twice, or the bookings were refunded twice.
 
 office-refused-offline = No connection to the box office computer. Check the network and that the computer is running.
-office-refused-not-home = The node that stores these sales cannot be reached. Try again when it is back online.
+office-refused-not-home = The server that stores these sales cannot be reached. Try again when it is back online.
 office-refused-unanswered = The last transaction got no response and may have been recorded. Check the receipts or reservations before repeating it.
 office-refused-credentials-wrong = Incorrect name or password.
 office-refused-password-unfit = Choose a password that is longer, or harder to guess.

@@ -180,4 +180,4 @@ till-difference = Difference
 till-other = Switch till
 till-prints = Print every receipt from this browser
 till-keys = Enable single-key shortcuts
-till-id = Till ID, for configuring its printer and terminal in the node’s settings:
+till-id = Your administrator needs this till ID to set up a printer or card terminal:

@@ -91,13 +91,13 @@ office-objection-other-gate = de otra puerta
 office-objection-not-inside = salida sin acceso previo
 
 office-branches = Puntos de venta y distribuidores
-office-branches-words = Venden las butacas que usted les asigna. Con un nodo propio siguen vendiendo con la línea cortada.
+office-branches-words = Venden las butacas que usted les asigna. Con un servidor local siguen vendiendo sin internet.
 office-branch = Punto de venta
 office-branch-exists = Ya hay un punto de venta con este nombre. Modifíquelo o elija otro nombre.
 office-limit = Máximo de butacas por función
-office-node = Nodo
-office-node-hint = El nombre del nodo que lleva sus cuentas. Vacío: el del recinto.
-office-at-node = Para vender sin línea, abra su caja en la dirección del nodo { $node }.
+office-node = Servidor local
+office-node-hint = Déjelo en blanco salvo que su administrador haya instalado allí un servidor.
+office-at-node = Para vender sin conexión, abra su caja en el servidor { $node }.
 office-rule = Asignación automática
 office-rule-hint = Indique un porcentaje y lo recibirá de cada función. Sin él no hay regla.
 office-rule-words = { $percent } % de cada función
@@ -131,7 +131,7 @@ office-allotment-written-off = Dado por perdido
 office-clashes = Revise estas reservas: sus butacas ya no estaban libres al comunicarse o pudieron ocuparse dos veces, o las reservas se devolvieron dos veces.
 
 office-refused-offline = Sin conexión con el equipo de la taquilla. Compruebe la red y que esté encendido.
-office-refused-not-home = No se puede contactar con el nodo que lleva estas cuentas. Reintente cuando recupere la línea.
+office-refused-not-home = No se puede contactar con el servidor que guarda estas ventas. Reintente cuando recupere la conexión.
 office-refused-unanswered = La última operación quedó sin respuesta y puede haberse registrado. Mire los recibos o las reservas antes de repetirla.
 office-refused-credentials-wrong = El nombre o la contraseña no son correctos.
 office-refused-password-unfit = Elija una contraseña más larga o más difícil de adivinar.

@@ -178,4 +178,4 @@ till-difference = Diferencia
 till-other = Cambiar de caja
 till-prints = Imprimir cada recibo con este navegador
 till-keys = Usar teclas sueltas como atajos
-till-id = La impresora y el datáfono de esta caja se configuran en el nodo con este identificador:
+till-id = Su administrador necesita este identificador de caja para configurar una impresora o un datáfono:
