@@ -173,6 +173,7 @@ test("with a mouse a block is dragged, undone, done again, moved, painted and sa
   await drag([0.3, 0.3], [0.6, 0.6]);
   await things(page, "block").waitFor();
   const count = Number((await page.getByTestId("total").innerText()).match(/\d+/)[0]);
+  assert.equal(await things(page, "stage").count(), 1);
   assert.ok(count > 30, `${count} seats`);
   await page.getByTestId("undo").click();
   await page.waitForFunction(() => document.querySelectorAll("[data-testid=tree-thing]").length === 0);

@@ -1,6 +1,8 @@
 /** Adds what somebody draws: to a section and at a price, which are made where there are none. */
 
 import { add, addCategory, addSection, nameFor } from "./changes.js";
+import { boundsOfAll } from "./geometry.js";
+import { thing as makeThing } from "./model.js";
 import { freeColour } from "./palette.js";
 import { t } from "./tool-words.js";
 
@@ -14,6 +16,18 @@ function ready(editor) {
   return made;
 }
 
+/**
+ * Returns the stage or screen for a hall's first seats, which face up. The best seats are ranked by their view of it.
+ * @param {{shape: string, label: string}} facts
+ * @param {{left: number, right: number, top: number}} box the bounds of the seats
+ * @returns {object}
+ */
+function stageAbove(facts, { left, right, top }) {
+  const front = top - 2;
+  const back = front - (facts.shape === "screen" ? 1 : 3);
+  return makeThing("stage", { ...facts, outline: [[left, back], [right, back], [right, front], [left, front]] });
+}
+
 /** Adds what was drawn, and selects it. `make(section, doc)` gives the things. */
 export function draw(editor, words, make) {
   const doc = ready(editor);
@@ -22,7 +36,9 @@ export function draw(editor, words, make) {
   // There is one stage: drawn again, it is another one.
   const isStage = things.some((thing) => thing.kind === "stage");
   const kept = isStage ? { ...doc, things: doc.things.filter((thing) => thing.kind !== "stage") } : doc;
-  editor.history.push(add(kept, things), words);
+  const firstSeats = !isStage && doc.things.length === 0 && boundsOfAll(things);
+  const stage = firstSeats ? [stageAbove(editor.defaultStage, firstSeats)] : [];
+  editor.history.push(add(kept, [...stage, ...things]), words);
   editor.selected = new Set(things.map((thing) => thing.id));
   editor.seats = new Map();
   for (const what of ["doc", "selection", "settings"]) editor.tell(what);

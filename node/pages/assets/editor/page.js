@@ -28,6 +28,7 @@ class Page {
   constructor(saving) {
     Object.assign(this, { root, say, saving });
     this.editor = new Editor(say);
+    this.editor.defaultStage = { shape: root.dataset.stageShape, label: root.dataset.stageLabel };
     this.camera = new Camera();
     this.sheet = new Sheet(canvas, this.editor, this.camera);
     this.name = part("hall-name");

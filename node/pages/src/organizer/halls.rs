@@ -9,6 +9,7 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{HallId, PerformanceId, VenueId};
+use marquee_state::catalog::VenueKind;
 use marquee_texts::FormattedTime;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
@@ -23,6 +24,7 @@ struct HallEditorPage {
     venue_id: String,
     venue: String,
     name: String,
+    stage_shape: &'static str,
 }
 
 #[derive(Template)]
@@ -33,6 +35,10 @@ struct SeatKillsPage {
     title: String,
     when: FormattedTime,
     hall: String,
+}
+
+const fn default_stage_shape(kind: VenueKind) -> &'static str {
+    if matches!(kind, VenueKind::Cinema) { "screen" } else { "stage" }
 }
 
 /// Shows the editor for a new hall in a venue.
@@ -48,6 +54,7 @@ pub(super) async fn show_new_hall(
         venue_id: id.to_string(),
         venue: venue.facts.name.clone(),
         name: String::new(),
+        stage_shape: default_stage_shape(venue.facts.kind),
     })
 }
 
@@ -67,6 +74,7 @@ pub(super) async fn show_hall_editor(
         venue_id: hall.venue.to_string(),
         venue: venue.facts.name.clone(),
         name: hall.name.clone(),
+        stage_shape: default_stage_shape(venue.facts.kind),
     })
 }
 
