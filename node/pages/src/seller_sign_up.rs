@@ -1,15 +1,21 @@
 //! `/sell`: introduces selling, and lets a signed-in visitor create an organization.
 
 use askama::Template;
+use axum::http::{HeaderMap, header};
 use axum::response::Response;
 use marquee_config::SignUpMode;
-use marquee_http::{Problem, kinds, routes};
+use marquee_http::web::cookies;
+use marquee_http::{App, Problem, kinds, routes};
 use marquee_services::organizations::{applications, use_cases};
 use marquee_state::organizations::ProfileField;
 use serde::Deserialize;
 
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+/// Marks a browser whose sign-up as a seller waits for the confirmation of an e-mail address.
+const SIGN_UP_COOKIE: &str = "marquee_sell";
+const SIGN_UP_COOKIE_SECONDS: u64 = 24 * 60 * 60;
 
 #[derive(Template)]
 #[template(path = "sell.html")]
@@ -48,7 +54,26 @@ pub(crate) async fn show_sign_up(page_context: PageContext) -> Result<Response, 
         None
     };
     let page = build_page(&page_context, OrganizationForm::default(), None);
-    page_context.render(&SellPage { unconfirmed_email, ..page })
+    let must_confirm = unconfirmed_email.is_some();
+    let mut response = page_context.render(&SellPage { unconfirmed_email, ..page })?;
+    if must_confirm {
+        set_sign_up_cookie(&page_context.app, &mut response, SIGN_UP_COOKIE_SECONDS);
+    }
+    Ok(response)
+}
+
+/// Redirects to the sign-up form if it asked this browser to confirm its e-mail address.
+pub(crate) fn return_to_sign_up(app: &App, headers: &HeaderMap) -> Option<Response> {
+    cookies::get(headers, SIGN_UP_COOKIE)?;
+    let mut response = redirect_to(routes::PAGE_SELL.path);
+    set_sign_up_cookie(app, &mut response, 0);
+    Some(response)
+}
+
+fn set_sign_up_cookie(app: &App, response: &mut Response, seconds: u64) {
+    if let Some(cookie) = cookies::set_cookie_header(app, SIGN_UP_COOKIE, "1", seconds) {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
 }
 
 /// Creates the organization and redirects to its checklist.

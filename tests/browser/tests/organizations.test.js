@@ -90,7 +90,6 @@ test("a visitor applies, is approved, connects payouts and sells a ticket", asyn
   await inspect(page, "2-unconfirmed");
   await openEmailedLink(page, OWNER, "Confirm your address");
   await follow(page, page.getByRole("button", { name: "Confirm the address" }));
-  await follow(page, "sell-link");
   await fill(page, { name: "Riverside Theater", legal_name: "Riverside Theater LLC" });
   await inspect(page, "2-application");
   await follow(page, "organization-create");

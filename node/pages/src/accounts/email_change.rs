@@ -16,6 +16,7 @@ use serde::Deserialize;
 use crate::accounts::profile::update_own_account;
 use crate::accounts::recovery::{LinkTokenParams, NewPasswordForm, require_email_enabled};
 use crate::accounts::sessions::{continue_sign_in, parse_email, session_request};
+use crate::seller_sign_up::return_to_sign_up;
 use crate::selling::waiting_room::return_to_queue;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
@@ -100,6 +101,7 @@ pub(crate) async fn verify_email(
     let link = parse_account_link(&page_context, &token, LinkAction::ProveAddress);
     match page_context.app.accounts().verify_email(&by, link).await.map_err(Problem::from) {
         Ok(_proved) => Ok(return_to_queue(&page_context.app, &headers)
+            .or_else(|| return_to_sign_up(&page_context.app, &headers))
             .unwrap_or_else(|| redirect_to("/account?saved=proved"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
