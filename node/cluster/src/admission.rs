@@ -149,6 +149,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Chargebacks(_)
             | ExtendedQuery::PaymentPage(_)
             | ExtendedQuery::OpenDisputes(_)
+            | ExtendedQuery::WaitingInvoices(_)
             | ExtendedQuery::NotificationList(_)
             | ExtendedQuery::ScheduledMessageIds(_)
             | ExtendedQuery::Extras(_)

@@ -111,6 +111,7 @@ extended_queries! {
     OfficeMembers(super::branches::OfficeMembersQuery),
     ObserveGroup(crate::self_repair::ObserveGroupQuery),
     RepairReport(crate::self_repair::RepairReportQuery),
+    WaitingInvoices(super::invoices::IndexedWaitingInvoices),
 }
 
 impl ExtendedQuery {

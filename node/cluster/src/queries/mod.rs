@@ -22,6 +22,7 @@ pub mod erasure;
 pub mod extended;
 pub mod extras;
 pub mod indexed;
+pub mod invoices;
 pub mod kills;
 pub mod messages;
 pub mod order_imports;

@@ -3,6 +3,7 @@
 
 use marquee_cluster::queries::dashboard::HasFailingWebhookQuery;
 use marquee_cluster::queries::disputes::OpenDisputesQuery;
+use marquee_cluster::queries::invoices::WaitingInvoicesQuery;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::queries::totals::BalanceAlertsQuery;
 use marquee_cluster::reports::order_search::Keywords;
@@ -60,6 +61,7 @@ pub(super) fn group_by_kind(items: Vec<AttentionItem>) -> Vec<AttentionGroup> {
             "dispute" => "staff-alerts-disputes",
             "failed-refund" => "staff-alerts-refunds",
             "balances" => "staff-alerts-balances",
+            "invoices" => "staff-alerts-invoices",
             _ => "",
         };
         match groups.iter_mut().find(|group| group.kind == item.kind && !title_key.is_empty()) {
@@ -71,14 +73,16 @@ pub(super) fn group_by_kind(items: Vec<AttentionItem>) -> Vec<AttentionGroup> {
 }
 
 pub(super) async fn list_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
-    let (disputes, balances, questions, webhooks) = tokio::join!(
+    let (disputes, invoices, balances, questions, webhooks) = tokio::join!(
         Box::pin(dispute_items(organizer)),
+        Box::pin(invoice_items(organizer)),
         balance_items(organizer),
         question_item(organizer),
         webhook_item(organizer, frame)
     );
     let mut items = organization_items(organizer, frame);
     items.extend(disputes);
+    items.extend(invoices);
     items.extend(balances.into_iter().chain(questions).chain(webhooks).chain(draft_item(organizer, frame)));
     if items.iter().any(|item| item.kind == INCOMPLETE) {
         items.retain(|item| item.kind != INCOMPLETE);
@@ -190,6 +194,30 @@ async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
     }
     if !gaps.is_empty() {
         items.push(AttentionItem::incomplete(organizer));
+    }
+    items
+}
+
+async fn invoice_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
+    let (replica, grant) = (&organizer.page_context.app.replica, &organizer.grant);
+    if !grant.has(Permission::ViewOrders) {
+        return Vec::new();
+    }
+    let selection =
+        OrganizerScope::Of(grant.organization.owner()).selection_for(grant, &replica.catalog_cache().read());
+    let (groups, gaps) = replica.query_index(&selection, WaitingInvoicesQuery).await;
+    let waiting = groups.concat();
+    let mut items = Vec::from_iter((!gaps.is_empty()).then(|| AttentionItem::incomplete(organizer)));
+    let catalog = replica.catalog_cache().read();
+    for venue in catalog.seller_venues(grant.organization) {
+        if waiting.contains(&venue.id.partition()) {
+            let text = organizer.localizer.with("dashboard-invoices", "venue", &venue.facts.name);
+            items.push(AttentionItem::new(
+                "invoices",
+                text,
+                &format!("/organizer/venues/{}/documents", venue.id),
+            ));
+        }
     }
     items
 }

@@ -57,6 +57,7 @@ pub mod tickets;
 pub mod unpaid_limit;
 pub mod use_cases;
 pub mod view_counts;
+pub mod waiting_invoices;
 pub mod waitlist;
 pub mod waitlist_offers;
 pub mod wallets;

@@ -1,5 +1,7 @@
 //! The invoice of a till's sale.
 
+use std::time::Duration;
+
 use marquee_config::Settings;
 use marquee_ledger::OrganizationId;
 use serde_json::{Value, json};
@@ -30,6 +32,7 @@ async fn a_till_invoice_waits_for_the_profile_and_can_be_reissued() {
     let waiting = organizer.get(&waiting_path).await["items"][0].clone();
     assert!(waiting["missing"].as_array().unwrap().contains(&json!("seller_tax_number")));
     let mut browser = organizer_browser(&show.house);
+    assert!(body_text(&browser.get("/organizer").await).contains("cannot be issued"));
     let list = browser.get(&format!("/organizer/venues/{venue}/documents")).await;
     assert!(body_text(&list).contains("tax number of the seller"));
     assert_eq!(browser.submit(&list, &format!("/organizer/{waiting_path}"), &[]).await.status, 303);
@@ -42,6 +45,12 @@ async fn a_till_invoice_waits_for_the_profile_and_can_be_reissued() {
     let profile =
         json!({"legal_name": "Riverside Ltd", "street_address": "Mill Lane 4", "tax_number": "DE1"});
     organizer.send("PATCH", &organization, profile).await;
+    let issued = async {
+        while organizer.get(&waiting_path).await["items"] != json!([]) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(30), issued).await.expect("the invoice is still waiting");
     assert_eq!(organizer.send("POST", &waiting_path, Value::Null).await.status, 204);
     assert_eq!(organizer.get(&waiting_path).await["items"], json!([]));
     let invoice = organizer.get(&documents).await["items"][0].clone();

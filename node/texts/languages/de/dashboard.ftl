@@ -26,6 +26,7 @@ staff-open-report = Bericht öffnen
 staff-alerts-takedowns = Gesperrte Veranstaltungen
 staff-alerts-keys = Bald ablaufende API-Schlüssel
 staff-alerts-disputes = Spielstätten mit angefochtenen Zahlungen
+staff-alerts-invoices = Spielstätten mit wartenden Rechnungen
 staff-alerts-refunds = Spielstätten mit fehlgeschlagenen Erstattungen
 staff-alerts-balances = Spielstätten mit offenen Beträgen
 staff-new-standing = Neue Stehplatzveranstaltung
@@ -53,6 +54,7 @@ dashboard-key-expires = Der API-Schlüssel „{ $name }“ läuft bald ab.
 dashboard-failed-refunds = { $venue } hat fehlgeschlagene Erstattungen.
 dashboard-disputes = Angefochtene Zahlungen bei { $venue }: { $number }. Öffnen Sie die älteste Anfechtung.
 dashboard-questions = Kundenfragen warten auf eine Antwort.
+dashboard-invoices = Rechnungen für { $venue } können nicht ausgestellt werden, weil Angaben fehlen.
 dashboard-webhooks = Zustellungen an einen Webhook-Endpunkt schlagen fehl.
 dashboard-drafts = { $count ->
     [one] { $count } Veranstaltung ist noch ein Entwurf.

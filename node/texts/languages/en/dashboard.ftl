@@ -26,6 +26,7 @@ staff-open-report = Open report
 staff-alerts-takedowns = Events taken down
 staff-alerts-keys = API keys that expire soon
 staff-alerts-disputes = Venues with disputed payments
+staff-alerts-invoices = Venues with waiting invoices
 staff-alerts-refunds = Venues with failed refunds
 staff-alerts-balances = Venues with open balances
 staff-new-standing = New standing event
@@ -53,6 +54,7 @@ dashboard-key-expires = The API key “{ $name }” expires soon.
 dashboard-failed-refunds = { $venue } has failed refunds.
 dashboard-disputes = Disputed payments at { $venue }: { $number }. Open the oldest dispute.
 dashboard-questions = Customers are waiting for an answer.
+dashboard-invoices = Invoices at { $venue } cannot be issued, because details are missing.
 dashboard-webhooks = Deliveries to a webhook endpoint are failing.
 dashboard-drafts = { $count ->
     [one] { $count } event is still a draft.

@@ -26,6 +26,7 @@ staff-open-report = Abrir informe
 staff-alerts-takedowns = Eventos retirados
 staff-alerts-keys = Claves de API que caducan pronto
 staff-alerts-disputes = Recintos con pagos en disputa
+staff-alerts-invoices = Recintos con facturas en espera
 staff-alerts-refunds = Recintos con reembolsos fallidos
 staff-alerts-balances = Recintos con saldos pendientes
 staff-new-standing = Nuevo evento de pie
@@ -53,6 +54,7 @@ dashboard-key-expires = La clave de API «{ $name }» caduca pronto.
 dashboard-failed-refunds = { $venue } tiene reembolsos fallidos.
 dashboard-disputes = Pagos en disputa en { $venue }: { $number }. Abre la disputa más antigua.
 dashboard-questions = Hay clientes esperando una respuesta.
+dashboard-invoices = Hay facturas de { $venue } que no se pueden emitir porque faltan datos.
 dashboard-webhooks = Fallan las entregas a un endpoint de webhook.
 dashboard-drafts = { $count ->
     [one] { $count } evento sigue en borrador.
