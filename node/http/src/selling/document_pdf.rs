@@ -1,4 +1,4 @@
-//! Receipts, invoices and credit notes as PDF. A PDF depends only on the stored document.
+//! Receipts, invoices and credit notes as PDF. A PDF depends only on the stored document and on test mode.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -20,14 +20,18 @@ use crate::Problem;
 /// # Errors
 /// If rendering fails.
 pub async fn render_document_pdf(document: &Document) -> Result<Vec<u8>, Problem> {
-    render_with_details(document, None).await
+    render_with_details(document, None, false).await
 }
 
 async fn render_with_details(
     document: &Document,
     details: Option<&DocumentDetails>,
+    is_test: bool,
 ) -> Result<Vec<u8>, Problem> {
-    let printout = lay_out(document, details);
+    let mut printout = lay_out(document, details);
+    if is_test {
+        printout.lines.insert(0, Heading(document_texts(document).t("test-mode-sale").into_owned()));
+    }
     run_render_job(move || marquee_print::invoice::render_pdf(&printout)).await
 }
 
@@ -58,18 +62,23 @@ pub fn shift_to_local_ms(at_ms: u64, utc_offset_s: i32) -> u64 {
 pub(super) async fn document_response(
     document: &Document,
     details: Option<&DocumentDetails>,
+    is_test: bool,
 ) -> Result<Response, Problem> {
     let headers = [
         (header::CONTENT_TYPE, "application/pdf".to_owned()),
         (header::CONTENT_DISPOSITION, format!("inline; filename=\"{}\"", document_file_name(document))),
         (header::CACHE_CONTROL, "private, no-store".to_owned()),
     ];
-    Ok((headers, render_with_details(document, details).await?).into_response())
+    Ok((headers, render_with_details(document, details, is_test).await?).into_response())
+}
+
+fn document_texts(document: &Document) -> Texts {
+    Texts::for_language(Language::by_tag(&document.heading.language).unwrap_or(Language::English))
 }
 
 fn lay_out(document: &Document, details: Option<&DocumentDetails>) -> ReceiptPrintout {
     let heading = &document.heading;
-    let texts = Texts::for_language(Language::by_tag(&heading.language).unwrap_or(Language::English));
+    let texts = document_texts(document);
     let title = document_title(texts, document);
     let mut lines = vec![Total(heading.seller.clone(), String::new())];
     lines.extend(text_lines(&heading.street_address));
