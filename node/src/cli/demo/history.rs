@@ -39,7 +39,7 @@ use crate::cli::{CliError, import, output};
 use crate::node::{Node, store_options};
 
 const CATALOG: &str = include_str!("../../../../config/demo-history.json");
-const SELLER: &str = "Lantern Row Productions";
+pub(super) const SELLER: &str = "Lantern Row Productions";
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// The age of the first log entry. It matches the number of days in the catalog file.
@@ -273,7 +273,7 @@ impl History<'_> {
     }
 }
 
-fn best_seats(count: usize) -> Selection {
+pub(super) fn best_seats(count: usize) -> Selection {
     Selection::BestAvailable(BestAvailable {
         concessions: vec![0; count],
         section: None,
@@ -287,7 +287,7 @@ const fn guest(name: String, email: String) -> Buyer {
 }
 
 /// Returns an access token. Unlike the rest of the history, it must not be predictable.
-fn random_secret() -> Secret {
+pub(super) fn random_secret() -> Secret {
     Secret(u128::from_be_bytes(random_bytes()))
 }
 

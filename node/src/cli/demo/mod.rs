@@ -1,5 +1,6 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
+mod customer;
 mod history;
 mod ports;
 mod rush;
@@ -30,12 +31,14 @@ const MAIL_FROM: &str = "Marquee <tickets@marquee.example>";
 const PASSWORD: &str = "marquee-demo";
 /// The demo accounts: role, e-mail address, name and zip code.
 const DEMO_ACCOUNTS: [(Role, &str, &str, &str); 5] = [
-    (Role::Customer, "demo@marquee.example", "Dana Demo", "10001"),
+    (Role::Customer, CUSTOMER_EMAIL, CUSTOMER_NAME, "10001"),
     (Role::Organizer, ORGANIZER_EMAIL, "Olive Organizer", "10001"),
     (Role::BoxOffice, CLERK_EMAIL, CLERK_NAME, "10001"),
     (Role::Support, "support@marquee.example", "Sam Support", "10001"),
     (Role::Operator, "operator@marquee.example", "Opal Operator", "10001"),
 ];
+const CUSTOMER_EMAIL: &str = "demo@marquee.example";
+const CUSTOMER_NAME: &str = "Dana Demo";
 const ORGANIZER_EMAIL: &str = "organizer@marquee.example";
 const CLERK_EMAIL: &str = "boxoffice@marquee.example";
 const CLERK_NAME: &str = "Bo Office";

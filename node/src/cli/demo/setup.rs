@@ -41,6 +41,7 @@ pub(super) async fn set_up(arguments: &DemoArguments) -> Result<(), CliError> {
     for step in history.into_iter().chain(["cluster"]) {
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["demo", "--setup-step", step, "--data"]).arg(&arguments.data);
+        command.args(arguments.no_history.then_some("--no-history"));
         let mut child =
             Process::spawn("the demo's setup", command.args(arguments.empty.then_some("--empty")), None)?;
         // The step has its own timeouts.
@@ -100,6 +101,9 @@ async fn form_cluster(settings: &[Settings], arguments: &DemoArguments) -> Resul
         retry(async || Box::pin(super::sales_rules::allow_exchanges(&nodes[0])).await).await?;
         retry(async || import::import_demo_catalog(&nodes[0], ORGANIZER_EMAIL).await).await?;
         retry(async || Box::pin(super::sales_rules::apply(&nodes[0])).await).await?;
+        if !arguments.no_history {
+            retry(async || Box::pin(super::customer::add_activity(&nodes[0])).await).await?;
+        }
     }
     for node in nodes {
         node.close().await?;

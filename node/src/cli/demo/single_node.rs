@@ -48,6 +48,11 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
             if let Err(error) = Box::pin(super::sales_rules::apply(&node)).await.and(exchanges) {
                 output::notice(&format!("Warning: the demo's setup is incomplete: {}", error.words));
             }
+            if !arguments.no_history
+                && let Err(error) = Box::pin(super::customer::add_activity(&node)).await
+            {
+                output::notice(&format!("Warning: the demo's customer has no booking: {}", error.words));
+            }
         }
         let told = DemoNodeOutput {
             name: own.name.to_string(),
