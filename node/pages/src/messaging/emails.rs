@@ -384,7 +384,7 @@ impl MessageComposer {
             matches!(notice, OrderNotice::Booked | OrderNotice::Exchanged | OrderNotice::Reissued);
         if delivers_tickets && !attachments.is_empty() {
             words.tickets =
-                Some(self.embedded_tickets(texts, &order, &showing, &buyer_credentials(&order))?);
+                Some(self.embedded_tickets(texts, &order, None, &showing, &buyer_credentials(&order))?);
         }
         Ok(Some((words, attachments)))
     }

@@ -22,20 +22,24 @@ pub(crate) struct EmbeddedTicket {
 }
 
 impl MessageComposer {
-    /// Returns the tickets whose codes `holder` may see.
+    /// Returns the tickets whose codes `holder` may see, or `only` one of them.
     pub(super) fn embedded_tickets(
         &self,
         texts: Texts,
         order: &Order,
+        only: Option<u8>,
         details: &PerformanceDetails,
         holder: &CallerCredentials,
     ) -> Result<Vec<EmbeddedTicket>, Problem> {
         let mut tickets = Vec::new();
-        if order.valid_tickets().count() > EMBEDDED_TICKETS_MAX {
+        if only.is_none() && order.valid_tickets().count() > EMBEDDED_TICKETS_MAX {
             return Ok(tickets);
         }
         let hall = self.0.selling.seat_map(&details.performance)?;
         for (index, ticket) in (0..).zip(&order.tickets) {
+            if only.is_some_and(|only| only != index) {
+                continue;
+            }
             let Some(code) = self.0.selling.ticket_code(order, index, &details.performance, holder) else {
                 continue;
             };

@@ -79,6 +79,12 @@ impl MessageComposer {
             TicketNotice::Accepted | TicketNotice::ValidAgain => {
                 words.facts.push(place(ticket).into());
                 papers = self.transfer_attachments(texts, &order, index).await?;
+                if !papers.is_empty()
+                    && let Some(holder) = holder_credentials(ticket)
+                {
+                    words.tickets =
+                        Some(self.embedded_tickets(texts, &order, Some(index), &showing, &holder)?);
+                }
             }
             // A recipient gets only one e-mail per change, so include every ticket that was transferred to
             // them.
@@ -106,13 +112,18 @@ impl MessageComposer {
         index: u8,
     ) -> Result<Vec<Attachment>, Problem> {
         let ticket = &order.tickets[usize::from(index)];
-        let Some(gift) = &ticket.gift else { return Ok(Vec::new()) };
-        let account = gift.holder.account.map(|account| (account, Roles::default()));
-        let asker = CallerCredentials { account, token: None, ticket_token: Some(gift.secret) };
+        let Some(asker) = holder_credentials(ticket) else { return Ok(Vec::new()) };
         let id = order.id.ticket(index);
         let page = format!("{}/tickets/{id}", self.0.shop_url());
         self.render_attachments(texts, order, Some(index), &asker, (id.to_string(), page)).await
     }
+}
+
+/// Returns the credentials of a ticket's recipient, or `None` if it was not transferred.
+fn holder_credentials(ticket: &Ticket) -> Option<CallerCredentials> {
+    let gift = ticket.gift.as_ref()?;
+    let account = gift.holder.account.map(|account| (account, Roles::default()));
+    Some(CallerCredentials { account, token: None, ticket_token: Some(gift.secret) })
 }
 
 /// Returns whether a notice about a ticket still applies to an e-mail address.
