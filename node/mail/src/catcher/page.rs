@@ -45,7 +45,7 @@ async fn show_inbox(State(caught): State<Arc<Inbox>>) -> impl IntoResponse {
             files.join(", "),
         );
     }
-    let policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
+    let policy = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
     ([(header::CONTENT_SECURITY_POLICY, policy)], Html(page))
 }
 
