@@ -5,7 +5,7 @@ use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{OrderId, PerformanceId};
-use marquee_services::organizations::owner_notices::PAYMENTS_BLOCKED_MARKER;
+use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::accounts::UserAgent;
 use marquee_state::messages::waitlist_notice::WaitlistNotice;
@@ -48,6 +48,14 @@ impl From<String> for NotificationLine {
 /// Renders a notification. An event that is no longer in the catalog gets a placeholder title.
 #[must_use]
 pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent) -> RenderedNotification {
+    if let DecodedSubject::PaymentProblem(notice) = DecodedSubject::from_subject(&noted.about) {
+        return RenderedNotification {
+            kind: "organization",
+            title: texts.word("owner-notice-title", notice.name()),
+            lines: vec![texts.word("owner-notice-text", notice.name()).into()],
+            path: Some(notice.link().1.to_owned()),
+        };
+    }
     let showing = noted.performance.and_then(|performance| app.selling.performance_details(performance));
     let title = match &showing {
         Some(showing) => showing.event.facts.title.clone(),
@@ -212,23 +220,6 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 title: texts.t("application-title").into_owned(),
                 lines: says("application-text"),
                 path: Some(format!("/operator/organizations?q={organization}")),
-            }
-        }
-        MessageSubject::OrganizationDecision {
-            organization: PAYMENTS_BLOCKED_MARKER,
-            status: OrganizationStatus::Active,
-        } => RenderedNotification {
-            kind: "organization",
-            title: texts.t("owner-notice-title-payments-rejected").into_owned(),
-            lines: says("owner-notice-text-payments-rejected"),
-            path: Some("/organizer/payouts".to_owned()),
-        },
-        MessageSubject::OrganizationDecision { organization: PAYMENTS_BLOCKED_MARKER, .. } => {
-            RenderedNotification {
-                kind: "organization",
-                title: texts.t("owner-notice-title-payments-blocked").into_owned(),
-                lines: says("owner-notice-text-payments-blocked"),
-                path: Some("/organizer/setup".to_owned()),
             }
         }
         MessageSubject::OrganizationDecision { status, .. } => RenderedNotification {

@@ -185,7 +185,7 @@ impl From<Delivery> for DeliveryBody {
         };
         Self {
             id: delivery.id.to_string(),
-            r#type: ExtendedEventType::of(delivery.id, &delivery.happening).as_str(),
+            r#type: delivery.event_type().as_str(),
             at: format_timestamp(delivery.told_ms),
             status,
             next_at,

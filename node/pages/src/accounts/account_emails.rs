@@ -18,9 +18,6 @@ use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
 impl MessageComposer {
     /// Composes an account e-mail. Returns `None` for other kinds of message, or if the link has expired.
     pub(crate) fn compose_account_email(&self, texts: Texts, message: &Message) -> Option<EmailContent> {
-        if let Some((notice, organization)) = OwnerNotice::from_draft(&message.draft) {
-            return Some(self.compose_owner_notice(texts, notice, organization, message.written_ms));
-        }
         let (account, right, path, [title, words, does, foot]) = match &message.draft.about {
             MessageSubject::Address { account } => (
                 account,
@@ -137,7 +134,7 @@ impl MessageComposer {
         }
     }
 
-    fn compose_owner_notice(
+    pub(crate) fn compose_owner_notice(
         &self,
         texts: Texts,
         notice: OwnerNotice,
@@ -145,14 +142,8 @@ impl MessageComposer {
         at_ms: u64,
     ) -> EmailContent {
         let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
-        let (label, path) = match notice == OwnerNotice::PaymentsBlocked {
-            true => ("payments-blocked-details", "setup"),
-            false if notice == OwnerNotice::PaymentsRejected => ("payments-rejected-details", "payouts"),
-            false if notice == OwnerNotice::BankAccountChanged => ("bank-transfer-edit-iban", "invoicing"),
-            false if notice == OwnerNotice::HostRecordMissing => ("host-check", "host-name"),
-            false => ("credentials-review", "team?credentials#credentials"),
-        };
-        let page = format!("{}/organizer/{path}", self.0.shop_url());
+        let (label, path) = notice.link();
+        let page = format!("{}{path}", self.0.shop_url());
         EmailContent {
             paragraphs: vec![texts.word("owner-notice-text", notice.name())],
             facts: vec![

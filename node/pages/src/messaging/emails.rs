@@ -15,7 +15,6 @@ use marquee_http::api::start_text::format_start;
 use marquee_http::{App, Problem, selling::guest_tokens, selling::ticket_pdf};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
-use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{BookingNumber, ConversationId, Order, OrderId, RequestKey};
 use marquee_mail::{Attachment, Email};
@@ -23,6 +22,7 @@ use marquee_print::ticket::PaperFormat;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::bounces::BounceToken;
 use marquee_services::messaging::email_delivery::{ComposeError, EmailComposer, EmailWithSender};
+use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::quotas::Quotas;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::imported_buyers::find_imported_orders;
@@ -114,10 +114,20 @@ impl EmailComposer for MessageComposer {
         let composed = async {
             let texts =
                 Texts::for_language(Language::by_tag(&message.draft.language).unwrap_or(Language::English));
-            match &message.draft.about {
-                MessageSubject::Order { order, notice: DISMISSAL_NOTICE } => {
-                    Ok(Some((self.compose_dismissal(texts, *order, message), Vec::new())))
+            let about = match DecodedSubject::from_draft(&message.draft) {
+                DecodedSubject::Base(about) => about,
+                DecodedSubject::Dismissal(order) => {
+                    return Ok(Some((self.compose_dismissal(texts, order, message), Vec::new())));
                 }
+                DecodedSubject::OwnerNotice(notice, organization) => {
+                    let content = self.compose_owner_notice(texts, notice, organization, message.written_ms);
+                    return Ok(Some((content, Vec::new())));
+                }
+                // Its e-mail is a separate owner notice.
+                DecodedSubject::PaymentProblem(_) => return Ok(None),
+                _ => return Ok(None),
+            };
+            match about {
                 MessageSubject::Order { order, notice: OrderNotice::Ticket { ticket, what } } => {
                     self.compose_transfer_email(texts, message, order.ticket(*ticket), *what).await
                 }
@@ -190,7 +200,7 @@ impl MessageComposer {
     /// vouches for such an e-mail address. A retry counts once.
     async fn count_if_imported(&self, draft: &MessageDraft) -> Result<bool, Problem> {
         // The order of a dismissal is lost, and its venue may be too.
-        let is_dismissal = matches!(draft.about, MessageSubject::Order { notice: DISMISSAL_NOTICE, .. });
+        let is_dismissal = matches!(DecodedSubject::from_draft(draft), DecodedSubject::Dismissal(_));
         let Some(id) = draft.about.order().filter(|_id| !is_dismissal) else { return Ok(true) };
         let imported = self.fetch_orders(vec![id]).await?.pop().filter(Order::is_imported);
         let seller = imported.and_then(|order| {

@@ -7,13 +7,13 @@ use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{CanonicalUrl, Id};
 use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus};
 use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId, levels};
 use marquee_services::messaging::email_delivery;
+use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::order_view::{OrderView, refund_status_name};
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
@@ -358,6 +358,9 @@ fn refund_badge(localizer: &Localizer, order: &Order, status: &RefundStatus) -> 
 }
 
 fn email_kind_label(localizer: &Localizer, about: &MessageSubject) -> String {
+    if let DecodedSubject::Dismissal(_) = DecodedSubject::from_subject(about) {
+        return localizer.t("email-dismissed-kind");
+    }
     localizer.t(match about {
         MessageSubject::Order { notice: OrderNotice::Booked, .. } => "org-letter-booked",
         MessageSubject::Order { notice: OrderNotice::Unfulfilled, .. } => "org-letter-unfulfilled",
@@ -370,7 +373,6 @@ fn email_kind_label(localizer: &Localizer, about: &MessageSubject) -> String {
         MessageSubject::Order { notice: OrderNotice::ChargedBack, .. } => "org-letter-charged-back",
         MessageSubject::Order { notice: OrderNotice::Reissued, .. } => "org-letter-reissued",
         MessageSubject::Order { notice: OrderNotice::Exchanged, .. } => "exchange-email-kind",
-        MessageSubject::Order { notice: DISMISSAL_NOTICE, .. } => "email-dismissed-kind",
         MessageSubject::Order { notice: OrderNotice::Moved { .. }, .. } => "org-letter-moved",
         MessageSubject::Order { notice: OrderNotice::VenueChanged(_), .. } => "org-letter-venue-changed",
         MessageSubject::Order { notice: OrderNotice::Declined, .. } => "org-letter-unpaid",

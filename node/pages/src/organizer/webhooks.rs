@@ -293,7 +293,7 @@ impl DeliveryRow {
         };
         Self {
             id: delivery.id.to_string(),
-            name: event_type_label(organizer, ExtendedEventType::of(delivery.id, &delivery.happening)),
+            name: event_type_label(organizer, delivery.event_type()),
             at: when(delivery.told_ms),
             state,
             next,

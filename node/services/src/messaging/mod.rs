@@ -15,3 +15,4 @@ pub mod reminders;
 pub mod scheduled;
 pub mod seller_opt_outs;
 pub mod sms_and_push;
+pub mod subjects;

@@ -84,6 +84,20 @@ impl OwnerNotice {
         }
     }
 
+    /// Returns the translation key and the path of the link to the page on which an owner can act.
+    #[must_use]
+    pub const fn link(self) -> (&'static str, &'static str) {
+        match self {
+            Self::PaymentsBlocked => ("payments-blocked-details", "/organizer/setup"),
+            Self::PaymentsRejected => ("payments-rejected-details", "/organizer/payouts"),
+            Self::BankAccountChanged => ("bank-transfer-edit-iban", "/organizer/invoicing"),
+            Self::HostRecordMissing => ("host-check", "/organizer/host-name"),
+            Self::ApiKeyCreated | Self::PayoutChanged | Self::AccessReduced | Self::OfficeMemberAdded => {
+                ("credentials-review", "/organizer/team?credentials#credentials")
+            }
+        }
+    }
+
     /// E-mails each owner once per `cause`. A failure is retried in the background, and the change stands.
     #[compile_once]
     pub(crate) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {

@@ -5,7 +5,7 @@
 
 use marquee_schema::{Level, Stored as _};
 
-use super::entity::{DeliveryId, WebhookEvent, WebhookEventType, WebhookEventTypes};
+use super::entity::{Delivery, DeliveryId, WebhookEvent, WebhookEventType, WebhookEventTypes};
 use crate::levels;
 
 /// Any webhook event type.
@@ -80,6 +80,14 @@ impl ExtendedEventType {
 
     fn id_byte(self) -> u128 {
         self.bit().trailing_zeros().into()
+    }
+}
+
+impl Delivery {
+    /// Returns the decoded type of the delivery's event.
+    #[must_use]
+    pub fn event_type(&self) -> ExtendedEventType {
+        ExtendedEventType::of(self.id, &self.happening)
     }
 }
 
