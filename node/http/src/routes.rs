@@ -16,11 +16,15 @@
 //!
 //! Any number of [`RouteFlag`]s follow, each after a `+`, and then the name under which the handler is registered.
 //! A seller's own host name serves only the routes with [`RouteFlag::SellerHost`].
+//!
+//! A seller's write needs an active organization, unless `needs` names another [`Capability`] after the flags. A route
+//! with several actions names the weakest one, and its use cases check the others.
+//!
 //! `docs/routes.md` is generated from this table.
 
 use axum::http::Method;
 use axum::routing::MethodFilter;
-use marquee_state::organizations::Permission;
+use marquee_state::organizations::{Capability, Permission};
 
 use super::routing::{
     AccessRule, Auditing, BodyLimit, Caching, RateLimitClass, Route, RouteFlag, RouteKind, RoutePolicy,
@@ -38,11 +42,20 @@ macro_rules! permission {
     };
 }
 
+macro_rules! capability {
+    () => {
+        Capability::Operate
+    };
+    ($capability:ident) => {
+        Capability::$capability
+    };
+}
+
 macro_rules! routes {
     ($(
         $method:ident $path:literal $decider:ident $who:ident $(($permission:ident))? $rate:ident $body:ident
         $kind:ident $cost:literal $shedding:ident $caching:ident $auditing:ident $(($action:literal))?
-        $(+ $flag:ident)* => $name:ident;
+        $(+ $flag:ident)* $(needs $capability:ident)? => $name:ident;
     )*) => {
         /// Numbers the routes in table order.
         #[allow(non_camel_case_types, clippy::upper_case_acronyms, reason = "the variants are named after the route constants")]
@@ -74,6 +87,7 @@ macro_rules! routes {
             caching: Caching::$caching,
             auditing: Auditing::$auditing $(($action))?,
             flags: &[$(RouteFlag::$flag),*],
+            capability: capability!($($capability)?),
         }),*];
     };
 }
@@ -132,48 +146,48 @@ routes! {
     GET    "/v1/offices/{id}"                                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE;
     GET    "/v1/offices/{id}/performances"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_PERFORMANCES;
     GET    "/v1/offices/{id}/members"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => OFFICE_MEMBERS;
-    POST   "/v1/offices/{id}/members"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.create") => OFFICE_MEMBERS_POST;
-    DELETE "/v1/offices/{id}/members/{number}"                    Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.delete") => OFFICE_MEMBER_DELETE;
-    PUT    "/v1/offices/{id}/members/{number}/permissions"        Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.permissions.update") => OFFICE_PERMISSIONS_PUT;
+    POST   "/v1/offices/{id}/members"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.create") needs ServeBuyers => OFFICE_MEMBERS_POST;
+    DELETE "/v1/offices/{id}/members/{number}"                    Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.delete") needs ServeBuyers => OFFICE_MEMBER_DELETE;
+    PUT    "/v1/offices/{id}/members/{number}/permissions"        Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.members.permissions.update") needs ServeBuyers => OFFICE_PERMISSIONS_PUT;
     POST   "/v1/offices/{id}/shifts"                              Id       Anyone                      Guess Small Api  1 Never  NoStore Off    => OFFICE_SHIFTS_POST;
     POST   "/v1/offices/{id}/keys"                                Id       Holder                      Usual Small Api  1 Never  NoStore Off    => OFFICE_KEYS_POST;
-    DELETE "/v1/offices/{id}/keys/current"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_KEY_DELETE;
+    DELETE "/v1/offices/{id}/keys/current"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => OFFICE_KEY_DELETE;
     GET    "/v1/offices/{id}/bookings"                            Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.bookings.view") => OFFICE_BOOKINGS;
-    PUT    "/v1/bookings/{id}/note"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BOOKING_NOTE_PUT;
-    POST   "/v1/performances/{id}/reservations"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RESERVATIONS_POST;
-    DELETE "/v1/reservations/{id}"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RESERVATION_DELETE;
-    POST   "/v1/reservations/{id}/payment-link"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => PAYMENT_LINK_POST;
+    PUT    "/v1/bookings/{id}/note"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BOOKING_NOTE_PUT;
+    POST   "/v1/performances/{id}/reservations"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATIONS_POST;
+    DELETE "/v1/reservations/{id}"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATION_DELETE;
+    POST   "/v1/reservations/{id}/payment-link"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => PAYMENT_LINK_POST;
     GET    "/v1/tills/{id}"                                       Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL;
-    POST   "/v1/tills/{id}/opening"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_OPENING;
-    POST   "/v1/tills/{id}/movements"                             Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_MOVEMENTS;
-    POST   "/v1/tills/{id}/trades"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_TRADES;
-    POST   "/v1/tills/{id}/settlements"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_SETTLEMENTS;
-    POST   "/v1/tills/{id}/quotes"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_QUOTES;
-    POST   "/v1/tills/{id}/handouts"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_HANDOUTS;
-    POST   "/v1/tills/{id}/closing"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_CLOSING;
+    POST   "/v1/tills/{id}/opening"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_OPENING;
+    POST   "/v1/tills/{id}/movements"                             Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_MOVEMENTS;
+    POST   "/v1/tills/{id}/trades"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_TRADES;
+    POST   "/v1/tills/{id}/settlements"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_SETTLEMENTS;
+    POST   "/v1/tills/{id}/quotes"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_QUOTES;
+    POST   "/v1/tills/{id}/handouts"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_HANDOUTS;
+    POST   "/v1/tills/{id}/closing"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_CLOSING;
     GET    "/v1/tills/{id}/receipts"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_RECEIPTS;
     GET    "/v1/tills/{id}/receipts/{number}/print.pdf"           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RECEIPT_PDF;
     GET    "/v1/tills/{id}/receipts/{number}/session.csv"         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RECEIPT_SESSION;
-    POST   "/v1/tills/{id}/receipts/{number}/card"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RECEIPT_CARD;
-    DELETE "/v1/tills/{id}/receipts/{number}/print"               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => RECEIPT_PRINT_DELETE;
-    POST   "/v1/checkins"                                         Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => CHECKINS;
-    POST   "/v1/checkins/batch"                                   Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => CHECKINS_BATCH;
-    POST   "/v1/checkins/undo"                                    Door     Staff(EditOrders)           Usual Small Api  1 Never  NoStore Change("checkins.undo.create") => CHECKINS_UNDO;
+    POST   "/v1/tills/{id}/receipts/{number}/card"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RECEIPT_CARD;
+    DELETE "/v1/tills/{id}/receipts/{number}/print"               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RECEIPT_PRINT_DELETE;
+    POST   "/v1/checkins"                                         Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => CHECKINS;
+    POST   "/v1/checkins/batch"                                   Door     Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => CHECKINS_BATCH;
+    POST   "/v1/checkins/undo"                                    Door     Staff(EditOrders)           Usual Small Api  1 Never  NoStore Change("checkins.undo.create") needs ServeBuyers => CHECKINS_UNDO;
     GET    "/v1/performances/{id}/door"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR;
     GET    "/v1/performances/{id}/door/names"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => DOOR_NAMES;
     GET    "/v1/performances/{id}/door/count"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_COUNT;
     GET    "/v1/performances/{id}/door/objections"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_OBJECTIONS;
     GET    "/v1/offices/{id}/rules"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_RULES;
-    PUT    "/v1/offices/{id}/rules"                               Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.rules.update") => DOOR_RULES_PUT;
+    PUT    "/v1/offices/{id}/rules"                               Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.rules.update") needs ServeBuyers => DOOR_RULES_PUT;
     GET    "/v1/venues/{id}/branches"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => BRANCHES;
-    POST   "/v1/venues/{id}/branches"                             FullNode Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("venues.branches.create") => BRANCHES_POST;
+    POST   "/v1/venues/{id}/branches"                             FullNode Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("venues.branches.create") needs ServeBuyers => BRANCHES_POST;
     GET    "/v1/performances/{id}/allotments"                     Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => ALLOTMENTS;
-    POST   "/v1/performances/{id}/allotments"                     Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("performances.allotments.create") => ALLOTMENTS_POST;
-    POST   "/v1/allotments/{id}/recall"                           Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("allotments.recall.create") => ALLOTMENT_RECALL;
+    POST   "/v1/performances/{id}/allotments"                     Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("performances.allotments.create") needs ServeBuyers => ALLOTMENTS_POST;
+    POST   "/v1/allotments/{id}/recall"                           Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("allotments.recall.create") needs ServeBuyers => ALLOTMENT_RECALL;
     GET    "/v1/offices/{id}/stock"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BRANCH_STOCK;
-    POST   "/v1/offices/{id}/relinquishments"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BRANCH_RELINQUISHMENTS;
-    POST   "/v1/offices/{id}/sales"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BRANCH_SALES;
-    POST   "/v1/offices/{id}/voids"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => BRANCH_VOIDS;
+    POST   "/v1/offices/{id}/relinquishments"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BRANCH_RELINQUISHMENTS;
+    POST   "/v1/offices/{id}/sales"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BRANCH_SALES;
+    POST   "/v1/offices/{id}/voids"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BRANCH_VOIDS;
 
     // Payments, for operators.
     GET    "/v1/payments"                                         Anywhere Operator                    Usual Small Api  1 Never  NoStore Off    => PAYMENTS;
@@ -235,41 +249,41 @@ routes! {
     GET    "/v1/organizations"                                    FullNode SignedIn                    Usual Small Api  1 Never  NoStore Off    +AnyKey => ORGANIZATIONS;
     POST   "/v1/organizations"                                    FullNode SignedIn                    Usual Small Api  1 Never  NoStore Change("organizations.create") => ORGANIZATIONS_POST;
     GET    "/v1/organizations/{id}"                               FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Off    => ORGANIZATION;
-    PATCH  "/v1/organizations/{id}"                               FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.update") => ORGANIZATION_PATCH;
-    PUT    "/v1/organizations/{id}/logo"                          Anywhere Organizer(EditProfile)      Usual Photo Api  1 Never  NoStore Change("organizations.logo.update") => ORGANIZATION_LOGO_PUT;
-    DELETE "/v1/organizations/{id}/logo"                          FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.logo.delete") => ORGANIZATION_LOGO_DELETE;
+    PATCH  "/v1/organizations/{id}"                               FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.update") needs EditProfile => ORGANIZATION_PATCH;
+    PUT    "/v1/organizations/{id}/logo"                          Anywhere Organizer(EditProfile)      Usual Photo Api  1 Never  NoStore Change("organizations.logo.update") needs EditProfile => ORGANIZATION_LOGO_PUT;
+    DELETE "/v1/organizations/{id}/logo"                          FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.logo.delete") needs EditProfile => ORGANIZATION_LOGO_DELETE;
     GET    "/v1/organizations/{id}/storefront"                    FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_STOREFRONT;
     PUT    "/v1/organizations/{id}/storefront"                    FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.storefront.update") => ORGANIZATION_STOREFRONT_PUT;
-    PUT    "/v1/organizations/{id}/policy"                        FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.policy.update") => ORGANIZATION_POLICY_PUT;
+    PUT    "/v1/organizations/{id}/policy"                        FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.policy.update") needs Administer => ORGANIZATION_POLICY_PUT;
     GET    "/v1/organizations/{id}/invoicing"                     FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_INVOICING;
-    PUT    "/v1/organizations/{id}/invoicing"                     FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change("organizations.invoicing.update") => ORGANIZATION_INVOICING_PUT;
+    PUT    "/v1/organizations/{id}/invoicing"                     FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change("organizations.invoicing.update") needs EditProfile => ORGANIZATION_INVOICING_PUT;
     GET    "/v1/organizations/{id}/account-mapping"               FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Off    => ACCOUNT_MAPPING;
-    PUT    "/v1/organizations/{id}/account-mapping"               FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("organizations.account-mapping.update") => ACCOUNT_MAPPING_PUT;
+    PUT    "/v1/organizations/{id}/account-mapping"               FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("organizations.account-mapping.update") needs ServeBuyers => ACCOUNT_MAPPING_PUT;
     GET    "/v1/organizations/{id}/members"                       FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_MEMBERS;
-    PUT    "/v1/organizations/{id}/members/{member}"              FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.members.update") => ORGANIZATION_MEMBER_PUT;
-    DELETE "/v1/organizations/{id}/members/{member}"              FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Change("organizations.members.delete") => ORGANIZATION_MEMBER_DELETE;
+    PUT    "/v1/organizations/{id}/members/{member}"              FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.members.update") needs Administer => ORGANIZATION_MEMBER_PUT;
+    DELETE "/v1/organizations/{id}/members/{member}"              FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Change("organizations.members.delete") needs Administer => ORGANIZATION_MEMBER_DELETE;
     GET    "/v1/organizations/{id}/invitations"                   Events   Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_INVITATIONS;
-    POST   "/v1/organizations/{id}/invitations"                   FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.invitations.create") => ORGANIZATION_INVITATIONS_POST;
-    DELETE "/v1/organizations/{id}/invitations/{invitation}"      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.invitations.delete") => ORGANIZATION_INVITATION_DELETE;
+    POST   "/v1/organizations/{id}/invitations"                   FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.invitations.create") needs Invite => ORGANIZATION_INVITATIONS_POST;
+    DELETE "/v1/organizations/{id}/invitations/{invitation}"      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.invitations.delete") needs Administer => ORGANIZATION_INVITATION_DELETE;
     GET    "/v1/organizations/{id}/api-keys"                      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_API_KEYS;
-    POST   "/v1/organizations/{id}/api-keys"                      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.api-keys.create") => ORGANIZATION_API_KEYS_POST;
-    DELETE "/v1/organizations/{id}/api-keys/{key}"                FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.api-keys.delete") => ORGANIZATION_API_KEY_DELETE;
+    POST   "/v1/organizations/{id}/api-keys"                      FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.api-keys.create") needs Invite => ORGANIZATION_API_KEYS_POST;
+    DELETE "/v1/organizations/{id}/api-keys/{key}"                FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.api-keys.delete") needs Administer => ORGANIZATION_API_KEY_DELETE;
     GET    "/v1/organizations/{id}/credentials"                   FullNode Organizer(ManageTeam)       Usual Small Api  4 Never  NoStore Off    => ORGANIZATION_CREDENTIALS;
     GET    "/v1/organizations/{id}/host-name"                     FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_HOST_NAME;
     PUT    "/v1/organizations/{id}/host-name"                     FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.host-name.update") => ORGANIZATION_HOST_NAME_PUT;
-    DELETE "/v1/organizations/{id}/host-name"                     FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.host-name.delete") => ORGANIZATION_HOST_NAME_DELETE;
-    POST   "/v1/organizations/{id}/host-name/verification"        FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.host-name.verification.create") => ORGANIZATION_HOST_NAME_VERIFICATION;
+    DELETE "/v1/organizations/{id}/host-name"                     FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.host-name.delete") needs EditProfile => ORGANIZATION_HOST_NAME_DELETE;
+    POST   "/v1/organizations/{id}/host-name/verification"        FullNode Organizer(EditProfile)      Usual Small Api  1 Never  NoStore Change("organizations.host-name.verification.create") needs EditProfile => ORGANIZATION_HOST_NAME_VERIFICATION;
     GET    "/v1/organizations/{id}/payouts"                       FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_PAYOUTS;
     DELETE "/v1/organizations/{id}/payouts"                       FullNode Operator                    Usual Small Api  1 Never  NoStore Change("organizations.payouts.delete") => ORGANIZATION_PAYOUTS_DELETE;
     POST   "/v1/organizations/{id}/payouts/onboarding"            FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change("organizations.payouts.onboarding.create") => ORGANIZATION_ONBOARDING;
-    POST   "/v1/organizations/{id}/payouts/import"                FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change("organizations.payouts.import.create") => ORGANIZATION_PAYOUTS_IMPORT;
-    POST   "/v1/organizations/{id}/payouts/confirmation"          FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.payouts.confirmation.create") => ORGANIZATION_PAYOUTS_CONFIRMATION;
+    POST   "/v1/organizations/{id}/payouts/import"                FullNode Organizer(ManagePayouts)    Usual Small Api  1 Never  NoStore Change("organizations.payouts.import.create") needs Administer => ORGANIZATION_PAYOUTS_IMPORT;
+    POST   "/v1/organizations/{id}/payouts/confirmation"          FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.payouts.confirmation.create") needs Administer => ORGANIZATION_PAYOUTS_CONFIRMATION;
     POST   "/v1/organizations/{id}/payouts/replacement"           FullNode Organizer(ManageTeam)       Usual Small Api  1 Never  NoStore Change("organizations.payouts.replacement.create") => ORGANIZATION_PAYOUTS_REPLACEMENT;
     GET    "/v1/organizations/{id}/shares"                        FullNode Organizer(View)             Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_SHARES;
     POST   "/v1/organizations/{id}/shares"                        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.shares.create") => ORGANIZATION_SHARES_POST;
-    PUT    "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.shares.update") => ORGANIZATION_SHARE_PUT;
-    DELETE "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.shares.delete") => ORGANIZATION_SHARE_DELETE;
-    PUT    "/v1/organizations/{id}/till-consents/{venue}"         FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.till-consents.update") => ORGANIZATION_TILL_CONSENT_PUT;
+    PUT    "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.shares.update") needs Prepare => ORGANIZATION_SHARE_PUT;
+    DELETE "/v1/organizations/{id}/shares/{venue}/{guest}"        FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.shares.delete") needs Prepare => ORGANIZATION_SHARE_DELETE;
+    PUT    "/v1/organizations/{id}/till-consents/{venue}"         FullNode Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.till-consents.update") needs Prepare => ORGANIZATION_TILL_CONSENT_PUT;
     PUT    "/v1/organizations/{id}/status"                        FullNode Operator                    Usual Small Api  1 Never  NoStore Change("organizations.status.update") => ORGANIZATION_STATUS_PUT;
     PUT    "/v1/organizations/{id}/controls"                      FullNode Operator                    Usual Small Api  1 Never  NoStore Change("organizations.controls.update") => ORGANIZATION_CONTROLS_PUT;
     PUT    "/v1/organizations/{id}/fee"                           FullNode Operator                    Usual Small Api  1 Never  NoStore Change("organizations.fee.update") => ORGANIZATION_FEE_PUT;
@@ -291,15 +305,15 @@ routes! {
 
     // Webhook endpoints of organizers.
     GET    "/v1/webhook-endpoints"                                Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Off    => WEBHOOK_ENDPOINTS;
-    POST   "/v1/webhook-endpoints"                                Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.create") => WEBHOOK_ENDPOINTS_POST;
+    POST   "/v1/webhook-endpoints"                                Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.create") needs ServeBuyers => WEBHOOK_ENDPOINTS_POST;
     GET    "/v1/webhook-endpoints/{id}"                           Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Off    +OwnData => WEBHOOK_ENDPOINT;
-    PATCH  "/v1/webhook-endpoints/{id}"                           Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.update") +OwnData => WEBHOOK_ENDPOINT_PATCH;
-    DELETE "/v1/webhook-endpoints/{id}"                           Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.delete") +OwnData => WEBHOOK_ENDPOINT_DELETE;
-    POST   "/v1/webhook-endpoints/{id}/secret"                    Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.secret.create") +OwnData => WEBHOOK_SECRET;
-    POST   "/v1/webhook-endpoints/{id}/test"                      Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.test.create") +OwnData => WEBHOOK_TEST;
+    PATCH  "/v1/webhook-endpoints/{id}"                           Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.update") +OwnData needs ServeBuyers => WEBHOOK_ENDPOINT_PATCH;
+    DELETE "/v1/webhook-endpoints/{id}"                           Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.delete") +OwnData needs ServeBuyers => WEBHOOK_ENDPOINT_DELETE;
+    POST   "/v1/webhook-endpoints/{id}/secret"                    Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.secret.create") +OwnData needs ServeBuyers => WEBHOOK_SECRET;
+    POST   "/v1/webhook-endpoints/{id}/test"                      Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.test.create") +OwnData needs ServeBuyers => WEBHOOK_TEST;
     GET    "/v1/webhook-endpoints/{id}/deliveries"                Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Off    +OwnData => WEBHOOK_DELIVERIES;
-    POST   "/v1/webhook-endpoints/{id}/deliveries/{delivery}/replay" Session Organizer(ManageWebhooks) Usual Small Api  1 Never  NoStore Change("webhook-endpoints.deliveries.replay.create") +OwnData => WEBHOOK_DELIVERY_REPLAY;
-    POST   "/v1/webhook-endpoints/{id}/replay"                    Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.replay.create") +OwnData => WEBHOOK_REPLAY;
+    POST   "/v1/webhook-endpoints/{id}/deliveries/{delivery}/replay" Session Organizer(ManageWebhooks) Usual Small Api  1 Never  NoStore Change("webhook-endpoints.deliveries.replay.create") +OwnData needs ServeBuyers => WEBHOOK_DELIVERY_REPLAY;
+    POST   "/v1/webhook-endpoints/{id}/replay"                    Session  Organizer(ManageWebhooks)   Usual Small Api  1 Never  NoStore Change("webhook-endpoints.replay.create") +OwnData needs ServeBuyers => WEBHOOK_REPLAY;
 
     // Search.
     GET    "/v1/search"                                           Anywhere Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag => SEARCH;
@@ -312,19 +326,19 @@ routes! {
     GET    "/v1/events"                                           Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag => EVENTS;
     POST   "/v1/events"                                           Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.create") => EVENTS_POST;
     POST   "/v1/events/batch"                                     Events   Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("events.batch.create") => EVENTS_BATCH;
-    POST   "/v1/imports"                                          Anywhere Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Import("imports.create") => IMPORTS;
+    POST   "/v1/imports"                                          Anywhere Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Import("imports.create") needs Prepare => IMPORTS;
     GET    "/v1/drafts"                                           Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => DRAFTS;
-    POST   "/v1/drafts"                                           Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("drafts.create") => DRAFTS_POST;
+    POST   "/v1/drafts"                                           Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("drafts.create") needs Prepare => DRAFTS_POST;
     POST   "/v1/drafts/publication"                               Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("drafts.publication.create") => DRAFTS_PUBLICATION;
-    DELETE "/v1/events/{id}/publication"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.publication.delete") => EVENT_PUBLICATION_DELETE;
-    POST   "/v1/events/{id}/preview"                              Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.preview.create") => EVENT_PREVIEW;
+    DELETE "/v1/events/{id}/publication"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.publication.delete") needs Prepare => EVENT_PUBLICATION_DELETE;
+    POST   "/v1/events/{id}/preview"                              Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.preview.create") needs Prepare => EVENT_PREVIEW;
     PUT    "/v1/events/{id}/promotion"                            Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promotion.update") => EVENT_PROMOTION_PUT;
-    DELETE "/v1/events/{id}/promotion"                            Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promotion.delete") => EVENT_PROMOTION_DELETE;
+    DELETE "/v1/events/{id}/promotion"                            Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promotion.delete") needs Prepare => EVENT_PROMOTION_DELETE;
     PUT    "/v1/events/{id}/takedown"                             Events   Operator                    Usual Small Api  1 Never  NoStore Change("events.takedown.update") => EVENT_TAKEDOWN_PUT;
     DELETE "/v1/events/{id}/takedown"                             Events   Operator                    Usual Small Api  1 Never  NoStore Change("events.takedown.delete") => EVENT_TAKEDOWN_DELETE;
     GET    "/v1/events/{id}"                                      Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => EVENT;
-    PUT    "/v1/events/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.update") => EVENT_PUT;
-    DELETE "/v1/events/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.delete") => EVENT_DELETE;
+    PUT    "/v1/events/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.update") needs Prepare => EVENT_PUT;
+    DELETE "/v1/events/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.delete") needs Prepare => EVENT_DELETE;
     GET    "/v1/events/{id}/details"                              Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => EVENT_DETAILS;
     GET    "/v1/events/{id}/performances"                         Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => EVENT_PERFORMANCES;
     GET    "/v1/events/{id}/reviews"                              Events   Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => EVENT_REVIEWS;
@@ -332,14 +346,14 @@ routes! {
     PUT    "/v1/events/{id}/reviews/mine"                         Events   SignedIn                    Usual Small Api  1 Never  NoStore Off    => EVENT_REVIEW_OWN_PUT;
     DELETE "/v1/events/{id}/reviews/mine"                         Events   SignedIn                    Usual Small Api  1 Never  NoStore Off    => EVENT_REVIEW_OWN_DELETE;
     PUT    "/v1/events/{id}/reviews/{number}/answer"              Events   Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.reviews.answer.update") => EVENT_REVIEW_ANSWER_PUT;
-    DELETE "/v1/events/{id}/reviews/{number}/answer"              Events   Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.reviews.answer.delete") => EVENT_REVIEW_ANSWER_DELETE;
+    DELETE "/v1/events/{id}/reviews/{number}/answer"              Events   Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.reviews.answer.delete") needs ServeBuyers => EVENT_REVIEW_ANSWER_DELETE;
     PUT    "/v1/events/{id}/reviews/{number}/hidden"              Events   Support                     Usual Small Api  1 Never  NoStore Change("events.reviews.hidden.update") => EVENT_REVIEW_HIDDEN_PUT;
     DELETE "/v1/events/{id}/reviews/{number}/hidden"              Events   Support                     Usual Small Api  1 Never  NoStore Change("events.reviews.hidden.delete") => EVENT_REVIEW_HIDDEN_DELETE;
     GET    "/v1/movies"                                           Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag => MOVIES;
     POST   "/v1/movies"                                           Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("movies.create") => MOVIES_POST;
     GET    "/v1/movies/{id}"                                      Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => MOVIE;
-    PUT    "/v1/movies/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("movies.update") => MOVIE_PUT;
-    DELETE "/v1/movies/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("movies.delete") => MOVIE_DELETE;
+    PUT    "/v1/movies/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("movies.update") needs Prepare => MOVIE_PUT;
+    DELETE "/v1/movies/{id}"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("movies.delete") needs Prepare => MOVIE_DELETE;
     GET    "/v1/movies/{id}/details"                              Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => MOVIE_DETAILS;
     GET    "/v1/movies/{id}/performances"                         Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => MOVIE_PERFORMANCES;
     GET    "/v1/events/{id}/seats"                                Copy     Anyone                      Usual Small Api  1 Never  NoStore Off    +Moderated => EVENT_SEATS;
@@ -348,39 +362,39 @@ routes! {
 
     // Venues, which are called theaters too, and their halls.
     GET    "/v1/venues"                                           Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag => VENUES;
-    POST   "/v1/venues"                                           Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.create") => VENUES_POST;
+    POST   "/v1/venues"                                           Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.create") needs Prepare => VENUES_POST;
     GET    "/v1/venues/{id}"                                      Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => VENUE;
-    PUT    "/v1/venues/{id}"                                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.update") => VENUE_PUT;
-    DELETE "/v1/venues/{id}"                                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.delete") => VENUE_DELETE;
+    PUT    "/v1/venues/{id}"                                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.update") needs Prepare => VENUE_PUT;
+    DELETE "/v1/venues/{id}"                                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.delete") needs Prepare => VENUE_DELETE;
     GET    "/v1/venues/{id}/events"                               Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => VENUE_EVENTS;
     GET    "/v1/venues/{id}/halls"                                Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => VENUE_HALLS;
-    POST   "/v1/venues/{id}/halls"                                Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("venues.halls.create") => VENUE_HALLS_POST;
+    POST   "/v1/venues/{id}/halls"                                Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("venues.halls.create") needs Prepare => VENUE_HALLS_POST;
     GET    "/v1/theaters"                                         Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag => THEATERS;
     GET    "/v1/theaters/{id}"                                    Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => THEATER;
     GET    "/v1/theaters/{id}/movies"                             Copy     Anyone                      Usual Small Api  1 Browse Shared  Off    +ETag +Moderated => THEATER_MOVIES;
     GET    "/v1/halls/{id}"                                       Copy     Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag +Moderated => HALL;
-    PUT    "/v1/halls/{id}"                                       Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.update") => HALL_PUT;
-    DELETE "/v1/halls/{id}"                                       Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("halls.delete") => HALL_DELETE;
+    PUT    "/v1/halls/{id}"                                       Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.update") needs Prepare => HALL_PUT;
+    DELETE "/v1/halls/{id}"                                       Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("halls.delete") needs Prepare => HALL_DELETE;
     GET    "/v1/halls/{id}/plan.json"                             Copy     Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag +Moderated => HALL_PLAN;
-    PUT    "/v1/halls/{id}/plan.json"                             Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.plan.update") => HALL_PLAN_PUT;
-    POST   "/v1/venues/{id}/halls/plans"                          Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("venues.halls.plans.create") => VENUE_HALL_PLANS;
+    PUT    "/v1/halls/{id}/plan.json"                             Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.plan.update") needs Prepare => HALL_PLAN_PUT;
+    POST   "/v1/venues/{id}/halls/plans"                          Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("venues.halls.plans.create") needs Prepare => VENUE_HALL_PLANS;
     GET    "/v1/halls/{id}/seat-map"                              Copy     Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag +Moderated => HALL_SEAT_MAP;
-    PUT    "/v1/halls/{id}/seat-map"                              Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.seat-map.update") => HALL_SEAT_MAP_PUT;
+    PUT    "/v1/halls/{id}/seat-map"                              Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Change("halls.seat-map.update") needs Prepare => HALL_SEAT_MAP_PUT;
 
     // Images. An upload is decoded on the node that receives it.
     GET    "/pictures/{hash}/{file}"                              Anywhere Anyone                      Usual Small Image 1 Never Shared  Off    +Indexed +AnyKey +SellerHost => PICTURE;
     GET    "/v1/events/{id}/pictures"                             Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => EVENT_PICTURES;
-    POST   "/v1/events/{id}/pictures"                             Anywhere Organizer(EditCatalog)      Usual Photo Api  1 Never  NoStore Change("events.pictures.create") => EVENT_PICTURES_POST;
-    POST   "/v1/events/{id}/pictures/imports"                     Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.imports.create") => EVENT_PICTURES_IMPORT;
-    PUT    "/v1/events/{id}/pictures/order"                       Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.order.update") => EVENT_PICTURES_ORDER;
-    PATCH  "/v1/events/{id}/pictures/{hash}"                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.update") => EVENT_PICTURE_PATCH;
-    DELETE "/v1/events/{id}/pictures/{hash}"                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.delete") => EVENT_PICTURE_DELETE;
+    POST   "/v1/events/{id}/pictures"                             Anywhere Organizer(EditCatalog)      Usual Photo Api  1 Never  NoStore Change("events.pictures.create") needs Prepare => EVENT_PICTURES_POST;
+    POST   "/v1/events/{id}/pictures/imports"                     Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.imports.create") needs Prepare => EVENT_PICTURES_IMPORT;
+    PUT    "/v1/events/{id}/pictures/order"                       Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.order.update") needs Prepare => EVENT_PICTURES_ORDER;
+    PATCH  "/v1/events/{id}/pictures/{hash}"                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.update") needs Prepare => EVENT_PICTURE_PATCH;
+    DELETE "/v1/events/{id}/pictures/{hash}"                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.pictures.delete") needs Prepare => EVENT_PICTURE_DELETE;
     GET    "/v1/venues/{id}/pictures"                             Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    +VenueImages => VENUE_PICTURES;
-    POST   "/v1/venues/{id}/pictures"                             Anywhere Organizer(EditCatalog)      Usual Photo Api  1 Never  NoStore Change("venues.pictures.create") +VenueImages => VENUE_PICTURES_POST;
-    POST   "/v1/venues/{id}/pictures/imports"                     Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.imports.create") +VenueImages => VENUE_PICTURES_IMPORT;
-    PUT    "/v1/venues/{id}/pictures/order"                       Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.order.update") +VenueImages => VENUE_PICTURES_ORDER;
-    PATCH  "/v1/venues/{id}/pictures/{hash}"                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.update") +VenueImages => VENUE_PICTURE_PATCH;
-    DELETE "/v1/venues/{id}/pictures/{hash}"                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.delete") +VenueImages => VENUE_PICTURE_DELETE;
+    POST   "/v1/venues/{id}/pictures"                             Anywhere Organizer(EditCatalog)      Usual Photo Api  1 Never  NoStore Change("venues.pictures.create") +VenueImages needs Prepare => VENUE_PICTURES_POST;
+    POST   "/v1/venues/{id}/pictures/imports"                     Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.imports.create") +VenueImages needs Prepare => VENUE_PICTURES_IMPORT;
+    PUT    "/v1/venues/{id}/pictures/order"                       Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.order.update") +VenueImages needs Prepare => VENUE_PICTURES_ORDER;
+    PATCH  "/v1/venues/{id}/pictures/{hash}"                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.update") +VenueImages needs Prepare => VENUE_PICTURE_PATCH;
+    DELETE "/v1/venues/{id}/pictures/{hash}"                      Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.pictures.delete") +VenueImages needs Prepare => VENUE_PICTURE_DELETE;
 
     // Sales analytics.
     GET    "/v1/analytics"                                        Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ANALYTICS;
@@ -388,55 +402,55 @@ routes! {
     GET    "/v1/accounting/journal"                               Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_JOURNAL;
     GET    "/v1/accounting/settlement"                            Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_SETTLEMENT;
     GET    "/v1/accounting/periods"                               Anywhere Organizer(ViewSales)        Usual Small Api  1 Report NoStore Off    => ACCOUNTING_PERIODS;
-    POST   "/v1/venues/{id}/accounting-periods"                   Id       Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("venues.accounting-periods.create") +OwnData => VENUE_PERIODS_POST;
+    POST   "/v1/venues/{id}/accounting-periods"                   Id       Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("venues.accounting-periods.create") +OwnData needs ServeBuyers => VENUE_PERIODS_POST;
     GET    "/v1/accounting/balances"                              Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_BALANCES;
     GET    "/v1/accounting/summary"                               FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => DAILY_SUMMARY;
     GET    "/v1/accounting/summary.csv"                           FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => DAILY_SUMMARY_CSV;
     GET    "/v1/accounting/statement-entries"                     FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => STATEMENT_ENTRIES;
-    POST   "/v1/accounting/statement-entries"                     FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("accounting.statement-entries.create") => STATEMENT_ENTRIES_POST;
-    POST   "/v1/accounting/statement-reversals"                   FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("accounting.statement-reversals.create") => STATEMENT_REVERSALS_POST;
+    POST   "/v1/accounting/statement-entries"                     FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("accounting.statement-entries.create") needs ServeBuyers => STATEMENT_ENTRIES_POST;
+    POST   "/v1/accounting/statement-reversals"                   FullNode Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("accounting.statement-reversals.create") needs ServeBuyers => STATEMENT_REVERSALS_POST;
     GET    "/v1/payments/seller-balances"                         FullNode Operator                    Usual Small Api  4 Report NoStore Off    => SELLER_BALANCES;
 
     // Performances and their seats.
-    POST   "/v1/performances"                                     HallId   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.create") => PERFORMANCES;
+    POST   "/v1/performances"                                     HallId   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.create") needs Prepare => PERFORMANCES;
     GET    "/v1/performances/{id}"                                Copy     Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag => PERFORMANCE;
-    PUT    "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.update") => PERFORMANCE_PUT;
-    DELETE "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.delete") => PERFORMANCE_DELETE;
-    POST   "/v1/performances/{id}/cancellation"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.cancellation.create") => PERFORMANCE_CANCELLATION;
-    POST   "/v1/performances/{id}/reschedule"                     Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.reschedule.create") => PERFORMANCE_RESCHEDULE;
+    PUT    "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.update") needs Prepare => PERFORMANCE_PUT;
+    DELETE "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.delete") needs Prepare => PERFORMANCE_DELETE;
+    POST   "/v1/performances/{id}/cancellation"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.cancellation.create") needs Prepare => PERFORMANCE_CANCELLATION;
+    POST   "/v1/performances/{id}/reschedule"                     Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.reschedule.create") needs Prepare => PERFORMANCE_RESCHEDULE;
     GET    "/v1/price-lists"                                      Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PRICE_LISTS;
-    POST   "/v1/price-lists"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.create") +DryRun => PRICE_LISTS_POST;
+    POST   "/v1/price-lists"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.create") +DryRun needs Prepare => PRICE_LISTS_POST;
     GET    "/v1/price-lists/{id}"                                 Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PRICE_LIST;
-    PUT    "/v1/price-lists/{id}"                                 Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.update") +DryRun => PRICE_LIST_PUT;
-    DELETE "/v1/price-lists/{id}"                                 Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.delete") +DryRun => PRICE_LIST_DELETE;
+    PUT    "/v1/price-lists/{id}"                                 Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.update") +DryRun needs Prepare => PRICE_LIST_PUT;
+    DELETE "/v1/price-lists/{id}"                                 Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.delete") +DryRun needs Prepare => PRICE_LIST_DELETE;
     GET    "/v1/organizations/{id}/terms"                         Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => ORGANIZATION_TERMS;
-    PUT    "/v1/organizations/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.terms.update") +DryRun => ORGANIZATION_TERMS_PUT;
+    PUT    "/v1/organizations/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("organizations.terms.update") +DryRun needs Prepare => ORGANIZATION_TERMS_PUT;
     GET    "/v1/venues/{id}/terms"                                Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    +OwnData => VENUE_TERMS;
-    PUT    "/v1/venues/{id}/terms"                                Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.terms.update") +OwnData +DryRun => VENUE_TERMS_PUT;
+    PUT    "/v1/venues/{id}/terms"                                Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("venues.terms.update") +OwnData +DryRun needs Prepare => VENUE_TERMS_PUT;
     GET    "/v1/events/{id}/terms"                                Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => EVENT_TERMS;
-    PUT    "/v1/events/{id}/terms"                                Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.terms.update") +DryRun => EVENT_TERMS_PUT;
+    PUT    "/v1/events/{id}/terms"                                Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.terms.update") +DryRun needs Prepare => EVENT_TERMS_PUT;
     GET    "/v1/performances/{id}/terms"                          Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_TERMS;
-    PUT    "/v1/performances/{id}/terms"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.terms.update") +DryRun => PERFORMANCE_TERMS_PUT;
+    PUT    "/v1/performances/{id}/terms"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.terms.update") +DryRun needs Prepare => PERFORMANCE_TERMS_PUT;
     GET    "/v1/terms-updates"                                    Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => TERMS_UPDATES;
-    POST   "/v1/terms-updates"                                    Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("terms-updates.create") => TERMS_UPDATES_POST;
+    POST   "/v1/terms-updates"                                    Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("terms-updates.create") needs Prepare => TERMS_UPDATES_POST;
     GET    "/v1/performances/{id}/kills"                          Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_KILLS;
-    POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") => PERFORMANCE_KILLS_POST;
-    DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") => PERFORMANCE_KILLS_DELETE;
-    POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") => PERFORMANCE_COMPS;
+    POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") needs Prepare => PERFORMANCE_KILLS_POST;
+    DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") needs Prepare => PERFORMANCE_KILLS_DELETE;
+    POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs Sell => PERFORMANCE_COMPS;
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
-    POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") => ORDER_IMPORTS_POST;
+    POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs Sell => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
     GET    "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Off    => EVENT_PROMO_CODES;
-    POST   "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.create") => EVENT_PROMO_CODES_POST;
-    PATCH  "/v1/events/{id}/promo-codes/{code}"                   Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.update") => EVENT_PROMO_CODE_PATCH;
-    DELETE "/v1/events/{id}/promo-codes/{code}"                   Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.delete") => EVENT_PROMO_CODE_DELETE;
+    POST   "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.create") needs Prepare => EVENT_PROMO_CODES_POST;
+    PATCH  "/v1/events/{id}/promo-codes/{code}"                   Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.update") needs Prepare => EVENT_PROMO_CODE_PATCH;
+    DELETE "/v1/events/{id}/promo-codes/{code}"                   Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.delete") needs Prepare => EVENT_PROMO_CODE_DELETE;
     GET    "/v1/performances/{id}/announcements"                  Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Off    +OwnData => PERFORMANCE_ANNOUNCEMENTS;
     POST   "/v1/performances/{id}/announcements"                  Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("performances.announcements.create") +OwnData => PERFORMANCE_ANNOUNCEMENTS_POST;
     POST   "/v1/events/{id}/announcements"                        Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.announcements.create") +OwnData => EVENT_ANNOUNCEMENTS_POST;
     GET    "/v1/events/{id}/messages"                             Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Off    +OwnData => EVENT_MESSAGES;
     POST   "/v1/events/{id}/messages"                             Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.messages.create") +OwnData => EVENT_MESSAGES_POST;
     PUT    "/v1/events/{id}/messages/{message}"                   Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.messages.update") +OwnData => EVENT_MESSAGE_PUT;
-    DELETE "/v1/events/{id}/messages/{message}"                   Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.messages.delete") +OwnData => EVENT_MESSAGE_DELETE;
+    DELETE "/v1/events/{id}/messages/{message}"                   Session  Organizer(ContactCustomers) Usual Small Api  1 Never  NoStore Change("events.messages.delete") +OwnData needs ServeBuyers => EVENT_MESSAGE_DELETE;
     POST   "/v1/performances/{id}/returns"                        FullNode Anyone                      Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_RETURNS_POST;
     DELETE "/v1/performances/{id}/returns"                        FullNode SignedIn                    Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_RETURNS_DELETE;
     POST   "/v1/performances/{id}/waitlist"                       Id       Anyone                      Usual Small Api  1 Never  NoStore Off    => WAITLIST_POST;
@@ -453,9 +467,9 @@ routes! {
     GET    "/v1/performances/{id}/queue"                          Id       Anyone                      Usual Small Api  1 Never  Shared  Off    +SellerHost => PERFORMANCE_QUEUE;
     POST   "/v1/performances/{id}/queue"                          Id       Anyone                      Usual Small Api  1 Never  NoStore Off    +SellerHost => PERFORMANCE_QUEUE_POST;
     GET    "/v1/performances/{id}/waiting-room"                   Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => WAITING_ROOM;
-    PUT    "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.update") => WAITING_ROOM_PUT;
-    PATCH  "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.update") => WAITING_ROOM_PATCH;
-    DELETE "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.delete") => WAITING_ROOM_DELETE;
+    PUT    "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.update") needs SetUp => WAITING_ROOM_PUT;
+    PATCH  "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.update") needs SetUp => WAITING_ROOM_PATCH;
+    DELETE "/v1/performances/{id}/waiting-room"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.waiting-room.delete") needs Prepare => WAITING_ROOM_DELETE;
 
     // Buying.
     POST   "/v1/webhooks/mail"                                    Anywhere Anyone                      Usual Small Api  1 Never  NoStore Off    => WEBHOOK_MAIL;
@@ -467,26 +481,26 @@ routes! {
     POST   "/v1/bookings"                                         HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => BOOKINGS;
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
-    POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") => BOOKING_CANCELLATION;
-    POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") => BOOKING_EXCHANGES;
+    POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
+    POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs Sell => BOOKING_EXCHANGES;
     POST   "/v1/bookings/{id}/erasure"                            Id       Holder                      Usual Small Api  1 Never  NoStore Change("bookings.erasure.create") => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Usual Small Api  4 Never  NoStore Read("bookings.tickets.view") => BOOKING_TICKETS;
     GET    "/v1/bookings/{id}/documents"                          Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS;
-    POST   "/v1/bookings/{id}/documents"                          Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.documents.create") => BOOKING_DOCUMENTS_POST;
+    POST   "/v1/bookings/{id}/documents"                          Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.documents.create") needs Refund => BOOKING_DOCUMENTS_POST;
     GET    "/v1/bookings/{id}/documents/{document}/document.pdf"  Id       Holder(ViewOrders)          Usual Small Api  4 Never  NoStore Read("bookings.documents.document.view") => BOOKING_DOCUMENT_PDF;
     GET    "/v1/venues/{id}/documents"                            Id       Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Read("venues.documents.view") +OwnData => VENUE_DOCUMENTS;
     GET    "/v1/venues/{id}/waiting-invoices"                     Id       Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Off    +OwnData => VENUE_WAITING_INVOICES;
-    POST   "/v1/venues/{id}/waiting-invoices"                     Id       Organizer(Refund)           Usual Small Api  4 Never  NoStore Change("venues.waiting-invoices.create") +OwnData => VENUE_WAITING_INVOICES_POST;
-    POST   "/v1/bookings/{id}/refunds"                            Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.refunds.create") => BOOKING_REFUNDS;
-    POST   "/v1/bookings/{id}/refunds/{refund}/settlement"        Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refunds.settlement.create") => BOOKING_REFUND_SETTLEMENT;
-    POST   "/v1/bookings/{id}/invoice-payments"                   Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-payments.create") => BOOKING_INVOICE_PAYMENTS;
+    POST   "/v1/venues/{id}/waiting-invoices"                     Id       Organizer(Refund)           Usual Small Api  4 Never  NoStore Change("venues.waiting-invoices.create") +OwnData needs Refund => VENUE_WAITING_INVOICES_POST;
+    POST   "/v1/bookings/{id}/refunds"                            Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.refunds.create") needs Refund => BOOKING_REFUNDS;
+    POST   "/v1/bookings/{id}/refunds/{refund}/settlement"        Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refunds.settlement.create") needs ServeBuyers => BOOKING_REFUND_SETTLEMENT;
+    POST   "/v1/bookings/{id}/invoice-payments"                   Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-payments.create") needs ServeBuyers => BOOKING_INVOICE_PAYMENTS;
     POST   "/v1/bookings/{id}/payment-reversals"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.payment-reversals.create") => BOOKING_PAYMENT_REVERSALS;
-    POST   "/v1/bookings/{id}/invoice-write-off"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-write-off.create") => BOOKING_INVOICE_WRITE_OFF;
+    POST   "/v1/bookings/{id}/invoice-write-off"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-write-off.create") needs ServeBuyers => BOOKING_INVOICE_WRITE_OFF;
     GET    "/v1/venues/{id}/open-balances"                        Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.open-balances.view") => VENUE_OPEN_BALANCES;
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;
     GET    "/v1/venues/{id}/reports"                              Id       Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => VENUE_REPORTS;
     GET    "/v1/customers"                                        Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.view") => CUSTOMERS;
-    POST   "/v1/bookings/{id}/consent-withdrawal"                 Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.consent-withdrawal.create") => BOOKING_CONSENT_WITHDRAWAL;
+    POST   "/v1/bookings/{id}/consent-withdrawal"                 Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.consent-withdrawal.create") needs ServeBuyers => BOOKING_CONSENT_WITHDRAWAL;
     GET    "/v1/tickets/keys"                                     Anywhere Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag => TICKET_KEYS;
     GET    "/v1/tickets/{id}"                                     Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("tickets.view") => TICKET;
     GET    "/v1/tickets/{id}/qr.svg"                              Id       Holder                      Usual Small Api  1 Never  NoStore Read("tickets.qr.view") => TICKET_QR;
@@ -512,7 +526,7 @@ routes! {
     POST   "/v1/support/{id}/messages"                            Anywhere Holder                      Usual Small Api  1 Never  NoStore Change("support.messages.create") => CONVERSATION_MESSAGES;
     POST   "/v1/guest-erasures"                                   FullNode Support                     Usual Small Api  1 Never  NoStore Change("guest-erasures.create") => GUEST_ERASURES;
     GET    "/help/{name}"                                         Anywhere Anyone                      Usual Small Page 1 Browse Guests  Off    +Indexed +SellerHost => PAGE_HELP_ARTICLE;
-    POST   "/bookings/{id}/letters"                               Id       Holder(EditOrders)          Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") +SellerHost => PAGE_BOOKING_LETTERS;
+    POST   "/bookings/{id}/letters"                               Id       Holder(EditOrders)          Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") +SellerHost needs ServeBuyers => PAGE_BOOKING_LETTERS;
     GET    "/conversations"                                       Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_CONVERSATIONS;
     GET    "/conversations/new"                                   Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_CONVERSATION_NEW;
     POST   "/conversations/new"                                   Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_CONVERSATION_NEW_POST;
@@ -546,7 +560,7 @@ routes! {
     GET    "/organizer/venues/{id}/halls/new"                     Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL_NEW;
     GET    "/organizer/performances/{id}/kills"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_KILLS;
     GET    "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("performances.comps.view") => ORGANIZER_COMPS;
-    POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") => ORGANIZER_COMPS_POST;
+    POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs Sell => ORGANIZER_COMPS_POST;
     GET    "/organizer"                                           Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER;
     GET    "/organizer/search"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_SEARCH;
     GET    "/organizer/events"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENTS;
@@ -554,13 +568,13 @@ routes! {
     POST   "/organizer/switch"                                    Anywhere SignedIn                    Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SWITCH;
     GET    "/organizer/venues"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_VENUES;
     GET    "/organizer/venues/new"                                Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_VENUE_NEW;
-    POST   "/organizer/venues/new"                                Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.create") => ORGANIZER_VENUE_NEW_POST;
+    POST   "/organizer/venues/new"                                Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.create") needs Prepare => ORGANIZER_VENUE_NEW_POST;
     GET    "/organizer/venues/{id}"                               Id       Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_VENUE;
-    POST   "/organizer/venues/{id}"                               Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.update") => ORGANIZER_VENUE_POST;
-    POST   "/organizer/venues/{id}/deletion"                      Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.delete") => ORGANIZER_VENUE_DELETION;
+    POST   "/organizer/venues/{id}"                               Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.update") needs Prepare => ORGANIZER_VENUE_POST;
+    POST   "/organizer/venues/{id}/deletion"                      Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.delete") needs Prepare => ORGANIZER_VENUE_DELETION;
     GET    "/organizer/venues/{id}/office"                        Id       Organizer(ManageBoxOffice)  Usual Small Page 1 Never  NoStore Off    => ORGANIZER_OFFICE;
     GET    "/organizer/venues/{id}/documents"                     Id       Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Read("venues.documents.view") +OwnData => ORGANIZER_DOCUMENTS;
-    POST   "/organizer/venues/{id}/waiting-invoices"              Id       Organizer(Refund)           Usual Small Page 4 Never  NoStore Change("venues.waiting-invoices.submit") +OwnData => ORGANIZER_WAITING_INVOICES_POST;
+    POST   "/organizer/venues/{id}/waiting-invoices"              Id       Organizer(Refund)           Usual Small Page 4 Never  NoStore Change("venues.waiting-invoices.submit") +OwnData needs Refund => ORGANIZER_WAITING_INVOICES_POST;
     GET    "/organizer/venues/{id}/documents.csv"                 Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.documents.export") +OwnData => ORGANIZER_DOCUMENTS_CSV;
     GET    "/organizer/venues/{id}/documents.xlsx"                Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.documents.export") +OwnData +Xlsx => ORGANIZER_DOCUMENTS_XLSX;
     GET    "/organizer/venues/{id}/balances"                      Id       Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Read("venues.balances.view") +OwnData => ORGANIZER_BALANCES;
@@ -570,64 +584,64 @@ routes! {
     GET    "/organizer/storefront"                                FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_STOREFRONT;
     POST   "/organizer/storefront"                                FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("storefront.submit") => ORGANIZER_STOREFRONT_POST;
     GET    "/organizer/events/new"                                Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENT_NEW;
-    POST   "/organizer/events/new"                                Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.create") => ORGANIZER_EVENT_NEW_POST;
+    POST   "/organizer/events/new"                                Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.create") needs Prepare => ORGANIZER_EVENT_NEW_POST;
     GET    "/organizer/events/new-standing"                       Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_STANDING_EVENT;
-    POST   "/organizer/events/new-standing"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.standing.create") => ORGANIZER_STANDING_EVENT_POST;
+    POST   "/organizer/events/new-standing"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.standing.create") needs Prepare => ORGANIZER_STANDING_EVENT_POST;
     GET    "/organizer/import"                                    Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_IMPORT;
     GET    "/organizer/order-imports"                             Anywhere Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Off    => ORGANIZER_ORDER_IMPORTS;
     GET    "/organizer/drafts"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_DRAFTS;
-    POST   "/organizer/drafts"                                    Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("drafts.submit") => ORGANIZER_DRAFTS_POST;
+    POST   "/organizer/drafts"                                    Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("drafts.submit") needs Prepare => ORGANIZER_DRAFTS_POST;
     GET    "/organizer/calendar"                                  Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_CALENDAR;
-    POST   "/organizer/calendar"                                  Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("calendar.submit") => ORGANIZER_CALENDAR_POST;
+    POST   "/organizer/calendar"                                  Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("calendar.submit") needs Prepare => ORGANIZER_CALENDAR_POST;
     GET    "/organizer/programme"                                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PROGRAMME;
-    POST   "/organizer/programme"                                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("programme.submit") => ORGANIZER_PROGRAMME_POST;
+    POST   "/organizer/programme"                                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("programme.submit") needs Prepare => ORGANIZER_PROGRAMME_POST;
     GET    "/organizer/events/{id}"                               Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENT;
     GET    "/organizer/events/{id}/edit"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENT_EDIT;
-    POST   "/organizer/events/{id}/edit"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.update") => ORGANIZER_EVENT_EDIT_POST;
-    POST   "/organizer/events/{id}/deletion"                      Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.delete") => ORGANIZER_EVENT_DELETION;
-    POST   "/organizer/events/{id}/duplication"                   Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.duplicate") => ORGANIZER_EVENT_DUPLICATION;
+    POST   "/organizer/events/{id}/edit"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.update") needs Prepare => ORGANIZER_EVENT_EDIT_POST;
+    POST   "/organizer/events/{id}/deletion"                      Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.delete") needs Prepare => ORGANIZER_EVENT_DELETION;
+    POST   "/organizer/events/{id}/duplication"                   Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.duplicate") needs Prepare => ORGANIZER_EVENT_DUPLICATION;
     GET    "/organizer/events/{id}/promo-codes"                   Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PROMO_CODES;
-    POST   "/organizer/events/{id}/promo-codes"                   Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.promo-codes.submit") => ORGANIZER_PROMO_CODES_POST;
+    POST   "/organizer/events/{id}/promo-codes"                   Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.promo-codes.submit") needs Prepare => ORGANIZER_PROMO_CODES_POST;
     GET    "/organizer/events/{id}/promo-codes.csv"               Events   Organizer(EditCatalog)      Usual Small Page 4 Report NoStore Off    => ORGANIZER_PROMO_CODES_CSV;
     GET    "/organizer/events/{id}/promo-codes.xlsx"              Events   Organizer(EditCatalog)      Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_PROMO_CODES_XLSX;
     GET    "/organizer/events/{id}/orders"                        Events   Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("events.bookings.view") => ORGANIZER_EVENT_ORDERS;
     GET    "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_NEW;
-    POST   "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.performances.create") => ORGANIZER_PERFORMANCE_NEW_POST;
+    POST   "/organizer/events/{id}/performances/new"              Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.performances.create") needs Prepare => ORGANIZER_PERFORMANCE_NEW_POST;
     GET    "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SERIES;
-    POST   "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.series.submit") => ORGANIZER_SERIES_POST;
+    POST   "/organizer/events/{id}/series"                        Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.series.submit") needs Prepare => ORGANIZER_SERIES_POST;
     GET    "/organizer/performances/{id}"                         Id       Organizer(ViewSales)        Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE;
     GET    "/organizer/performances/{id}/edit"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_EDIT;
-    POST   "/organizer/performances/{id}/edit"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.update") => ORGANIZER_PERFORMANCE_EDIT_POST;
+    POST   "/organizer/performances/{id}/edit"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.update") needs Prepare => ORGANIZER_PERFORMANCE_EDIT_POST;
     GET    "/organizer/performances/{id}/rules"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_RULES;
-    POST   "/organizer/performances/{id}/rules"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.rules.submit") => ORGANIZER_PERFORMANCE_RULES_POST;
+    POST   "/organizer/performances/{id}/rules"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.rules.submit") needs Prepare => ORGANIZER_PERFORMANCE_RULES_POST;
     GET    "/organizer/price-lists"                               Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PRICE_LISTS;
     GET    "/organizer/price-lists/new"                           Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PRICE_LIST_NEW;
-    POST   "/organizer/price-lists/new"                           Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.create") => ORGANIZER_PRICE_LIST_NEW_POST;
+    POST   "/organizer/price-lists/new"                           Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.create") needs Prepare => ORGANIZER_PRICE_LIST_NEW_POST;
     GET    "/organizer/price-lists/updates"                       Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TERMS_UPDATES;
-    POST   "/organizer/price-lists/updates"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("terms-updates.create") => ORGANIZER_TERMS_UPDATES_POST;
+    POST   "/organizer/price-lists/updates"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("terms-updates.create") needs Prepare => ORGANIZER_TERMS_UPDATES_POST;
     GET    "/organizer/price-lists/{id}"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PRICE_LIST;
-    POST   "/organizer/price-lists/{id}"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.update") => ORGANIZER_PRICE_LIST_POST;
+    POST   "/organizer/price-lists/{id}"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.update") needs Prepare => ORGANIZER_PRICE_LIST_POST;
     GET    "/organizer/price-lists/{id}/deletion"                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PRICE_LIST_DELETION;
-    POST   "/organizer/price-lists/{id}/deletion"                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.delete") => ORGANIZER_PRICE_LIST_DELETION_POST;
+    POST   "/organizer/price-lists/{id}/deletion"                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.delete") needs Prepare => ORGANIZER_PRICE_LIST_DELETION_POST;
     GET    "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TERMS;
-    POST   "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("organizations.terms.update") => ORGANIZER_TERMS_POST;
+    POST   "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("organizations.terms.update") needs Prepare => ORGANIZER_TERMS_POST;
     GET    "/organizer/venues/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off +OwnData => ORGANIZER_VENUE_TERMS;
-    POST   "/organizer/venues/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.terms.update") +OwnData => ORGANIZER_VENUE_TERMS_POST;
+    POST   "/organizer/venues/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("venues.terms.update") +OwnData needs Prepare => ORGANIZER_VENUE_TERMS_POST;
     GET    "/organizer/events/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENT_TERMS;
-    POST   "/organizer/events/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.terms.update") => ORGANIZER_EVENT_TERMS_POST;
-    POST   "/organizer/performances/{id}/deletion"                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.delete") => ORGANIZER_PERFORMANCE_DELETION;
+    POST   "/organizer/events/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.terms.update") needs Prepare => ORGANIZER_EVENT_TERMS_POST;
+    POST   "/organizer/performances/{id}/deletion"                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.delete") needs Prepare => ORGANIZER_PERFORMANCE_DELETION;
     GET    "/organizer/performances/{id}/orders"                  Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("performances.bookings.view") => ORGANIZER_PERFORMANCE_ORDERS;
     GET    "/organizer/performances/{id}/waitlist"                Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("performances.waitlist.view") => ORGANIZER_WAITLIST;
     GET    "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_CANCELLATION;
-    POST   "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.cancellation.submit") => ORGANIZER_PERFORMANCE_CANCELLATION_POST;
+    POST   "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.cancellation.submit") needs Prepare => ORGANIZER_PERFORMANCE_CANCELLATION_POST;
     GET    "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_RESCHEDULE;
-    POST   "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.reschedule.submit") => ORGANIZER_PERFORMANCE_RESCHEDULE_POST;
+    POST   "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.reschedule.submit") needs Prepare => ORGANIZER_PERFORMANCE_RESCHEDULE_POST;
     GET    "/organizer/performances/{id}/waiting-room"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_WAITING_ROOM;
-    POST   "/organizer/performances/{id}/waiting-room"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.waiting-room.submit") => ORGANIZER_WAITING_ROOM_POST;
+    POST   "/organizer/performances/{id}/waiting-room"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.waiting-room.submit") needs SetUp => ORGANIZER_WAITING_ROOM_POST;
     GET    "/organizer/performances/{id}/announcements"           Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_ANNOUNCEMENTS;
     POST   "/organizer/performances/{id}/announcements"           Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Change("performances.announcements.submit") +OwnData => ORGANIZER_ANNOUNCEMENTS_POST;
     GET    "/organizer/events/{id}/messages"                      Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_MESSAGES;
-    POST   "/organizer/events/{id}/messages"                      Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Change("events.messages.submit") +OwnData => ORGANIZER_MESSAGES_POST;
+    POST   "/organizer/events/{id}/messages"                      Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Change("events.messages.submit") +OwnData needs ServeBuyers => ORGANIZER_MESSAGES_POST;
     GET    "/organizer/events/{id}/performances.csv"              Events   Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_EVENT_DATES_TABLE;
     GET    "/organizer/events/{id}/orders.csv"                    Events   Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("events.bookings.export") => ORGANIZER_EVENT_ORDERS_TABLE;
     GET    "/organizer/performances/{id}/orders.csv"              Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("performances.bookings.export") => ORGANIZER_PERFORMANCE_ORDERS_TABLE;
@@ -638,33 +652,33 @@ routes! {
     GET    "/organizer/orders.xlsx"                               Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("bookings.export") +Xlsx => ORGANIZER_ORDERS_XLSX;
     GET    "/organizer/orders/{id}"                               Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("bookings.view") => ORGANIZER_ORDER;
     GET    "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Read("bookings.refund.view") => ORGANIZER_ORDER_REFUND;
-    POST   "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("bookings.refund.submit") => ORGANIZER_ORDER_REFUND_POST;
+    POST   "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("bookings.refund.submit") needs Refund => ORGANIZER_ORDER_REFUND_POST;
     GET    "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") => ORGANIZER_ORDER_EXCHANGE;
-    POST   "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") => ORGANIZER_ORDER_EXCHANGE_POST;
-    POST   "/organizer/orders/{id}/letters"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") => ORGANIZER_ORDER_LETTERS;
-    POST   "/organizer/orders/{id}/scan-undo"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.scan-undo.submit") => ORGANIZER_ORDER_SCAN_UNDO;
+    POST   "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") needs Sell => ORGANIZER_ORDER_EXCHANGE_POST;
+    POST   "/organizer/orders/{id}/letters"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") needs ServeBuyers => ORGANIZER_ORDER_LETTERS;
+    POST   "/organizer/orders/{id}/scan-undo"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.scan-undo.submit") needs ServeBuyers => ORGANIZER_ORDER_SCAN_UNDO;
     GET    "/organizer/orders/{id}/settlement"                    Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Read("bookings.settlement.view") => ORGANIZER_ORDER_SETTLEMENT;
-    POST   "/organizer/orders/{id}/settlement"                    Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("bookings.settlement.submit") => ORGANIZER_ORDER_SETTLEMENT_POST;
+    POST   "/organizer/orders/{id}/settlement"                    Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("bookings.settlement.submit") needs ServeBuyers => ORGANIZER_ORDER_SETTLEMENT_POST;
     GET    "/organizer/webhooks"                                  Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Off    => ORGANIZER_WEBHOOKS;
-    POST   "/organizer/webhooks"                                  Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Change("webhook-endpoints.submit") => ORGANIZER_WEBHOOKS_POST;
+    POST   "/organizer/webhooks"                                  Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Change("webhook-endpoints.submit") needs ServeBuyers => ORGANIZER_WEBHOOKS_POST;
     GET    "/organizer/webhooks/{id}"                             Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_WEBHOOK;
-    POST   "/organizer/webhooks/{id}"                             Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Change("webhook-endpoints.update") +OwnData => ORGANIZER_WEBHOOK_POST;
+    POST   "/organizer/webhooks/{id}"                             Session  Organizer(ManageWebhooks)   Usual Small Page 1 Never  NoStore Change("webhook-endpoints.update") +OwnData needs ServeBuyers => ORGANIZER_WEBHOOK_POST;
     // The organization's settings, team, API keys and payouts.
     GET    "/organizer/settings"                                  FullNode Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SETTINGS;
-    POST   "/organizer/settings"                                  FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("settings.submit") => ORGANIZER_SETTINGS_POST;
-    POST   "/organizer/settings/shares"                           FullNode Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("settings.submit") => ORGANIZER_SHARES_POST;
-    POST   "/organizer/settings/policy"                           FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("settings.policy.submit") => ORGANIZER_POLICY_POST;
+    POST   "/organizer/settings"                                  FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("settings.submit") needs EditProfile => ORGANIZER_SETTINGS_POST;
+    POST   "/organizer/settings/shares"                           FullNode Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("settings.submit") needs Prepare => ORGANIZER_SHARES_POST;
+    POST   "/organizer/settings/policy"                           FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("settings.policy.submit") needs Administer => ORGANIZER_POLICY_POST;
     GET    "/organizer/invoicing"                                 FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Off    => ORGANIZER_INVOICING;
-    POST   "/organizer/invoicing"                                 FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Change("invoicing.submit") => ORGANIZER_INVOICING_POST;
+    POST   "/organizer/invoicing"                                 FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Change("invoicing.submit") needs EditProfile => ORGANIZER_INVOICING_POST;
     GET    "/organizer/team"                                      Events   Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TEAM;
-    POST   "/organizer/team"                                      Events   Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("team.submit") => ORGANIZER_TEAM_POST;
-    POST   "/organizer/team/removal"                              FullNode Organizer(View)             Usual Small Page 1 Never  NoStore Change("team.removal.submit") => ORGANIZER_TEAM_REMOVAL;
+    POST   "/organizer/team"                                      Events   Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("team.submit") needs Administer => ORGANIZER_TEAM_POST;
+    POST   "/organizer/team/removal"                              FullNode Organizer(View)             Usual Small Page 1 Never  NoStore Change("team.removal.submit") needs Administer => ORGANIZER_TEAM_REMOVAL;
     GET    "/organizer/api-keys"                                  FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Off    => ORGANIZER_API_KEYS;
-    POST   "/organizer/api-keys"                                  FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("api-keys.submit") => ORGANIZER_API_KEYS_POST;
+    POST   "/organizer/api-keys"                                  FullNode Organizer(ManageTeam)       Usual Small Page 1 Never  NoStore Change("api-keys.submit") needs Administer => ORGANIZER_API_KEYS_POST;
     GET    "/organizer/host-name"                                 FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HOST_NAME;
-    POST   "/organizer/host-name"                                 FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("host-name.submit") => ORGANIZER_HOST_NAME_POST;
+    POST   "/organizer/host-name"                                 FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Change("host-name.submit") needs EditProfile => ORGANIZER_HOST_NAME_POST;
     GET    "/organizer/payouts"                                   FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PAYOUTS;
-    POST   "/organizer/payouts"                                   FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Change("payouts.submit") => ORGANIZER_PAYOUTS_POST;
+    POST   "/organizer/payouts"                                   FullNode Organizer(ManagePayouts)    Usual Small Page 1 Never  NoStore Change("payouts.submit") needs Administer => ORGANIZER_PAYOUTS_POST;
     GET    "/invitations/{token}"                                 Events   Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_INVITATION;
     POST   "/invitations/{token}"                                 FullNode SignedIn                    Usual Small Page 1 Never  NoStore Change("invitations.update") => PAGE_INVITATION_POST;
     GET    "/organizer/orders/{id}/buyer"                         Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.buyer.view") => ORGANIZER_ORDER_BUYER;
@@ -673,7 +687,7 @@ routes! {
     POST   "/organizer/orders/{id}/answers"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.answers.submit") => ORGANIZER_ORDER_ANSWERS_POST;
     // Changing several performances at once.
     GET    "/organizer/events/{id}/bulk-edit"                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_BULK_EDIT;
-    POST   "/organizer/events/{id}/bulk-edit"                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.bulk-edit.submit") => ORGANIZER_BULK_EDIT_POST;
+    POST   "/organizer/events/{id}/bulk-edit"                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.bulk-edit.submit") needs Prepare => ORGANIZER_BULK_EDIT_POST;
     GET    "/organizer/venues/{id}/reports"                       Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_REPORTS;
     GET    "/organizer/venues/{id}/reports.csv"                   Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_REPORTS_CSV;
     GET    "/organizer/venues/{id}/reports.xlsx"                  Id       Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_REPORTS_XLSX;
@@ -685,7 +699,7 @@ routes! {
     GET    "/organizer/accounting/journal.xlsx"                   Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_JOURNAL_XLSX;
     GET    "/organizer/accounting/settlement.csv"                 Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_SETTLEMENT_CSV;
     GET    "/organizer/accounting/settlement.xlsx"                Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_SETTLEMENT_XLSX;
-    POST   "/organizer/venues/{id}/accounting-periods"            Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("venues.accounting-periods.submit") +OwnData => ORGANIZER_PERIODS_POST;
+    POST   "/organizer/venues/{id}/accounting-periods"            Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("venues.accounting-periods.submit") +OwnData needs ServeBuyers => ORGANIZER_PERIODS_POST;
     GET    "/organizer/accounting/balances"                       Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_ACCOUNTING_BALANCES;
     GET    "/organizer/accounting/deferred-revenue.csv"           Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DEFERRED_CSV;
     GET    "/organizer/accounting/deferred-revenue.xlsx"          Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_DEFERRED_XLSX;
@@ -693,18 +707,18 @@ routes! {
     GET    "/operator/seller-payments"                            FullNode Operator                    Usual Small Page 4 Report NoStore Off    => OPERATOR_SELLER_PAYMENTS;
     POST   "/operator/seller-payments"                            FullNode Operator                    Usual Small Page 1 Never  NoStore Change("seller-payments.submit") => OPERATOR_SELLER_PAYMENTS_POST;
     GET    "/organizer/accounting/statement-entries"              FullNode Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_STATEMENTS;
-    POST   "/organizer/accounting/statement-entries"              FullNode Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("accounting.statement-entries.submit") => ORGANIZER_STATEMENTS_POST;
+    POST   "/organizer/accounting/statement-entries"              FullNode Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("accounting.statement-entries.submit") needs ServeBuyers => ORGANIZER_STATEMENTS_POST;
     GET    "/organizer/accounting/summary"                        FullNode Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DAILY_SUMMARY;
     GET    "/organizer/accounting/summary.csv"                    FullNode Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DAILY_SUMMARY_CSV;
     GET    "/organizer/account-mapping"                           FullNode Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    => ORGANIZER_ACCOUNT_MAPPING;
-    POST   "/organizer/account-mapping"                           FullNode Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("account-mapping.submit") => ORGANIZER_ACCOUNT_MAPPING_POST;
+    POST   "/organizer/account-mapping"                           FullNode Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("account-mapping.submit") needs ServeBuyers => ORGANIZER_ACCOUNT_MAPPING_POST;
     GET    "/organizer/events/{id}/orders.xlsx"                   Events   Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("events.bookings.export") +Xlsx => ORGANIZER_EVENT_ORDERS_XLSX;
     GET    "/organizer/performances/{id}/orders.xlsx"             Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("performances.bookings.export") +Xlsx => ORGANIZER_PERFORMANCE_ORDERS_XLSX;
     GET    "/organizer/customers"                                 Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_CUSTOMERS;
     GET    "/organizer/customers.csv"                             Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") => ORGANIZER_CUSTOMERS_CSV;
     GET    "/organizer/customers.xlsx"                            Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") +Xlsx => ORGANIZER_CUSTOMERS_XLSX;
     GET    "/organizer/orders/{id}/customer"                      Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Read("bookings.customer.view") => ORGANIZER_CUSTOMER;
-    POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") => ORGANIZER_CONSENT_WITHDRAWAL;
+    POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.
     GET    "/checkout/{id}"                                       Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_CHECKOUT;
@@ -717,11 +731,11 @@ routes! {
     POST   "/bookings"                                            FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BOOKINGS_FORGET;
     GET    "/bookings/{id}"                                       Id       Holder(ViewOrders)          Usual Small Page 1 Never  NoStore Read("bookings.view") +SellerHost => PAGE_BOOKING;
     GET    "/bookings/{id}/tickets.pdf"                           Id       Holder(EditOrders)          Usual Small Page 4 Never  NoStore Read("bookings.tickets.view") +SellerHost => PAGE_TICKETS;
-    POST   "/bookings/{id}/documents"                             Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.documents.submit") +SellerHost => PAGE_DOCUMENTS_POST;
+    POST   "/bookings/{id}/documents"                             Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.documents.submit") +SellerHost needs Refund => PAGE_DOCUMENTS_POST;
     GET    "/bookings/{id}/documents/{document}/document.pdf"     Id       Holder(ViewOrders)          Usual Small Page 4 Never  NoStore Read("bookings.documents.document.view") +SellerHost => PAGE_DOCUMENT_PDF;
     GET    "/bookings/{id}/calendar.ics"                          Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.calendar.view") +SellerHost => PAGE_BOOKING_CALENDAR;
     GET    "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Read("bookings.cancel.view") +SellerHost => PAGE_CANCEL;
-    POST   "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.cancel.submit") +SellerHost => PAGE_CANCEL_POST;
+    POST   "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.cancel.submit") +SellerHost needs Refund => PAGE_CANCEL_POST;
     GET    "/bookings/{id}/exchange"                              Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") +SellerHost => PAGE_EXCHANGE;
     POST   "/bookings/{id}/exchange"                              Id       Holder                      Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") +SellerHost => PAGE_EXCHANGE_POST;
     GET    "/bookings/{id}/erasure"                               Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.erasure.view") +SellerHost => PAGE_BOOKING_ERASURE;

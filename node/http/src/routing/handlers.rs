@@ -13,7 +13,7 @@ use utoipa::openapi::OpenApi;
 
 use super::documentation::{ApiHandler, Documentation};
 use super::erased_handler::ErasedHandler;
-use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, seller_scope, visibility};
+use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, capabilities, seller_scope, visibility};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::web::{csrf, large_bodies, staleness};
 use crate::{App, Problem};
@@ -118,6 +118,12 @@ fn add_route_guards(app: &App, route: &'static Route, handler: MethodRouter<App>
     } else {
         handler
     };
+    let guards_order = route.who != AccessRule::Organizer && capabilities::beyond_permission(route).is_some();
+    let handler: MethodRouter<App> = if guards_order {
+        handler.route_layer(from_fn_with_state((app.clone(), route), capabilities::guard_order))
+    } else {
+        handler
+    };
     let names_object = route.has(RouteFlag::SellerHost) && route.path.contains("{id}");
     let handler: MethodRouter<App> = if names_object && !seller_scope::is_checked_on_arrival(route) {
         handler.route_layer(from_fn_with_state((app.clone(), route), seller_scope::hide_other_sellers))
@@ -177,6 +183,7 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {
             let access = Access::check(app, route, &caller, parts)?;
+            capabilities::check(app, route, caller.account()?, access.0.organization)?;
             if matches!(route.policy().auditing, Auditing::Export(_)) {
                 require_capability(
                     &app.replica,

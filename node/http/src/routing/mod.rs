@@ -4,6 +4,7 @@
 //! request can be forwarded to the responsible leader before it is handled. [`Routes`] wraps each handler in
 //! its route's role check. Registering a handler requires a table entry, so no handler can bypass the table.
 
+mod capabilities;
 pub(crate) mod documentation;
 pub(crate) mod erased_handler;
 mod handlers;

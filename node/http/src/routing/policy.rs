@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderMap, HeaderValue, Method, header};
 use marquee_cluster::load::WorkClass;
+use marquee_state::organizations::Capability;
 
 use super::{Route, find_route};
 use crate::routes;
@@ -19,6 +20,7 @@ pub struct RoutePolicy {
     /// The requests that create an audit log entry.
     pub auditing: Auditing,
     pub(crate) flags: &'static [RouteFlag],
+    pub(crate) capability: Capability,
 }
 
 /// The clients that a route serves.
@@ -155,6 +157,7 @@ impl Route {
             caching: Caching::NoStore,
             auditing: Auditing::Off,
             flags: &[],
+            capability: Capability::Operate,
         };
         routes::POLICIES.get(self.index).unwrap_or(&OUTSIDE_TABLE)
     }

@@ -37,6 +37,10 @@ pub enum Capability {
     Announce,
     /// Start or resume onboarding at the payment gateway.
     ConnectPayouts,
+    /// Change settings that buyers see as soon as the organization is approved, such as a waiting room.
+    SetUp,
+    /// Make any change that no other capability covers, such as giving a booking to another buyer.
+    Operate,
 }
 
 /// The reason why an organization lacks a [`Capability`].
@@ -70,14 +74,15 @@ impl OrganizationStatus {
         let [pending, declined, suspended] = match capability {
             Capability::Administer | Capability::Export => [true, true, true],
             Capability::EditProfile => [true, true, false],
-            Capability::Invite => [true, false, false],
+            Capability::Invite | Capability::SetUp => [true, false, false],
             Capability::Prepare => [true, false, true],
             Capability::BePublic | Capability::ServeBuyers | Capability::Refund => [false, false, true],
             Capability::BeListed
             | Capability::Publish
             | Capability::Sell
             | Capability::Announce
-            | Capability::ConnectPayouts => [false, false, false],
+            | Capability::ConnectPayouts
+            | Capability::Operate => [false, false, false],
         };
         let (is_allowed, restriction) = match self {
             Self::Active => return None,
@@ -164,7 +169,9 @@ impl CatalogIndex {
             | Capability::Invite
             | Capability::Prepare
             | Capability::ServeBuyers
-            | Capability::ConnectPayouts => None,
+            | Capability::ConnectPayouts
+            | Capability::SetUp
+            | Capability::Operate => None,
         })
     }
 

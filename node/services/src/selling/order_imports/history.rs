@@ -9,7 +9,7 @@ use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::imported_orders::{ImportId, ImportRecord, ImportStatus};
 use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrganizationId, VenueId};
-use marquee_state::organizations::{Permission, Resource};
+use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::partition::Partition;
 use serde::Serialize;
 use tokio::time::Instant;
@@ -74,6 +74,7 @@ pub async fn undo_import(
     let before = id.0.checked_add(1).map(ImportId);
     let mut imports = fetch(replica, seller, authorized_venues(context, seller)?, before, 1).await?;
     let mut parts = imports.remove(&id).ok_or_else(|| Problem::not_found("import"))?;
+    context.require_capability(Capability::Refund, seller)?;
     if all_have(&parts, ImportStatus::Imported) {
         for part in &parts {
             let (partition, query) = (Partition::Venue(part.key.venue), TouchedOrdersQuery::new(part.key));
