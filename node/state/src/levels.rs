@@ -230,6 +230,8 @@ pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 
 /// Payments carry their booking number, and the directory stores how far each gateway account's events were read.
 pub const GATEWAY_TRACKING: Level = Level(20);
+/// Owners get separate notices about a changed host name and a connected payout account.
+pub const SETUP_NOTICES: Level = Level(20);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

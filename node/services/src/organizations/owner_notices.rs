@@ -30,7 +30,7 @@ pub const PAYMENTS_BLOCKED_MARKER: OrganizationId = OrganizationId(u128::MAX);
 pub enum OwnerNotice {
     /// An API key was created.
     ApiKeyCreated = 1,
-    /// The payout account was opened for setup, activated, replaced or disconnected.
+    /// The payout account was opened for setup or disconnected.
     PayoutChanged = 2,
     /// A member who may have created or seen credentials was removed or demoted.
     AccessReduced = 3,
@@ -44,6 +44,8 @@ pub enum OwnerNotice {
     BankAccountChanged = 7,
     /// The storefront's host name has lost a DNS record or its certificate, or the certificate cannot be renewed.
     HostRecordMissing = 8,
+    /// A payout account finished its setup, and now receives the payments.
+    PayoutConnected = 9,
 }
 
 impl OwnerNotice {
@@ -64,6 +66,7 @@ impl OwnerNotice {
             Self::PaymentsRejected,
             Self::BankAccountChanged,
             Self::HostRecordMissing,
+            Self::PayoutConnected,
         ]
         .into_iter();
         Some((kinds.find(|kind| *kind as u128 == draft.id.0 & KIND_MASK)?, *organization))
@@ -81,6 +84,7 @@ impl OwnerNotice {
             Self::PaymentsRejected => "payments-rejected",
             Self::BankAccountChanged => "bank-account",
             Self::HostRecordMissing => "host-record",
+            Self::PayoutConnected => "payouts-connected",
         }
     }
 
@@ -92,9 +96,11 @@ impl OwnerNotice {
             Self::PaymentsRejected => ("payments-rejected-details", "/organizer/payouts"),
             Self::BankAccountChanged => ("bank-transfer-edit-iban", "/organizer/invoicing"),
             Self::HostRecordMissing => ("host-check", "/organizer/host-name"),
-            Self::ApiKeyCreated | Self::PayoutChanged | Self::AccessReduced | Self::OfficeMemberAdded => {
-                ("credentials-review", "/organizer/team?credentials#credentials")
-            }
+            Self::ApiKeyCreated
+            | Self::PayoutChanged
+            | Self::PayoutConnected
+            | Self::AccessReduced
+            | Self::OfficeMemberAdded => ("credentials-review", "/organizer/team?credentials#credentials"),
         }
     }
 

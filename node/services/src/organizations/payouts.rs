@@ -7,6 +7,7 @@ use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_payments::{AccountOptions, GatewayError};
 use marquee_search::places::Country;
 use marquee_state::accounts::Role;
+use marquee_state::levels;
 use marquee_state::organizations::{
     Capability, Edit, ExtendedEdit, Organization, PayoutAccount, PayoutOrigin, Permission,
 };
@@ -317,7 +318,12 @@ pub async fn activate_account(
 
 /// Notifies the owners of a ready account, and registers the domains for its payment wallets.
 async fn announce_account(node: &dyn NodeServices, organization: OrganizationId, payout: &PayoutAccount) {
-    OwnerNotice::PayoutChanged.send(node, organization, payout.account.as_bytes()).await;
+    let notice = if node.replica().feature_level() >= levels::SETUP_NOTICES {
+        OwnerNotice::PayoutConnected
+    } else {
+        OwnerNotice::PayoutChanged
+    };
+    notice.send(node, organization, payout.account.as_bytes()).await;
     tracing::info!(%organization, account = %payout.account, "payout account is ready");
     let mut calls = Vec::new();
     for domain in wallet_domains(node) {
