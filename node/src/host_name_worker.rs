@@ -65,21 +65,27 @@ pub(crate) async fn run(app: &App) {
 /// Updates the schedules from the catalog, and returns the claims to check now.
 fn take_due(
     app: &App,
-    schedules: &mut BTreeMap<OrganizationId, Schedule>,
+    schedules: &mut BTreeMap<(OrganizationId, String), Schedule>,
 ) -> Vec<(OrganizationId, HostClaim)> {
     let (catalog, now) = (app.replica.catalog_cache().read(), Instant::now());
-    schedules.retain(|id, schedule| catalog.organizations().host_claim(*id) == Some(&schedule.claim));
-    for (id, claim) in catalog.organizations().host_claims() {
-        schedules.entry(id).or_insert_with(|| Schedule {
-            claim: claim.clone(),
-            changed_at: now,
-            checked_at: now,
-        });
+    let index = catalog.organizations();
+    schedules.retain(|(id, _name), schedule| {
+        index.host_claim(*id).is_some()
+            && index.extension(*id).host_names.claims().any(|claim| *claim == schedule.claim)
+    });
+    for (id, _current) in index.host_claims() {
+        for claim in index.extension(id).host_names.claims() {
+            schedules.entry((id, claim.name.clone())).or_insert_with(|| Schedule {
+                claim: claim.clone(),
+                changed_at: now,
+                checked_at: now,
+            });
+        }
     }
     let mut due: Vec<_> = schedules.iter_mut().filter(|(_id, schedule)| schedule.due_at() <= now).collect();
     due.sort_by_key(|(_id, schedule)| schedule.due_at());
     let mut claims = Vec::new();
-    for (id, schedule) in due.into_iter().take(CHECKS_PER_ROUND) {
+    for ((id, _name), schedule) in due.into_iter().take(CHECKS_PER_ROUND) {
         schedule.checked_at = now;
         claims.push((*id, schedule.claim.clone()));
     }

@@ -232,6 +232,8 @@ pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 pub const GATEWAY_TRACKING: Level = Level(20);
 /// Owners get separate notices about a changed host name and a connected payout account.
 pub const SETUP_NOTICES: Level = Level(20);
+/// A host name records who claimed it, and stays in service until its replacement is verified.
+pub(crate) const HOST_REPLACEMENTS: Level = Level(20);
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

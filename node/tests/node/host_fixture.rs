@@ -22,8 +22,8 @@ pub(crate) fn use_resolver(app: &App, resolver: SocketAddr) {
 /// Gives an organization a verified, working host name. Returns once this node knows it.
 pub(crate) async fn give_host(app: &App, organization: OrganizationId, name: &str) {
     apply(app, organization, ExtendedEdit::HostName(Some(name.to_owned()))).await;
-    let claimed_ms =
-        app.replica.catalog_cache().read().organizations().host_claim(organization).unwrap().claimed_ms;
+    let names = app.replica.catalog_cache().read().organizations().extension(organization).host_names.clone();
+    let claimed_ms = names.replacement.or(names.claim).unwrap().claimed_ms;
     for check in [
         HostCheck::Ownership(true),
         HostCheck::Routing(true),

@@ -169,16 +169,30 @@ async fn an_unverified_name_serves_no_page_over_plain_http() {
 }
 
 #[tokio::test]
-async fn owners_get_an_email_when_the_txt_record_disappears() {
+async fn owners_get_an_email_when_the_txt_record_disappears_or_the_name_changes() {
     let (show, catcher) = start_with_mail().await;
     let bearer = show.sign_up("ann@example.com", "Ann").await;
     let account = show.get("/v1/accounts/me", &[("authorization", bearer.as_str())]).await.json();
     join(&show.house.app, ORGANIZER, account["id"].as_str().unwrap().parse().unwrap(), MemberRole::Owner)
         .await;
     give_host(&show.house.app, OrganizationId::from_owner(ORGANIZER), HOST).await;
-    Zone::serve(&show.house.app).await;
+    let zone = Zone::serve(&show.house.app).await;
     verify(&show, ORGANIZER).await;
     wait_for_email(&catcher, "ann@example.com", "Your domain needs attention").await;
+
+    let seller = OrganizationId::from_owner(ORGANIZER);
+    let replica = &show.house.app.replica;
+    let setup = claim(&show, ORGANIZER, "new.test").await.json();
+    assert_eq!(setup["replaces"], HOST);
+    assert_eq!(host_of_seller(replica, seller).as_deref(), Some(HOST));
+    zone.add_proof(&setup);
+    assert_eq!(verify(&show, ORGANIZER).await["is_verified"], true);
+    assert_eq!(owner_of_host(replica, HOST), HostOwner::Retired);
+    wait_for_email(&catcher, "ann@example.com", "Your custom domain changed").await;
+    let path = format!("organizations/{seller}/credentials");
+    let listed = call_ok(&show, &bearer, "GET", &path, Value::Null).await;
+    assert_eq!(listed["items"][0]["name"], "new.test");
+    assert_eq!(listed["items"][0]["created_by"]["id"], ORGANIZER.to_string());
     show.close().await;
 }
 

@@ -25,7 +25,7 @@ struct OrganizationCredentials {
 /// An API key, office member, webhook endpoint or payout account.
 #[derive(Debug, Serialize, ToSchema)]
 struct OrganizationCredential {
-    /// `api_key`, `clerk`, `scanner`, `reseller`, `webhook` or `payout_account`.
+    /// `api_key`, `clerk`, `scanner`, `reseller`, `webhook`, `payout_account` or `host_name`.
     kind: &'static str,
     /// The name, the endpoint's URL, or the gateway's id for the account.
     name: String,

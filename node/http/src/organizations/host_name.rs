@@ -38,6 +38,8 @@ struct HostNameBody {
     name: Option<String>,
     /// The storefront's URL, once the name works and links use it.
     url: Option<String>,
+    /// The earlier name, which stays in service until `name` is verified; otherwise null.
+    replaces: Option<String>,
     /// The records to create and keep. The first proves ownership, and the second leads to the platform.
     records: Vec<DnsRecord>,
     /// Whether ownership is proven.
@@ -65,6 +67,7 @@ async fn read_host_name(request: OrganizationRequest) -> Result<axum::Json<HostN
     Ok(axum::Json(setup.map_or_else(HostNameBody::default, |setup| HostNameBody {
         name: Some(setup.claim.name),
         url: setup.url,
+        replaces: setup.replaces,
         records: vec![setup.ownership_record, setup.routing_record],
         is_verified: setup.claim.is_verified,
         expires_at: setup.claim.expires_ms.map(format_timestamp),
@@ -77,7 +80,8 @@ async fn read_host_name(request: OrganizationRequest) -> Result<axum::Json<HostN
 
 /// Claim a host name for a storefront
 ///
-/// A different, earlier name stops working at once. An organization can verify 10 different names in total. API keys
+/// An earlier name works until the new one is verified, and claiming it again cancels the change.
+/// An organization can verify 10 different names in total. API keys
 /// cannot claim a name, and an account with two-factor authentication must send a one-time code in `Marquee-OTP`.
 #[utoipa::path(
     put, path = routes::ORGANIZATION_HOST_NAME_PUT.path, tag = "organizing", request_body = HostNameForm,

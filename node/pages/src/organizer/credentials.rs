@@ -59,6 +59,7 @@ fn page_of(credential: &Credential) -> String {
         (Some(venue), _) => format!("/organizer/venues/{venue}/office"),
         (None, "api_key") => routes::ORGANIZER_API_KEYS.path.to_owned(),
         (None, "webhook") => routes::ORGANIZER_WEBHOOKS.path.to_owned(),
+        (None, "host_name") => routes::ORGANIZER_HOST_NAME.path.to_owned(),
         (None, _) => routes::ORGANIZER_PAYOUTS.path.to_owned(),
     }
 }

@@ -27,6 +27,9 @@ struct HostNamePage {
     url: Option<String>,
     /// Empty until a name is claimed.
     steps: Vec<Step>,
+    /// Explains that an earlier name is still in service.
+    replacement_note: Option<String>,
+    actions_form: FormView,
     host_form: FormView,
 }
 
@@ -73,16 +76,16 @@ pub(super) async fn update_host_name(
 async fn build_page(context: &OrganizationContext, filled: &FormState) -> Result<HostNamePage, Problem> {
     let setup = host_claims::read(&context.caller, context.record.id).await?;
     let (localizer, action) = (&context.organizer.localizer, routes::ORGANIZER_HOST_NAME.path);
-    let host_form = if setup.is_some() {
-        context.form(action, Vec::new(), filled)
+    let (title, hint) = if setup.is_some() {
+        ("host-replace", "host-replace-hint")
     } else {
-        let name = Field::text("name", localizer.t("host-name")).with_hint(localizer.t("host-name-hint"));
-        context.sensitive_form(
-            action,
-            FieldGroup::new(localizer.t("host-connect"), vec![name.required()]),
-            filled,
-        )
+        ("host-connect", "host-name-hint")
     };
+    let name = Field::text("name", localizer.t("host-name")).with_hint(localizer.t(hint));
+    let host_form =
+        context.sensitive_form(action, FieldGroup::new(localizer.t(title), vec![name.required()]), filled);
+    let replaces = setup.as_ref().and_then(|setup| setup.replaces.as_ref());
+    let replacement_note = replaces.map(|name| localizer.with("host-replacing", "name", name));
     Ok(HostNamePage {
         frame: context.organizer.page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
@@ -91,6 +94,8 @@ async fn build_page(context: &OrganizationContext, filled: &FormState) -> Result
         check_note: None,
         url: setup.as_ref().and_then(|setup| setup.url.clone()),
         steps: setup.map(|setup| build_steps(context, setup)).unwrap_or_default(),
+        replacement_note,
+        actions_form: context.form(action, Vec::new(), &FormState::default()),
         host_form,
     })
 }

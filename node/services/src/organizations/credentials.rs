@@ -75,10 +75,10 @@ impl Creators {
     }
 }
 
-/// An API key, office member, webhook endpoint or payout account.
+/// An API key, office member, webhook endpoint, payout account or host name.
 #[derive(Debug)]
 pub struct Credential {
-    /// `api_key`, `clerk`, `scanner`, `reseller`, `webhook` or `payout_account`.
+    /// `api_key`, `clerk`, `scanner`, `reseller`, `webhook`, `payout_account` or `host_name`.
     pub kind: &'static str,
     /// The name, the endpoint's URL, or the gateway's id for the account.
     pub name: String,
@@ -197,7 +197,7 @@ pub(crate) fn creator_for(catalog: &CatalogIndex, caller: AccountId) -> AccountI
     creator.copied().unwrap_or(caller)
 }
 
-/// Returns the credentials that every node knows: the API keys and the payout account.
+/// Returns the credentials that every node knows: the API keys, the payout account and the host names.
 #[must_use]
 pub fn in_catalog(catalog: &CatalogIndex, record: &Organization) -> Vec<Credential> {
     let extension = catalog.organizations().extension(record.id);
@@ -218,7 +218,10 @@ pub fn in_catalog(catalog: &CatalogIndex, record: &Organization) -> Vec<Credenti
             Permission::ManagePayouts,
         )
     });
-    keys.chain(payout).collect()
+    let hosts = extension.host_names.claims().map(|claim| {
+        Credential::new("host_name", claim.name.clone(), claim.creator, Permission::EditProfile)
+    });
+    keys.chain(payout).chain(hosts).collect()
 }
 
 #[compile_once]

@@ -8,6 +8,7 @@ use http::Uri;
 use jiff::Timestamp;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
+use marquee_state::levels;
 use marquee_state::organizations::{ExtendedEdit, HostCheck, HostClaim};
 use serde::Serialize;
 use tokio::time::timeout;
@@ -80,8 +81,8 @@ pub async fn check_dns(
     Ok(is_complete)
 }
 
-/// Stores the result of a check if it changes the claim, and e-mails the owners if a grace period begins or a live
-/// name stops working.
+/// Stores the result of a check if it changes the claim, and e-mails the owners if a name is verified or taken over,
+/// a grace period begins, or a live name stops working.
 ///
 /// # Errors
 /// If the organizations' group does not respond.
@@ -94,11 +95,17 @@ pub async fn record_check(
 ) -> Result<(), Error> {
     let updated = claim.after(check, node.replica().clock_ms());
     if updated != *claim {
+        let previous_owner = seller_of_host(node.replica(), &claim.name);
         let edit = ExtendedEdit::HostCheck { name: claim.name.clone(), claimed_ms: claim.claimed_ms, check };
         let outcome = node.organizations().submit_extended(None, None, id, edit).await?;
         tracing::info!(organization = %id, host = claim.name.as_str(), ?check, "a seller's host name changed its state");
         await_outcome(node.replica(), &outcome).await;
-        if let (None, Some(expires_ms)) = (claim.expires_ms, updated.expires_ms) {
+        if updated.is_verified && !claim.is_verified {
+            report_change(node, id, claim, "verified").await;
+            if let Some(previous) = previous_owner.filter(|previous| *previous != id) {
+                report_change(node, previous, claim, "taken over").await;
+            }
+        } else if let (None, Some(expires_ms)) = (claim.expires_ms, updated.expires_ms) {
             // A record that comes and goes causes at most one e-mail a day.
             let cause = format!("{} {}", claim.name, expires_ms / DAY_MS);
             OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
@@ -108,6 +115,19 @@ pub async fn record_check(
         }
     }
     Ok(())
+}
+
+/// E-mails the owners that their storefront's host name has changed, once per claim and kind of `change`.
+pub(super) async fn report_change(
+    node: &dyn NodeServices,
+    id: OrganizationId,
+    claim: &HostClaim,
+    change: &str,
+) {
+    if node.replica().feature_level() >= levels::SETUP_NOTICES {
+        let cause = format!("{} {} {change}", claim.name, claim.claimed_ms);
+        OwnerNotice::HostNameChanged.send(node, id, cause.as_bytes()).await;
+    }
 }
 
 /// E-mails the owners of `host` that its certificate cannot be renewed. Calls from several nodes about the same

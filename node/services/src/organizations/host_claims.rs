@@ -5,7 +5,7 @@ use marquee_config::DomainName;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::organizations::{Capability, ExtendedEdit, HostClaim, HostNames, Permission};
 
-use super::host_checks::{DnsRecord, TXT_PREFIX, check_dns, cluster_hosts};
+use super::host_checks::{DnsRecord, TXT_PREFIX, check_dns, cluster_hosts, report_change};
 use super::host_names::{shares_cookies, url_of_seller};
 use super::use_cases::{confirm, load};
 use crate::{NodeServices, Problem, RequestContext};
@@ -29,9 +29,11 @@ pub struct HostSetup {
     pub routing_record: DnsRecord,
     /// The storefront's URL, once links use the name.
     pub url: Option<String>,
+    /// The earlier name, which stays in service until this one is verified.
+    pub replaces: Option<String>,
 }
 
-/// Returns an organization's host name, if it has claimed one.
+/// Returns the host name that an organization claimed last, if any.
 ///
 /// # Errors
 /// If the caller may not edit the profile.
@@ -39,15 +41,19 @@ pub struct HostSetup {
 pub async fn read(context: &RequestContext, id: OrganizationId) -> Result<Option<HostSetup>, Problem> {
     load(context, id, Permission::EditProfile).await?;
     let platform_url = context.replica().context().shop_names().link_url(context.public_url());
-    Ok(stored(context, id).claim.map(|claim| HostSetup {
+    let names = stored(context, id);
+    let replaces = names.replacement.as_ref().and(names.verified()).map(|current| current.name.clone());
+    Ok(names.replacement.or(names.claim).map(|claim| HostSetup {
         ownership_record: DnsRecord::for_ownership(id, &claim),
         routing_record: DnsRecord::for_routing(context.node(), &claim),
-        url: url_of_seller(context.replica(), id, &platform_url),
+        url: url_of_seller(context.replica(), id, &platform_url).filter(|_url| replaces.is_none()),
+        replaces,
         claim,
     }))
 }
 
-/// Claims a name in place of the current one. This is a sensitive change, because buyers' links will lead there.
+/// Claims a name, which replaces the current one once it is verified. This is a sensitive change, because
+/// buyers' links will lead there.
 ///
 /// # Errors
 /// If the caller lacks the permission or one-time code, the organization is not active, or the name is not allowed.
@@ -83,9 +89,10 @@ pub async fn claim(
 #[compile_once]
 pub async fn verify(context: &RequestContext, id: OrganizationId) -> Result<bool, Problem> {
     load(context, id, Permission::EditProfile).await?;
-    let Some(claim) = stored(context, id).claim else { return Ok(true) };
+    let names = stored(context, id);
+    let Some(claim) = names.replacement.or(names.claim) else { return Ok(true) };
     let is_complete = check_dns(context.node(), id, &claim).await?;
-    let is_verified = stored(context, id).verified().is_some();
+    let is_verified = stored(context, id).verified().is_some_and(|current| current.name == claim.name);
     marquee_cluster::audit_notes::note_change(
         Some(id),
         format!("checked host={} verified={is_verified}", claim.name),
@@ -93,7 +100,7 @@ pub async fn verify(context: &RequestContext, id: OrganizationId) -> Result<bool
     Ok(is_complete)
 }
 
-/// Gives up the name, which stops serving the storefront.
+/// Gives up the name, which stops serving the storefront, and any pending replacement.
 ///
 /// # Errors
 /// If the caller may not edit the profile.
@@ -104,11 +111,15 @@ pub async fn remove(
     id: OrganizationId,
 ) -> Result<(), Problem> {
     load(context, id, Permission::EditProfile).await?;
-    let detail = format!("removed host={}", stored(context, id).claim.unwrap_or_default().name);
+    let claim = stored(context, id).claim.unwrap_or_default();
+    let detail = format!("removed host={}", claim.name);
     context
         .organizations()
         .apply_extended(key, context.account()?, id, ExtendedEdit::HostName(None), detail)
         .await?;
+    if claim.is_verified {
+        report_change(context.node(), id, &claim, "removed").await;
+    }
     Ok(())
 }
 

@@ -46,6 +46,8 @@ pub enum OwnerNotice {
     HostRecordMissing = 8,
     /// A payout account finished its setup, and now receives the payments.
     PayoutConnected = 9,
+    /// The storefront's host name was verified, removed, or taken over by another organization.
+    HostNameChanged = 10,
 }
 
 impl OwnerNotice {
@@ -67,6 +69,7 @@ impl OwnerNotice {
             Self::BankAccountChanged,
             Self::HostRecordMissing,
             Self::PayoutConnected,
+            Self::HostNameChanged,
         ]
         .into_iter();
         Some((kinds.find(|kind| *kind as u128 == draft.id.0 & KIND_MASK)?, *organization))
@@ -84,6 +87,7 @@ impl OwnerNotice {
             Self::PaymentsRejected => "payments-rejected",
             Self::BankAccountChanged => "bank-account",
             Self::HostRecordMissing => "host-record",
+            Self::HostNameChanged => "host-name",
             Self::PayoutConnected => "payouts-connected",
         }
     }
@@ -96,6 +100,7 @@ impl OwnerNotice {
             Self::PaymentsRejected => ("payments-rejected-details", "/organizer/payouts"),
             Self::BankAccountChanged => ("bank-transfer-edit-iban", "/organizer/invoicing"),
             Self::HostRecordMissing => ("host-check", "/organizer/host-name"),
+            Self::HostNameChanged => ("host-title", "/organizer/host-name"),
             Self::ApiKeyCreated
             | Self::PayoutChanged
             | Self::PayoutConnected

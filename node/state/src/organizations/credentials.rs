@@ -120,10 +120,13 @@ impl OrganizationExtension {
         }
     }
 
-    /// Revokes the API keys and office members that `account` created and could no longer create.
+    /// Revokes the API keys, office members and unverified host names that `account` created and could no longer create.
     pub(super) fn revoke_integrations(&mut self, record: &mut Organization, account: AccountId) {
         if !record.permits(account, Permission::ManageTeam, None) {
             record.api_keys.retain(|key| self.api_key_creators.get(&key.id) != Some(&account));
+        }
+        if !record.permits(account, Permission::EditProfile, None) {
+            self.host_names.revoke_unverified(account);
         }
         self.revoke_office_members(record, account, true);
     }

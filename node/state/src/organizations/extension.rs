@@ -122,6 +122,7 @@ impl OrganizationExtension {
         self.api_key_creators.retain(|id, _creator| record.api_keys.iter().any(|key| key.id == *id));
         self.payout.prune(record);
         self.host_names.claim.take_if(|_claim| record.members.is_empty());
+        self.host_names.replacement.take_if(|_claim| record.members.is_empty());
         self.payment_block.take_if(|block| !block.is_account_of(Some(record)));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::AccountId;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -17,6 +18,10 @@ pub struct HostNames {
     pub claim: Option<HostClaim>,
     /// Every name that was ever verified. A certificate for it may still be valid, so it never serves the platform.
     pub used: BTreeSet<String>,
+    /// An unverified name that takes the place of `claim` once it is verified.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub replacement: Option<HostClaim>,
 }
 
 /// A claim to a host name. Times are log times, in Unix milliseconds.
@@ -38,6 +43,10 @@ pub struct HostClaim {
     pub has_certificate: bool,
     /// Whether the gateway has enabled payment wallets on the name. `None` until it responds.
     pub has_wallets: Option<bool>,
+    /// The member who last entered the name. `None` for an operator, and for a claim from below feature level 20.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub creator: Option<AccountId>,
 }
 
 /// A node's observation of one step in the setup of a host name.
@@ -65,8 +74,39 @@ impl HostNames {
         self.claim.as_ref().filter(|claim| claim.is_verified)
     }
 
-    /// Replaces or removes the claim. Claiming the current name again changes nothing.
+    /// Iterates over the claim and its replacement.
+    pub fn claims(&self) -> impl Iterator<Item = &HostClaim> {
+        self.claim.iter().chain(&self.replacement)
+    }
+
+    /// Claims a name without ending a verified one. A name that is already claimed keeps its token.
+    pub(super) fn request(&mut self, name: &str, creator: Option<AccountId>, now_ms: u64) {
+        let known = self.claims().find(|claim| claim.name == name).cloned();
+        let mut claim = known.unwrap_or_else(|| HostClaim {
+            name: name.to_owned(),
+            claimed_ms: now_ms,
+            ..HostClaim::default()
+        });
+        claim.creator = creator;
+        if self.verified().is_some_and(|current| current.name != name) {
+            self.replacement = Some(claim);
+        } else {
+            self.claim = Some(claim);
+            self.replacement = None;
+        }
+    }
+
+    /// Drops a member's unverified claims, which the member could otherwise complete through DNS alone.
+    pub(super) fn revoke_unverified(&mut self, member: AccountId) {
+        self.replacement.take_if(|claim| claim.creator == Some(member));
+        if self.claim.as_ref().is_some_and(|claim| !claim.is_verified && claim.creator == Some(member)) {
+            self.claim = self.replacement.take();
+        }
+    }
+
+    /// Replaces or removes the claim at once. Claiming the current name again keeps its state.
     pub(super) fn set(&mut self, name: Option<&str>, now_ms: u64) {
+        self.replacement = None;
         if self.claim.as_ref().map(|claim| claim.name.as_str()) != name {
             self.restart(name, now_ms);
         }
@@ -75,17 +115,25 @@ impl HostNames {
     /// Replaces the claim with an unverified one that has another token.
     pub(super) fn restart(&mut self, name: Option<&str>, now_ms: u64) {
         let claimed_ms = self.claim.as_ref().map_or(now_ms, |claim| now_ms.max(claim.claimed_ms + 1));
-        self.claim = name.map(|name| HostClaim { name: name.to_owned(), claimed_ms, ..HostClaim::default() });
+        let creator = self.claim.as_ref().and_then(|claim| claim.creator);
+        self.claim =
+            name.map(|name| HostClaim { name: name.to_owned(), claimed_ms, creator, ..HostClaim::default() });
     }
 
     /// Ignores a check of a claim that has since been replaced.
     pub(super) fn record(&mut self, name: &str, claimed_ms: u64, check: HostCheck, now_ms: u64) {
-        let current =
-            self.claim.as_mut().filter(|claim| claim.name == name && claim.claimed_ms == claimed_ms);
+        let current = self
+            .claim
+            .iter_mut()
+            .chain(&mut self.replacement)
+            .find(|claim| claim.name == name && claim.claimed_ms == claimed_ms);
         let Some(claim) = current else { return };
         *claim = claim.after(check, now_ms);
         if claim.is_verified {
             self.used.insert(name.to_owned());
+        }
+        if let Some(verified) = self.replacement.take_if(|claim| claim.is_verified) {
+            self.claim = Some(verified);
         }
     }
 }
@@ -137,6 +185,22 @@ mod tests {
         assert!(expiring.is_verified);
         assert_eq!(expiring.after(found, GRACE_PERIOD_MS), verified);
         assert_eq!(expiring.after(missing, GRACE_PERIOD_MS + 1), unverified);
+    }
+
+    #[test]
+    fn a_replacement_can_be_canceled_or_revoked() {
+        let member = AccountId(1);
+        let mut names = HostNames::default();
+        names.request("a.test", Some(member), 1);
+        names.record("a.test", 1, HostCheck::Ownership(true), 2);
+        let before = names.clone();
+        names.request("b.test", Some(member), 3);
+        assert_eq!(names.claims().count(), 2);
+        names.request("a.test", Some(member), 4);
+        assert_eq!(names, before);
+        names.request("b.test", Some(member), 5);
+        names.revoke_unverified(member);
+        assert_eq!(names, before);
     }
 
     #[test]

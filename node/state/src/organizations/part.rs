@@ -248,6 +248,9 @@ impl ApplyContext<'_, '_> {
                         extension.revoke_integrations(&mut record, *account);
                     }
                     ExtendedEdit::EndSignIns(account) => extension.end_sign_ins(&mut record, *account),
+                    ExtendedEdit::HostName(Some(name)) if self.level >= levels::HOST_REPLACEMENTS => {
+                        extension.host_names.request(name, *by, self.now_ms);
+                    }
                     ExtendedEdit::HostName(name) => extension.host_names.set(name.as_deref(), self.now_ms),
                     ExtendedEdit::HostCheck { name, claimed_ms, check } => {
                         extension.host_names.record(name, *claimed_ms, *check, self.now_ms);
