@@ -17,8 +17,9 @@
 //! Any number of [`RouteFlag`]s follow, each after a `+`, and then the name under which the handler is registered.
 //! A seller's own host name serves only the routes with [`RouteFlag::SellerHost`].
 //!
-//! A seller's write needs an active organization, unless `needs` names another [`Capability`] after the flags. A route
-//! with several actions names the weakest one, and its use cases check the others.
+//! A seller's write needs an active organization, unless `needs` names a weaker [`Capability`] after the flags. A route
+//! with several actions names the weakest one, and its use cases check the others. Sales are also checked there,
+//! because the retry of a completed sale must succeed after a suspension.
 //!
 //! `docs/routes.md` is generated from this table.
 
@@ -436,9 +437,9 @@ routes! {
     GET    "/v1/performances/{id}/kills"                          Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_KILLS;
     POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") needs Prepare => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") needs Prepare => PERFORMANCE_KILLS_DELETE;
-    POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs Sell => PERFORMANCE_COMPS;
+    POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs ServeBuyers => PERFORMANCE_COMPS;
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
-    POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs Sell => ORDER_IMPORTS_POST;
+    POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs ServeBuyers => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
     GET    "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Off    => EVENT_PROMO_CODES;
     POST   "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.create") needs Prepare => EVENT_PROMO_CODES_POST;
@@ -482,7 +483,7 @@ routes! {
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
-    POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs Sell => BOOKING_EXCHANGES;
+    POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs ServeBuyers => BOOKING_EXCHANGES;
     POST   "/v1/bookings/{id}/erasure"                            Id       Holder                      Usual Small Api  1 Never  NoStore Change("bookings.erasure.create") => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Usual Small Api  4 Never  NoStore Read("bookings.tickets.view") => BOOKING_TICKETS;
     GET    "/v1/bookings/{id}/documents"                          Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS;
@@ -494,7 +495,7 @@ routes! {
     POST   "/v1/bookings/{id}/refunds"                            Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.refunds.create") needs Refund => BOOKING_REFUNDS;
     POST   "/v1/bookings/{id}/refunds/{refund}/settlement"        Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refunds.settlement.create") needs ServeBuyers => BOOKING_REFUND_SETTLEMENT;
     POST   "/v1/bookings/{id}/invoice-payments"                   Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-payments.create") needs ServeBuyers => BOOKING_INVOICE_PAYMENTS;
-    POST   "/v1/bookings/{id}/payment-reversals"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.payment-reversals.create") => BOOKING_PAYMENT_REVERSALS;
+    POST   "/v1/bookings/{id}/payment-reversals"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.payment-reversals.create") needs ServeBuyers => BOOKING_PAYMENT_REVERSALS;
     POST   "/v1/bookings/{id}/invoice-write-off"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-write-off.create") needs ServeBuyers => BOOKING_INVOICE_WRITE_OFF;
     GET    "/v1/venues/{id}/open-balances"                        Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.open-balances.view") => VENUE_OPEN_BALANCES;
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;
@@ -560,7 +561,7 @@ routes! {
     GET    "/organizer/venues/{id}/halls/new"                     Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL_NEW;
     GET    "/organizer/performances/{id}/kills"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_KILLS;
     GET    "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("performances.comps.view") => ORGANIZER_COMPS;
-    POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs Sell => ORGANIZER_COMPS_POST;
+    POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs ServeBuyers => ORGANIZER_COMPS_POST;
     GET    "/organizer"                                           Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER;
     GET    "/organizer/search"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_SEARCH;
     GET    "/organizer/events"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENTS;
@@ -654,7 +655,7 @@ routes! {
     GET    "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Read("bookings.refund.view") => ORGANIZER_ORDER_REFUND;
     POST   "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("bookings.refund.submit") needs Refund => ORGANIZER_ORDER_REFUND_POST;
     GET    "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") => ORGANIZER_ORDER_EXCHANGE;
-    POST   "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") needs Sell => ORGANIZER_ORDER_EXCHANGE_POST;
+    POST   "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") needs ServeBuyers => ORGANIZER_ORDER_EXCHANGE_POST;
     POST   "/organizer/orders/{id}/letters"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") needs ServeBuyers => ORGANIZER_ORDER_LETTERS;
     POST   "/organizer/orders/{id}/scan-undo"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.scan-undo.submit") needs ServeBuyers => ORGANIZER_ORDER_SCAN_UNDO;
     GET    "/organizer/orders/{id}/settlement"                    Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Read("bookings.settlement.view") => ORGANIZER_ORDER_SETTLEMENT;

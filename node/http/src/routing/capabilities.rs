@@ -11,7 +11,7 @@ use marquee_state::organizations::{Capability, Resource};
 
 use super::{AccessRule, Route, decoded_id};
 use crate::extract::{Caller, PageCaller};
-use crate::{App, Problem, kinds};
+use crate::{App, Problem};
 
 /// Returns the capability that a write needs, unless the check of the route's permission already covers it.
 pub(super) fn beyond_permission(route: &Route) -> Option<Capability> {
@@ -27,9 +27,7 @@ pub(super) fn check(
     seller: OrganizationId,
 ) -> Result<(), Problem> {
     let Some(capability) = beyond_permission(route) else { return Ok(()) };
-    access::require_capability(&app.replica, claims, capability, seller).map_err(|problem| {
-        if capability == Capability::Sell { Problem::new(kinds::SALES_SUSPENDED) } else { problem }
-    })
+    access::require_capability(&app.replica, claims, capability, seller)
 }
 
 /// Guards a route that the seller shares with the order's buyer or the platform's support staff.

@@ -4,6 +4,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{RequestKey, TicketId};
+use marquee_state::organizations::{Capability, Resource};
 
 use super::{Contact, load_authorized_ticket};
 use crate::quotas::Quotas;
@@ -95,7 +96,14 @@ pub fn authorize_transfer(
     id: TicketId,
     credentials: &CallerCredentials,
 ) -> Result<(), Problem> {
-    let (_order, _index, role) = load_authorized_ticket(node, id, credentials)?;
+    let (order, _index, role) = load_authorized_ticket(node, id, credentials)?;
+    // A member's link acts as the buyer, but the organization's restrictions apply to it.
+    if credentials.token.is_some_and(|token| node.selling().is_member_link(&order, token)) {
+        let catalog = node.replica().catalog_cache().read();
+        if let Some(restriction) = catalog.restriction(Capability::Operate, Resource::sale(&order)) {
+            return Err(restriction.into());
+        }
+    }
     if role.may_transfer() {
         return Ok(());
     }
