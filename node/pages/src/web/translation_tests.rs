@@ -17,13 +17,14 @@ const TRANSLATION_CALLS: [&str; 8] =
     [".t(", ".count(", ".count_with(", ".with(", ".with2(", ".with3(", ".cut(", ".cut_with("];
 
 /// Source folders that use messages.
-const SOURCE_DIRS: [&str; 7] = [
+const SOURCE_DIRS: [&str; 8] = [
     "src",
     "../cluster/src/self_repair",
     "../http/src",
     "../payments/src",
     "../services/src/catalog/terms",
     "../services/src/cluster",
+    "../services/src/organizations",
     "../texts/src",
 ];
 
