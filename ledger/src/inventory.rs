@@ -11,8 +11,9 @@ use crate::change::{SeatChange, SeatStatus};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::compiled_layout::CompiledLayout;
 use crate::error::FatalError;
-use crate::ids::PerformanceId;
+use crate::ids::{OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
+use crate::migration::ClaimRecord;
 use crate::office::rows::OfficeRows;
 use crate::record;
 use crate::stock::Stock;
@@ -52,6 +53,8 @@ pub(crate) struct Inventory {
     pub(crate) used_at: u64,
     /// A copy of the stored state, so that a hold needs no table read.
     pub(crate) waitlist: Waitlist,
+    /// The orders whose stored [`ClaimRecord`] lacks seats.
+    pub(crate) waiting_claims: BTreeSet<OrderId>,
     /// Whether the performance has quantity limits.
     pub(crate) has_stock: bool,
     /// Whether the current command may have made room for a waiting party. Always false between commands.
@@ -103,6 +106,8 @@ impl Inventory {
                 "{performance} counts {counts:?} seats by status, and has {found:?}"
             )));
         }
+        let mut claims = ClaimRecord::read_all(&*tables.offices, performance)?;
+        claims.retain(|_order, claim| !claim.missing.is_empty());
         let rows = plan.rows.len();
         let mut inventory = Self {
             prices: price_list(&offer, &plan),
@@ -118,6 +123,7 @@ impl Inventory {
             touched: PendingChanges::default(),
             used_at: 0,
             waitlist: read_waitlist(&*tables.offices, performance)?,
+            waiting_claims: claims.into_keys().collect(),
             has_stock: tables.offices.one::<Stock>(performance.0, 0)?.is_some(),
             has_new_seats: false,
         };

@@ -208,6 +208,8 @@ pub struct LedgerEntry<'a> {
     changes: Vec<Change>,
     /// The performances with waiting parties that the current command may have changed.
     waitlisted: BTreeSet<PerformanceId>,
+    /// The performances with waiting seat claims that the current command may have changed.
+    contested: BTreeSet<PerformanceId>,
     released_claim: Option<stock::ReleasedClaim>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
     sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
@@ -314,6 +316,7 @@ impl Ledger {
             numbers: &mut self.numbers,
             changes: Vec::new(),
             waitlisted: BTreeSet::new(),
+            contested: BTreeSet::new(),
             released_claim: None,
             sold_out_before: BTreeMap::new(),
             tells_programs: level >= levels::WEBHOOKS,
@@ -447,6 +450,9 @@ impl LedgerEntry<'_> {
             Err(ApplyError::Refused(refusal)) => ExtendedResult::from_base(Err(refusal)),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
+        if !self.contested.is_empty() {
+            self.fill_seat_claims()?;
+        }
         if !self.waitlisted.is_empty() {
             self.offer_freed_seats()?;
         }

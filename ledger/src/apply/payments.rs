@@ -239,6 +239,7 @@ impl LedgerEntry<'_> {
         from: (crate::change::SeatStatus, SeatOwner),
         customers: &[CustomerKey],
     ) -> Result<(), FatalError> {
+        self.release_claimed_seats(order)?;
         let to = booked_by(order.id);
         self.inventory_mut(order.performance)?.transition_seats(without_prices(places), from, to)?;
         self.add_live_tickets(order.performance, customers, places.len())?;
@@ -287,6 +288,7 @@ impl LedgerEntry<'_> {
             && order.replacement().is_none()
             && self.load_extension(order.id)?.taken_by.is_some();
         let is_resized = hold.as_ref().is_some_and(|hold| self.was_resized(hold, places));
+        let needed = if hold.is_none() { self.unclaimed_seats(order, places)? } else { Vec::new() };
         let inventory = self.inventory(order.performance)?;
         match inventory.offer.status {
             PerformanceStatus::Cancelled => {
@@ -303,7 +305,7 @@ impl LedgerEntry<'_> {
             None if came == CaptureTiming::Now && inventory.offer.terms.has_ended(now_ms) => {
                 SeatAvailability::Gone("the performance was over when the payment came")
             }
-            None if !has_lost_reservation && inventory.are_free(places) => SeatAvailability::Free,
+            None if !has_lost_reservation && inventory.are_free(&needed) => SeatAvailability::Free,
             None => SeatAvailability::Gone("the places were gone when the payment came"),
         })
     }

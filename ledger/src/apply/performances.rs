@@ -16,6 +16,7 @@ use crate::hold::Hold;
 use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
 use crate::inventory::{Inventory, SeatOwner};
 use crate::layout::{Layout, SeatIndex};
+use crate::migration::ClaimRecord;
 use crate::office::OfficeRefusal;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::refusal::Refusal;
@@ -137,6 +138,9 @@ impl LedgerEntry<'_> {
         if self.is_allotted(performance)? {
             return Err(OfficeRefusal::Allotted.into());
         }
+        if !ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty() {
+            return Err(Refusal::InConflict.into());
+        }
         // All checks passed; no rejection past this point.
         for (id, hold) in self.performance_holds(performance)? {
             self.remove_hold(id, &hold)?;
@@ -226,6 +230,7 @@ impl LedgerEntry<'_> {
         }
         for kill in by_kill.keys() {
             self.check_revivable(performance, *kill)?;
+            self.check_kill_unclaimed(performance, *kill)?;
         }
         // All checks passed; no rejection past this point.
         for (id, revived) in by_kill {

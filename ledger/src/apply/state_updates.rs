@@ -50,6 +50,9 @@ impl LedgerEntry<'_> {
         if inventory.as_ref().is_some_and(|inventory| inventory.waitlist.waiting > 0) {
             self.waitlisted.insert(performance);
         }
+        if inventory.as_ref().is_some_and(|inventory| !inventory.waiting_claims.is_empty()) {
+            self.contested.insert(performance);
+        }
         inventory.ok_or_else(|| {
             FatalError::contradiction(format!("{performance} is gone, but not all of its holds are"))
         })

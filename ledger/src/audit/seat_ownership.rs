@@ -22,7 +22,7 @@ use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{EventId, HallId, OrderId, PerformanceId};
 use crate::layout::{Layout, SeatIndex};
-use crate::migration::MigrationState;
+use crate::migration::{ClaimRecord, MigrationState};
 use crate::office::rows::{OfficeRows, OpenBalance};
 use crate::order::{Order, OrderStatus, RefundStatus};
 use crate::record;
@@ -93,6 +93,7 @@ pub(super) fn check(
     books.tally_seat_blocks(findings)?;
     books.check_kills(&state.open_table(names.kills())?, findings)?;
     books.check_holds(findings)?;
+    books.check_claimed_admissions(findings)?;
     books.check_orders(&state.open_table(names.performance_orders())?, findings)?;
     books.check_tasks(findings)?;
     books.check_customers(&state.open_table(names.customers())?, findings)?;
@@ -215,6 +216,25 @@ impl SeatAuditor {
                 self.claim_seat(kill.performance, place, (SeatStatus::Killed, id), findings, || {
                     format!("kill {id}")
                 })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts the admissions that are held for the conflicting orders of a takeover.
+    fn check_claimed_admissions(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        let Some(offices) = &self.offices else { return Ok(()) };
+        let mut claims = BTreeMap::new();
+        for performance in self.tallies.keys() {
+            let read = ClaimRecord::read_all(offices, *performance);
+            claims.extend(
+                findings.ok_or_report(read, || format!("claims of {performance}")).unwrap_or_default(),
+            );
+        }
+        for (order, claim) in claims {
+            for place in claim.admissions() {
+                let by = (SeatStatus::Held, order.0);
+                self.claim_seat(claim.performance, place, by, findings, || format!("claim of {order}"))?;
             }
         }
         Ok(())

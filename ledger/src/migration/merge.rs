@@ -4,18 +4,19 @@
 //! verdict, and the steps here do the rest at the owner. Each is idempotent, requests no payment or refund, and replaces
 //! no buyer. Their data may come from a confined box office, so the owner validates it.
 
+use std::collections::BTreeMap;
+
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::OrderImport;
-use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
 use crate::commerce::Purchase;
 use crate::erasure::{DeferredErasure, DeferredErasures};
 use crate::error::FatalError;
-use crate::hold::Hold;
-use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::office::door::TicketAttendance;
+use crate::office::rows::OfficeRows;
 use crate::office::till::DoorNote;
 use crate::order::{Order, OrderStatus, TicketStatus};
 use crate::order_rows::OrderRows;
@@ -28,7 +29,8 @@ pub const SEAT_CLAIMS_MAX: usize = 200;
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[non_exhaustive]
 pub enum MergeStep {
-    /// Kills the free seats of orders that the owner lacks or has let expire. Adopting an order books them.
+    /// Takes the seats of orders that the owner has not booked off sale, now or as soon as they are free. Repeating a
+    /// claim acknowledges the seats that it has gained.
     #[stored(since = 20)]
     ClaimSeats(Vec<SeatClaim>),
     /// Books the returns and finished refunds of a purchase that the owner has left unchanged.
@@ -44,16 +46,33 @@ pub enum MergeStep {
     /// Adds an order's remaining records, and puts the seats that it still claims back on sale.
     #[stored(since = 20)]
     Finish(Box<RemainingRecords>),
+    /// Ends up to [`SEAT_CLAIMS_MAX`] claims that have outlasted their takeover. Their numbered seats stay killed until
+    /// the seller releases them, because buyers may have tickets for them.
+    #[stored(since = 20)]
+    EndClaims,
 }
 
-/// The numbered seats that an order has in the yielding group.
+/// The seats and admissions that an order has in the yielding group.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
 pub struct SeatClaim {
     pub(crate) order: OrderId,
     pub(crate) performance: PerformanceId,
     pub(crate) hold: HoldId,
-    pub(crate) seats: Vec<u32>,
+    pub(crate) seats: Vec<SeatOrArea>,
+}
+
+/// The owner's record of a [`SeatClaim`]. The numbered seats that it has taken are in a kill.
+#[derive(Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+pub(crate) struct ClaimRecord {
+    pub(crate) performance: PerformanceId,
+    /// The seats and admissions that have not been free yet.
+    pub(crate) missing: Vec<SeatOrArea>,
+    /// The area of each admission that the claim has taken.
+    pub(crate) areas: Vec<u16>,
+    /// Whether the claim has gained a seat since it was last sent, so that its order's adoption may succeed now.
+    pub(crate) has_new_seats: bool,
 }
 
 /// The scans, door note and deferred erasures of an order, which its adoption does not include.
@@ -71,15 +90,11 @@ impl SeatClaim {
     #[must_use]
     pub fn of(order: &Order) -> Option<Self> {
         let tickets = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled);
-        let seats = tickets.filter_map(|ticket| match ticket.place.place {
-            SeatOrArea::Seat(seat) => Some(seat),
-            SeatOrArea::Area(_) => None,
-        });
         order.occupies_seats().then(|| Self {
             order: order.id,
             performance: order.performance,
             hold: order.hold,
-            seats: seats.collect(),
+            seats: tickets.map(|ticket| ticket.place.place).collect(),
         })
     }
 
@@ -92,16 +107,28 @@ impl SeatClaim {
     /// Returns whether the owner's version of an order leaves its seats unprotected. It expires if only the yielding
     /// group has recorded the payment.
     pub(crate) fn is_needed(stored: Option<&Order>) -> bool {
-        stored.is_none_or(|order| order.status == OrderStatus::Lapsed)
+        stored.is_none_or(|order| matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed))
     }
 
-    pub(crate) fn is_for_venue(&self, venue: u32) -> bool {
+    pub(crate) fn is_valid_at(&self, venue: u32) -> bool {
         [self.order.partition(), self.performance.partition()] == [venue; 2]
+            && TicketId(self.order.0).order() == self.order
+            && self.seats.len() <= TICKETS_PER_ORDER_MAX
+    }
+}
+
+impl ClaimRecord {
+    pub(crate) fn read_all(
+        rows: &impl OfficeRows,
+        performance: PerformanceId,
+    ) -> Result<BTreeMap<OrderId, Self>, FatalError> {
+        let mut claims = rows.all::<Self>(performance.office().0)?;
+        claims.retain(|(_order, claim)| claim.performance == performance);
+        Ok(claims.into_iter().map(|(order, claim)| (OrderId(order), claim)).collect())
     }
 
-    /// Returns whether the owner's copy of the order's hold, such as a reservation that was picked up, is obsolete.
-    pub(crate) fn supersedes(&self, hold: &Hold) -> bool {
-        hold.performance == self.performance && hold.order.is_none()
+    pub(crate) fn admissions(&self) -> impl Iterator<Item = SeatOrArea> + '_ {
+        self.areas.iter().copied().map(SeatOrArea::Area)
     }
 }
 
@@ -114,24 +141,29 @@ impl RemainingRecords {
 }
 
 impl Reader<'_> {
-    /// Returns whether a claim at `venue` would take a seat off sale or end a hold.
+    /// Returns whether a claim at `venue` must be sent, because it is new or has gained a seat.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn has_unclaimed_seats(&self, venue: u32, claim: &SeatClaim) -> Result<bool, FatalError> {
-        if !claim.is_for_venue(venue) || !SeatClaim::is_needed(self.order(claim.order)?.as_ref()) {
+    pub fn is_claim_due(&self, venue: u32, claim: &SeatClaim) -> Result<bool, FatalError> {
+        if !claim.is_valid_at(venue) {
             return Ok(false);
         }
-        let Some(performance) = self.performance(claim.performance)? else { return Ok(false) };
-        let counts = performance.seats;
-        let seat_count = counts.free + counts.held + counts.booked + counts.killed;
-        for seat in claim.seats.iter().filter(|seat| **seat < seat_count) {
-            let owner = self.seat_owner(claim.performance, *seat)?;
-            if owner.is_none_or(|(status, _owner)| status == SeatStatus::Free) {
-                return Ok(true);
-            }
+        if let Some(record) =
+            self.read_office_record::<ClaimRecord>(OfficeId::for_venue(venue).0, claim.order.0)?
+        {
+            return Ok(record.has_new_seats);
         }
-        Ok(self.hold(claim.hold)?.is_some_and(|hold| claim.supersedes(&hold)))
+        Ok(SeatClaim::is_needed(self.order(claim.order)?.as_ref())
+            && self.performance_record(claim.performance)?.is_some())
+    }
+
+    /// Returns whether any conflicting order claims seats at the venue.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn has_seat_claims(&self, venue: u32) -> Result<bool, FatalError> {
+        self.with_office_table(|rows| rows.has_any::<ClaimRecord>(OfficeId::for_venue(venue).0))
     }
 
     /// Returns the data for [`MergeStep::Finish`].

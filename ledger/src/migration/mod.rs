@@ -83,6 +83,7 @@ pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
 pub use decision::MoveDecision;
 pub use digest::Digest;
 use marquee_schema::Stored;
+pub(crate) use merge::ClaimRecord;
 pub use merge::{MergeStep, RemainingRecords, SEAT_CLAIMS_MAX, SeatClaim};
 pub(crate) use rows::encode_order_for_transfer;
 pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};

@@ -33,7 +33,7 @@ use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, Performance
 use crate::imported_orders::records::{ErasedReference, OrderOrigin, ReferencedOrders, UndoableOrder};
 use crate::imported_orders::{ImportRecord, OldBarcode};
 use crate::lost_payments::TaskHistories;
-use crate::migration::{TrackedTable, venue_from_key};
+use crate::migration::{ClaimRecord, TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
 use crate::order_extension::OrderExtension;
@@ -135,6 +135,7 @@ kinds! {
     40 Keep Rollback; // `group_scope`, epoch
     185 Keep LastSandboxCounter; // performance, 0
     150 Remove DiscardedChange; // `group_scope`, first order or performance
+    151 Remove ClaimRecord; // own office, order
     50 Keep WaitingRoom; // `group_scope`, room
     51 Keep RoomLink; // performance, 0
     52 Remove PassHolds; // room or performance, customer

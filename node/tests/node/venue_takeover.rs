@@ -360,6 +360,7 @@ impl BoxOfficeCluster {
         assert_eq!(find_conflict(&told, &late.contested)["verdict"], Value::Null, "{told}");
         assert_eq!(self.post_verdict(&late.contested, "refund").await.status, 204);
         self.post_verdict(known, "refund").await.assert_problem(404, "unknown-conflict");
+        assert_eq!(self.post_verdict(&late.kept, "keep").await.status, 204);
         assert_eq!(self.post_verdict(&late.unpaid, "refund").await.status, 204);
         self.poll_conflicts(1, "no order is in conflict", |told| told["takeover"]["open"] == 0).await;
         assert_eq!(

@@ -6,6 +6,7 @@ mod merge;
 mod order_adoption;
 mod purchase_adoption;
 mod row_import;
+mod seat_claims;
 mod takeover;
 
 use redb::ReadableTable;

@@ -40,7 +40,7 @@ impl LedgerEntry<'_> {
         if order.has_other_orders() {
             return Err(ExchangeRefusal::NotImportable.into());
         }
-        let seats = self.unclaimed_seats(order)?;
+        let seats = self.unclaimed_seats(order, &valid_seats(order))?;
         self.check_adoptable(adoption, &seats)?;
         check_imported_record(record, std::slice::from_ref(order))?;
         // All checks passed; no rejection past this point.

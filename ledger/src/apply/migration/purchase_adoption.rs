@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::order_adoption::valid_seats;
 use crate::apply::purchase_import::check_imported_record;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
@@ -148,7 +149,7 @@ impl LedgerEntry<'_> {
         for import in imports {
             let performance = import.order.performance;
             let needed = needed.entry(performance).or_default();
-            for seat in self.unclaimed_seats(&import.order)? {
+            for seat in self.unclaimed_seats(&import.order, &valid_seats(&import.order))? {
                 let key = (performance, seat.place);
                 if matches!(seat.place, SeatOrArea::Seat(_)) && !numbered.insert(key) {
                     return Err(ExchangeRefusal::NotImportable.into());

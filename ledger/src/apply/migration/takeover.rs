@@ -74,6 +74,15 @@ impl LedgerEntry<'_> {
         id: OrderId,
         verdict: ConflictVerdict,
     ) -> CommandResult {
+        // The merge may have resolved the conflict since the operator listed it.
+        let is_fulfilled = matches!(
+            (self.load_conflict(venue, epoch, id)?.end, verdict),
+            (Some(ConflictOutcome::Kept), ConflictVerdict::Keep)
+                | (Some(ConflictOutcome::Same), ConflictVerdict::Leave)
+        );
+        if is_fulfilled && self.level >= levels::TAKEOVER_MERGE {
+            return Ok(Outcome::Done);
+        }
         let mut conflict = self.load_open_conflict(venue, epoch, id)?;
         match conflict.verdict {
             Some(known) if known == verdict => return Ok(Outcome::Done),

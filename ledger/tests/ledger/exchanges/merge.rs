@@ -1,13 +1,13 @@
 //! Merging a box office's changes into the group that took over its venue.
 
-use marquee_ledger::command::CancellingParty;
+use marquee_ledger::command::{AreaRequest, CancellingParty, HoldRequest, Selection};
 use marquee_ledger::migration::{MergeStep, MigrationAction, OrderImport, SeatClaim};
-use marquee_ledger::order::RefundId;
-use marquee_ledger::{Command, ExtendedCommand, OrderId, levels};
+use marquee_ledger::order::{OrderStatus, RefundId};
+use marquee_ledger::{Command, ExtendedCommand, OrderId, Outcome, Refusal, levels};
 
 use super::Theater;
 use super::races::scan;
-use crate::fixture::{self, PERFORMANCE, TestLedger, VENUE};
+use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::migration_coordinator::migration_command;
 use crate::takeover::take_over;
 
@@ -16,10 +16,33 @@ fn histories() -> (Theater, Theater, OrderId) {
     let mut office = Theater::new();
     office.0.level = levels::TAKEOVER_MERGE;
     let known = office.buy(&[0, 1]);
+    let owner = new_owner(&office);
+    (office, owner, known)
+}
+
+fn new_owner(office: &Theater) -> Theater {
     let mut owner = Theater(TestLedger::new());
     owner.0.level = levels::TAKEOVER_MERGE;
     take_over(&office.0, &mut owner.0);
-    (office, owner, known)
+    owner
+}
+
+fn place_order(theater: &mut Theater, hold: HoldRequest) -> Result<OrderId, Refusal> {
+    let buyer = fixture::guest_buyer("ann");
+    let outcome = theater.apply(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })?;
+    let Outcome::Ordered { order, .. } = outcome else { panic!("{outcome:?}") };
+    Ok(order)
+}
+
+fn buy_admissions(theater: &mut Theater, quantity: u16) -> Result<OrderId, Refusal> {
+    let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity }]);
+    let order = place_order(theater, fixture::hold_request("ann", selection))?;
+    theater.capture(order);
+    Ok(order)
+}
+
+fn claim(office: &Theater, order: OrderId) -> MergeStep {
+    MergeStep::ClaimSeats(vec![SeatClaim::of(&office.order(order)).unwrap()])
 }
 
 /// Applies a step twice, as a retry would, and returns whether it was accepted.
@@ -97,17 +120,60 @@ fn claimed_seats_are_off_sale_until_their_order_is_adopted_or_given_up() {
     let claims = [kept, refunded].map(|order| SeatClaim::of(&office.order(order)).unwrap());
     assert!(merge(&mut owner, MergeStep::ClaimSeats(claims.to_vec())));
     assert_eq!(killed_seats(&owner), [2, 5]);
-    let is_due =
-        |owner: &Theater| owner.0.read(|reader| reader.has_unclaimed_seats(VENUE, &claims[0])).unwrap();
+    let is_due = |owner: &Theater| owner.0.read(|reader| reader.is_claim_due(VENUE, &claims[0])).unwrap();
     let adopt = migration_command(1, MigrationAction::Adopt(Box::new(import(&office, kept))));
     assert!(!is_due(&owner) && owner.apply(adopt.clone()).is_err());
 
+    let release = Command::Revive { performance: PERFORMANCE, seats: vec![2] };
+    assert_eq!(owner.apply(release), Err(Refusal::InConflict));
+
+    owner.0.reopen();
     owner.cancel(rival, &[0], CancellingParty::Seller);
+    assert_eq!(killed_seats(&owner), [2, 3, 5], "the contested seat is never on sale");
     assert!(is_due(&owner));
     owner.apply(adopt).unwrap();
     assert_eq!(killed_seats(&owner), [5]);
     assert!(merge(&mut owner, finish(&office, refunded)));
     assert!(killed_seats(&owner).is_empty());
+}
+
+#[test]
+fn claimed_admissions_are_off_sale_until_their_order_is_adopted_or_the_claims_end() {
+    let mut office = Theater(TestLedger::new());
+    office.0.level = levels::TAKEOVER_MERGE;
+    let layout = fixture::parse_layout(".. ,, area:4");
+    office.apply(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+    office
+        .apply(Command::OpenPerformance { performance: PERFORMANCE, terms: fixture::default_terms() })
+        .unwrap();
+    let mut owner = new_owner(&office);
+    let kept = buy_admissions(&mut office, 3).unwrap();
+    let lost = buy_admissions(&mut office, 1).unwrap();
+    let rival = buy_admissions(&mut owner, 2).unwrap();
+    assert!(merge(&mut owner, claim(&office, kept)));
+    assert!(merge(&mut owner, claim(&office, lost)));
+    let adopt = migration_command(1, MigrationAction::Adopt(Box::new(import(&office, kept))));
+    assert!(owner.apply(adopt.clone()).is_err());
+
+    owner.cancel(rival, &[0, 1], CancellingParty::Seller);
+    assert_eq!(buy_admissions(&mut owner, 1), Err(Refusal::AreaFull { area: 0, free: 0 }));
+    owner.apply(adopt).unwrap();
+    assert!(merge(&mut owner, MergeStep::EndClaims));
+    assert_eq!(buy_admissions(&mut owner, 2), Err(Refusal::AreaFull { area: 0, free: 1 }));
+}
+
+#[test]
+fn an_order_that_was_paid_offline_keeps_its_seats_until_the_owner_records_the_payment() {
+    let (mut office, ..) = histories();
+    let order = place_order(&mut office, fixture::hold_seats("ann", &[2])).unwrap();
+    let mut owner = new_owner(&office);
+    office.capture(order);
+    assert!(merge(&mut owner, claim(&office, order)));
+    owner.0.now_ms += 3_600_000;
+    owner.apply(Command::ExpireHolds { limit: 10 }).unwrap();
+    assert_eq!(killed_seats(&owner), [2]);
+    assert_eq!(owner.capture(order), OrderStatus::Booked);
+    assert!(!owner.0.read(|reader| reader.has_seat_claims(VENUE)).unwrap());
 }
 
 #[test]

@@ -154,7 +154,10 @@ async fn execute_step(
 ) -> Result<(), MoveError> {
     let is_written_off = |group| replica.context().views.current().is_written_off(group);
     match next_step {
-        NextStep::Nothing => cancellation::follow_directory(replica, placement, state).await,
+        NextStep::Nothing => {
+            cancellation::follow_directory(replica, placement, state).await?;
+            conflicts::end_remaining_claims(replica, placement, state).await
+        }
         NextStep::Move { epoch, to } | NextStep::CallOff { epoch, to } if is_written_off(to) => {
             MoveCoordinator::new(replica, placement.venue, epoch, to).abandon().await
         }
@@ -179,7 +182,8 @@ async fn execute_step(
                 .step_at_source(MigrationAction::Yield { base })
                 .await?;
             tracing::warn!(group = %replica.id(), venue = placement.venue, %to, epoch, "venue was taken over by another group; sales stopped here");
-            Ok(())
+            // The new owner can sell this group's sold seats until they are claimed.
+            conflicts::reconcile(replica, placement, epoch).await
         }
         NextStep::Reconcile { epoch } => conflicts::reconcile(replica, placement, epoch).await,
         NextStep::Forget { epoch } => {

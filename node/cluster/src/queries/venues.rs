@@ -135,7 +135,7 @@ impl ReadQuery for SeatOwnersQuery {
     }
 }
 
-/// Selects the claims that would take a seat off sale or end a hold, among the first [`SEAT_CLAIMS_MAX`].
+/// Selects the claims that are new or have gained a seat, among the first [`SEAT_CLAIMS_MAX`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct UnclaimedSeatsQuery {
     pub(crate) venue: u32,
@@ -153,7 +153,7 @@ impl ReadQuery for UnclaimedSeatsQuery {
         let ledger = state.ledger()?;
         let mut due = Vec::new();
         for claim in self.claims.into_iter().take(SEAT_CLAIMS_MAX) {
-            if ledger.has_unclaimed_seats(self.venue, &claim)? {
+            if ledger.is_claim_due(self.venue, &claim)? {
                 due.push(claim);
             }
         }

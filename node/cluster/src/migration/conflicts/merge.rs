@@ -34,10 +34,8 @@ impl ConflictResolver<'_> {
         let mut with_new_seats = BTreeSet::new();
         if self.can_merge() {
             with_new_seats = self.claim_seats().await?;
-            // A returned seat may have been sold again.
-            if self.merge_changed_orders().await? {
-                with_new_seats.extend(self.claim_seats().await?);
-            }
+            // The returns come before the sales, because a returned seat may have been sold again.
+            self.merge_changed_orders().await?;
         }
         for ConflictingOrder { conflict, order, .. } in self.open_conflicts()? {
             let is_due = conflict.origin == ConflictCause::Late
@@ -65,7 +63,7 @@ impl ConflictResolver<'_> {
         self.replica.group().level() >= levels::TAKEOVER_MERGE
     }
 
-    /// Takes the free seats of new and rejected orders off sale at the owner. Returns the orders that gained a seat.
+    /// Takes the seats of new and rejected orders off sale at the owner. Returns the orders that gained a seat.
     async fn claim_seats(&self) -> Result<BTreeSet<OrderId>, MoveError> {
         let claims: Vec<SeatClaim> = self
             .open_conflicts()?
@@ -92,8 +90,8 @@ impl ConflictResolver<'_> {
         Ok(orders)
     }
 
-    /// Tries once to merge each order that the owner has in another version. Returns whether any was merged.
-    async fn merge_changed_orders(&self) -> Result<bool, MoveError> {
+    /// Tries once to merge each order that the owner has in another version.
+    async fn merge_changed_orders(&self) -> Result<(), MoveError> {
         let mut changed = self.open_conflicts()?;
         changed.retain(|entry| {
             entry.conflict.origin == ConflictCause::Changed
@@ -101,16 +99,15 @@ impl ConflictResolver<'_> {
                 && !entry.is_only_scanned
         });
         let known = self.fetch_owner_versions(&changed).await?;
-        let mut has_merged = false;
         for ConflictingOrder { order, .. } in &changed {
             if !known.get(&order.id).is_some_and(|owners| are_orders_equivalent(order, owners)) {
-                has_merged |= self.merge_returns(order).await?;
+                self.merge_returns(order).await?;
             }
         }
-        Ok(has_merged)
+        Ok(())
     }
 
-    async fn merge_returns(&self, order: &Order) -> Result<bool, MoveError> {
+    async fn merge_returns(&self, order: &Order) -> Result<(), MoveError> {
         let (orders, conflicts) = self.read_purchase(order.id)?;
         // An exchange is adopted with its new order, and an operator's verdict prevails.
         let waits = conflicts.iter().any(|conflict| {
@@ -119,11 +116,11 @@ impl ConflictResolver<'_> {
             is_untried || matches!(conflict.verdict, Some(ConflictVerdict::Refund | ConflictVerdict::Leave))
         });
         if waits || orders.iter().any(|import| import.order.has_pending_gateway_work()) {
-            return Ok(false);
+            return Ok(());
         }
         let (record, rows) = self.read_records(order.id, &orders)?;
         match self.send_step(MergeStep::Returns { orders, record, rows }).await? {
-            StepResult::Applied => return self.close(order, ConflictOutcome::Same).await,
+            StepResult::Applied => return self.close(order, ConflictOutcome::Same).await.map(drop),
             StepResult::Rejected => {
                 // The owner's tickets stay valid meanwhile, and must not admit twice.
                 self.send_remaining_records(order).await?;
@@ -132,7 +129,7 @@ impl ConflictResolver<'_> {
             }
             StepResult::Unsupported => {}
         }
-        Ok(false)
+        Ok(())
     }
 
     /// Returns `false` if there are scans that the owner cannot store yet. An owner without the performance needs none.

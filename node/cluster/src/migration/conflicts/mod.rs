@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use marquee_ledger::commerce::Purchase;
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::migration::{
-    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MigrationAction,
+    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction,
     MigrationPhase, MigrationState, MigrationStep, OrderImport,
 };
 use marquee_ledger::money::PostingAccount;
@@ -86,6 +86,24 @@ pub(super) async fn resolve_order_conflicts(
     epoch: u64,
 ) -> Result<(), MoveError> {
     ConflictResolver { replica, venue, epoch }.resolve_all().await.map(drop)
+}
+
+/// Ends the seat claims that remain at a venue's owner after its takeover is closed, as when the box office was removed.
+pub(super) async fn end_remaining_claims(
+    replica: &Replica,
+    placement: Placement,
+    state: MigrationState,
+) -> Result<(), MoveError> {
+    let venue = placement.venue;
+    // A view with an earlier epoch may not show the takeover yet.
+    let is_closed = placement.seizure.is_none() && (1..=placement.epoch).contains(&state.epoch);
+    let has_claims =
+        is_closed && state.is_selling() && replica.snapshot()?.ledger()?.has_seat_claims(venue)?;
+    if has_claims {
+        let command = ExtendedCommand::Merge { venue, step: Box::new(MergeStep::EndClaims) };
+        replica.submit_extended(None, command).await?;
+    }
+    Ok(())
 }
 
 /// The conflicting orders of one venue.
