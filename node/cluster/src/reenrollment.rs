@@ -27,7 +27,7 @@ use marquee_state::catalog;
 use marquee_state::directory::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, NodeDescription, OfficeClaims, Placement, VenueClaim,
 };
-use marquee_state::machine::{Answer, LogCommand};
+use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
 use marquee_state::secret_files::SecretFiles;
 use redb::ReadTransaction;
@@ -231,12 +231,6 @@ impl Reenrollment {
                 }
             };
             align_venue(group, venue, migration, fate, &mut *apply)?;
-            // The restored cluster may have sold seats that are free here, and so may a lost promotion.
-            if let (VenueFate::Own { .. }, Some(base)) = (fate, takeover.and_then(|takeover| takeover.base)) {
-                let pause =
-                    marquee_ledger::ExtendedCommand::PauseSales { venue, lost_since_ms: base.link.now_ms };
-                apply(group, LogCommand::Extended(None, pause.into()).encode())?;
-            }
         }
         Ok(venues)
     }

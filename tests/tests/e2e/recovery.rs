@@ -249,9 +249,6 @@ async fn box_office_reenrolls_after_a_restore_and_only_clashes_wait_for_the_oper
     };
     let conflicts = format!("/v1/cluster/venues/{}/conflicts", kept.venue);
     wait_for(&mut fleet.operator(1).await.unwrap(), &conflicts, is_only_the_clash_open).await;
-    let are_both_paused =
-        |pauses: &Value| pauses["venues"].as_array().is_some_and(|venues| venues.len() == 2);
-    wait_for(&mut fleet.operator(1).await.unwrap(), "/v1/cluster/sales/pauses", are_both_paused).await;
     // The till session that was opened after the backup continues.
     till.session = fleet.organizer(2).await.unwrap();
     wait_for(&mut till.session, &format!("/v1/offices/{}", kept.venue), |_any| true).await;

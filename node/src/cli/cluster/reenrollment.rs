@@ -269,8 +269,7 @@ fn print_report(report: &Report) {
         ),
     };
     output::text(&format!(
-        "\nNext steps:\n  Start the box office.\n  marquee cluster conflicts   (on a full node)\n  \
-         marquee payments reconcile\n  marquee cluster reopen-sales\n  {last_step}\n"
+        "\nNext steps:\n  Start the box office.\n  marquee cluster conflicts   (on a full node)\n  {last_step}\n"
     ));
 }
 
