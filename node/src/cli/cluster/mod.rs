@@ -333,7 +333,7 @@ pub(super) enum ClusterCommand {
         after_help = "Examples:\n  marquee cluster conflicts\n  marquee cluster conflicts \"Globe Theatre\"\n  marquee cluster conflicts 7 --keep ord_01… --refund ord_02…"
     )]
     Conflicts {
-        /// Venue number, id or name. If omitted, lists all takeovers and, without --json, their open conflicts and
+        /// Venue number, id or name. If omitted, lists all takeovers, their open conflicts and
         /// the changes that a restore discarded.
         venue: Option<String>,
         /// Keep the order valid by copying it to the group that took over the venue. Its seats must be
@@ -347,10 +347,13 @@ pub(super) enum ClusterCommand {
         /// version of the group that took over.
         #[arg(long, value_name = "ORDER")]
         leave: Vec<String>,
-        /// Mark the box office's remaining catalog changes as reviewed. They are discarded once no order is
-        /// in conflict.
+        /// Discard the changes that are listed but not merged, such as till receipts and catalog edits. No order may
+        /// be in conflict.
         #[arg(long, requires = "venue")]
         settle: bool,
+        /// With --json and no venue, print the open conflicts and discarded changes too, instead of only the takeovers.
+        #[arg(long, conflicts_with = "venue")]
+        all: bool,
         #[command(flatten)]
         asking: ConnectionArgs,
     },
@@ -557,10 +560,10 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
                 takeover::promote(client, &asked, asking.json).await
             })
         }
-        ClusterCommand::Conflicts { venue, keep, refund, leave, settle, asking } => {
+        ClusterCommand::Conflicts { venue, keep, refund, leave, settle, all, asking } => {
             let verdicts = takeover::ConflictVerdicts { keep, refund, leave, settle };
             with_client(&asking, async |client| {
-                takeover::resolve_conflicts(client, venue.as_deref(), &verdicts, asking.json).await
+                takeover::resolve_conflicts(client, venue.as_deref(), &verdicts, all, asking.json).await
             })
         }
         ClusterCommand::Drill(DrillCommand::BoxOfficeLost { of, asking }) => {

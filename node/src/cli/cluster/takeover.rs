@@ -118,6 +118,7 @@ pub(super) async fn resolve_conflicts(
     client: &mut OperatorClient,
     venue: Option<&str>,
     verdicts: &ConflictVerdicts,
+    all: bool,
     json: bool,
 ) -> Result<ExitCode, CliError> {
     let ConflictVerdicts { keep, refund, leave, .. } = verdicts;
@@ -128,7 +129,7 @@ pub(super) async fn resolve_conflicts(
         }
     }
     let (words, value, is_settled) = match venue {
-        None if !json => return print_unresolved(client).await,
+        None if all || !json => return print_unresolved(client, json).await,
         None => {
             let takeovers = client.fetch_status(0).await?.takeovers;
             (String::new(), json!(takeovers), takeovers.is_empty())
@@ -153,18 +154,21 @@ pub(super) async fn resolve_conflicts(
 }
 
 /// Prints everything that waits for an operator: the open conflicts of all takeovers, and the discarded changes.
-async fn print_unresolved(client: &mut OperatorClient) -> Result<ExitCode, CliError> {
+async fn print_unresolved(client: &mut OperatorClient, json: bool) -> Result<ExitCode, CliError> {
     let takeovers = client.fetch_status(0).await?.takeovers;
-    output::text(&format_takeovers(&takeovers));
+    let mut text = format_takeovers(&takeovers);
+    let mut venues = Vec::new();
     for takeover in &takeovers {
         let mut list = fetch_all_conflicts(client, &takeover.venue.to_string()).await?;
         list.conflicts.retain(|conflict| conflict.end.is_none());
         if !list.conflicts.is_empty() || !list.changes.is_empty() {
-            output::text(&format!("\n{}", format_conflicts(&list)));
+            text.push_str(&format!("\n{}", format_conflicts(&list)));
         }
+        venues.push(list);
     }
     let discarded = DiscardedReport::list_open(client).await?;
-    output::text(&discarded.format());
+    text.push_str(&discarded.format());
+    print(json, &text, &json!({ "venues": venues, "discarded": discarded }));
     Ok(if takeovers.is_empty() && !discarded.has_open_changes() {
         ExitCode::SUCCESS
     } else {
@@ -194,7 +198,7 @@ fn print(json: bool, words: &str, value: &Value) {
 
 fn format_takeovers(takeovers: &[TakeoverBody]) -> String {
     if takeovers.is_empty() {
-        return "No venue has been taken over from a box office, and there are no conflicts.\n".to_owned();
+        return "No venue has been taken over from a box office.\n".to_owned();
     }
     let mut table =
         Table::new(&["venue#", "name", "from", "to", "copy of", "as of", "state", "in conflict#"]);
@@ -218,7 +222,7 @@ fn format_conflicts(told: &ConflictsBody) -> String {
         return "The venue was not taken over from a box office, or all of its conflicts are resolved.\n"
             .to_owned();
     };
-    let TakeoverBody { name, from, to, base_at, state, .. } = takeover;
+    let TakeoverBody { venue, name, from, to, base_at, state, .. } = takeover;
     let since = base_at.as_deref().unwrap_or("–");
     let mut words = match state.as_str() {
         "under-way" => return format!("{name} is being taken over from {from} by {to}.\n"),
@@ -228,9 +232,9 @@ fn format_conflicts(told: &ConflictsBody) -> String {
         _listed if told.conflicts.is_empty() && told.changes.is_empty() => {
             return format!("{from} made no sales for {name} after {since}.\n");
         }
-        _listed => format!("Sales by {from} for {name} after {since}:\n"),
+        _listed if told.conflicts.is_empty() => format!("No order of {name} needs a decision.\n"),
+        _listed => format!("Sales by {from} for {name} after {since}:\n{}", conflicts_table(&told.conflicts)),
     };
-    words.push_str(&conflicts_table(&told.conflicts));
     if told.conflicts.iter().any(|conflict| conflict.end.is_none() && conflict.verdict.is_none()) {
         words.push_str("Resolve each with --keep ORDER, --refund ORDER or --leave ORDER.\n");
     }
@@ -241,9 +245,10 @@ fn format_conflicts(told: &ConflictsBody) -> String {
         ));
     }
     if !told.changes.is_empty() {
-        words.push_str(
-            "Repeat these changes if needed, then use --settle to mark them as reviewed and discard them.\n",
-        );
+        words.push_str(&format!(
+            "Repeat these changes if needed, but not the sales and returns on the receipts, which are merged as orders.\n\
+             Then discard them with `marquee cluster conflicts {venue} --settle`.\n"
+        ));
     }
     words
 }
@@ -424,6 +429,6 @@ mod tests {
         });
         let words = format_conflicts(&told);
         assert!(words.contains("at 2026-12-05T19:31:00Z, but not in g2: hall hal_1 Main\n"), "{words}");
-        assert!(words.ends_with("use --settle to mark them as reviewed and discard them.\n"), "{words}");
+        assert!(words.ends_with("`marquee cluster conflicts 7 --settle`.\n"), "{words}");
     }
 }

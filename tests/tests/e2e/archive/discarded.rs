@@ -193,10 +193,12 @@ async fn restore_and_resolve(rebooks: bool, adopts: bool) {
     assert!((400..500).contains(&repeated.status), "the invoice is paid: {repeated:?}");
     let config = fixture.config("restored");
     let config = config.to_str().unwrap();
-    for command in ["conflicts", "reopen-sales"] {
-        let early = run(&["cluster", command, "--node", &fixture.url, "--config", config]).await;
-        assert!(!early.status.success(), "{command} ignores the discarded changes: {early:?}");
-    }
+    let listed =
+        run(&["cluster", "conflicts", "--all", "--json", "--node", &fixture.url, "--config", config]).await;
+    let unresolved: Value = serde_json::from_slice(&listed.stdout).unwrap();
+    assert!(!listed.status.success() && unresolved["discarded"]["open"][0].is_object(), "{listed:?}");
+    let early = run(&["cluster", "reopen-sales", "--node", &fixture.url, "--config", config]).await;
+    assert!(String::from_utf8_lossy(&early.stderr).contains("discarded bookings"), "{early:?}");
     let flags: &[&str] = if adopts { &["--adopt"] } else { &["--dismiss", "--refund"] };
     assert_eq!(fixture.reconcile(flags, 0).await["discarded"]["open"], json!([]));
     let reopened = run(&["cluster", "reopen-sales", "--node", &fixture.url, "--config", config]).await;
