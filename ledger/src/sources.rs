@@ -13,11 +13,13 @@ use crate::accounting::{JournalEntry, JournalRow};
 use crate::campaigns::CampaignOrder;
 use crate::commerce::{StatementEntry, Transaction};
 use crate::error::FatalError;
-use crate::ids::{EventId, OrganizationId, PerformanceId};
+use crate::ids::{EventId, HoldId, OrganizationId, PerformanceId};
+use crate::imported_orders::OldBarcode;
 use crate::levels;
 use crate::migration::{TableKind, venue_from_key};
 use crate::office::door::AdmissionRules;
 use crate::office::rows::{OfficeRecord, OfficeRows};
+use crate::office::till::Reservation;
 use crate::order::Order;
 use crate::promo_codes::PromoCode;
 use crate::read::Reader;
@@ -87,6 +89,10 @@ pub enum SourceRow {
         /// The content.
         row: Box<JournalRow>,
     },
+    /// The barcode of an imported ticket.
+    OldBarcode(Box<OldBarcode>),
+    /// The hold of an open reservation.
+    Reservation(HoldId),
 }
 
 impl SourceRow {
@@ -114,6 +120,13 @@ impl SourceRow {
             }
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&CampaignOrder::KIND) => {
                 Self::Campaign(Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&OldBarcode::KIND) => {
+                Self::OldBarcode(Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Reservation::KIND) => {
+                let key: &PairKey = sized(key)?;
+                Self::Reservation(HoldId(split_pair(key).1))
             }
             [PERFORMANCES, key @ ..] => {
                 let terms = record::decode::<PerformanceRecord>(bytes)?.terms;
@@ -163,6 +176,8 @@ impl SourceRow {
             Self::DoorRules { .. }
             | Self::LimitedCode { .. }
             | Self::Performance { .. }
+            | Self::OldBarcode(_)
+            | Self::Reservation(_)
             | Self::Statement { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
@@ -179,6 +194,8 @@ fn is_source(table: u8, key: &[u8]) -> bool {
                 | StatementEntry::KIND
                 | AdmissionRules::KIND
                 | PromoCode::KIND
+                | OldBarcode::KIND
+                | Reservation::KIND
         )
 }
 

@@ -112,6 +112,7 @@ extended_queries! {
     ObserveGroup(crate::self_repair::ObserveGroupQuery),
     RepairReport(crate::self_repair::RepairReportQuery),
     WaitingInvoices(super::invoices::IndexedWaitingInvoices),
+    ReservationSearch(super::reservations::IndexedReservations),
 }
 
 impl ExtendedQuery {

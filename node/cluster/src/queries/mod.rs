@@ -33,6 +33,7 @@ pub mod payment_list;
 pub mod payments;
 pub mod promo_codes;
 pub mod rebalancing;
+pub mod reservations;
 pub mod reviews;
 pub mod sales;
 pub mod statements;

@@ -22,8 +22,9 @@ const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Rese
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct OrderFilter {
-    /// A name, e-mail address, booking number, invoice number or transfer reference, as typed. With a `performance`,
-    /// sections match too, and in a small one also parts of words. A blank text is no condition.
+    /// A name, e-mail address, booking number, invoice number or transfer reference, as typed. With a `performance`
+    /// or `event`, sections match too, and except in a large performance also parts of words.
+    /// A blank text is no condition.
     pub words: String,
     /// The order's event.
     pub event: Option<EventId>,

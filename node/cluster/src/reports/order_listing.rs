@@ -55,7 +55,8 @@ pub(crate) fn read_page(
             let search = NameSearch::new(text);
             listing.add_phrases(&search)?;
             listing.add_scattered(&search)?;
-            if names_seat(text) {
+            // Within an event, sections and parts of words match too.
+            if names_seat(text) || query.filter.event.is_some() {
                 listing.add_newest(&mut |order| {
                     Ok(seats.matches(ledger, order, &words)? && best_match(&search, order).is_none())
                 })?;

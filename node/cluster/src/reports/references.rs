@@ -13,7 +13,8 @@ const WORDS_MAX: usize = 70;
 const NUMBER_WORDS_MAX: usize = 5;
 
 /// Returns the orders at these venues that `text` refers to. Case, hyphens, spaces and other words do not matter. The
-/// result is exact even while the index is incomplete.
+/// result is exact even while the index is incomplete, except for the old number or barcode of an imported order, which
+/// must also be the whole text.
 ///
 /// # Errors
 /// If reading the state fails.
@@ -30,6 +31,7 @@ pub fn referenced_orders(
     for number in documents {
         orders.extend(ledger.order_of_document(number)?);
     }
+    orders.extend(index.orders_by_old_number(venues, text)?);
     orders.sort_unstable();
     orders.dedup();
     ledger.orders(&orders)

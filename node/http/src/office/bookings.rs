@@ -174,8 +174,8 @@ struct BookingSearchQuery {
     /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
-    /// A booking or invoice number, or words from a name, e-mail address, seat or a reservation's phone number. Omit it
-    /// to list all bookings, such as for a door list.
+    /// A booking or invoice number, an imported order's number or barcode, or words from a name, e-mail address, seat or
+    /// a reservation's phone number. Omit it to list all bookings, such as for a door list.
     q: Option<String>,
     /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
@@ -391,26 +391,33 @@ fn find_matches(
             None,
         ));
     }
-    if sought.all_performances == Some(true) {
-        let cursor = page.decode_cursor()?;
-        let (found, next) = match search::by_number(replica, office, text)? {
-            Some(found) => (found, None),
-            None => search::in_venue(replica, office, performance, text, cursor, page.limit)?,
-        };
-        return Ok((found, next.and_then(encode_cursor)));
-    }
-    let after = page.decode_cursor::<OrderId>()?;
-    let (found, next) = match (search::by_number(replica, office, text)?, performance) {
-        (Some(found), _) => (found, None),
-        (None, Some(performance)) => {
-            if after.is_none() {
-                SeatResolver::for_published(app, performance)?;
-            }
-            search::in_performance(replica, performance, text, after, page.limit)?
+    let numbered = search::by_number(replica, office, text)?.unwrap_or_default();
+    // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
+    let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
+    let is_first_page;
+    let (mut found, next) = if sought.all_performances == Some(true) {
+        let cursor: Option<search::VenueCursor> = page.decode_cursor()?;
+        if is_exact {
+            return Ok((numbered, None));
         }
-        (None, None) => (Matches::default(), None),
+        is_first_page = cursor.is_none();
+        let (found, next) = search::in_venue(replica, office, performance, text, cursor, page.limit)?;
+        (found, next.and_then(encode_cursor))
+    } else {
+        let after = page.decode_cursor::<OrderId>()?;
+        let Some(performance) = performance.filter(|_id| !is_exact) else { return Ok((numbered, None)) };
+        is_first_page = after.is_none();
+        if is_first_page {
+            SeatResolver::for_published(app, performance)?;
+        }
+        let (found, next) = search::in_performance(replica, performance, text, after, page.limit)?;
+        (found, next.and_then(encode_cursor))
     };
-    Ok((found, next.and_then(encode_cursor)))
+    found.orders.retain(|order| numbered.orders.iter().all(|listed| listed.id != order.id));
+    if is_first_page {
+        found.orders = numbered.orders.into_iter().chain(found.orders).collect();
+    }
+    Ok((found, next))
 }
 
 impl ReservationBody {

@@ -4,18 +4,22 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::reports::order_search::{Keywords, OrderCursor, OrderSearchPage};
+use marquee_cluster::queries::order_list::OrderFilter;
+use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
+use marquee_http::selling::customers::truncate_search;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
 use marquee_services::selling::order_view::{OrderView, order_status_name};
 use marquee_services::selling::reports::order_list::OrderListParams;
 use marquee_services::support::parse_order_reference;
+use marquee_state::catalog::entity::Event;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
+use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
@@ -30,6 +34,7 @@ const PAGE_SIZE: usize = 50;
 #[template(path = "organizer/orders.html")]
 struct OrdersPage {
     frame: PageLayout,
+    reservations: Vec<ReservationHit>,
     trail: Vec<Breadcrumb>,
     heading: String,
     lead: String,
@@ -102,12 +107,13 @@ pub(super) async fn list_orders(
         form,
         is_tab: true,
         is_first_page: cursor.is_none(),
-        ..build_page(&organizer, &OrderSearchPage::default(), trail, String::new(), here, words, true)
+        ..build_page(&organizer, trail, String::new(), here, words, true)
     };
     match select_orders(&organizer, &params) {
         Ok(_) if page.form.event_choices.is_some() => {}
         Ok(orders) => {
-            let found = orders.page(cursor, PAGE_SIZE).await;
+            let (found, reserved) = tokio::join!(orders.page(cursor, PAGE_SIZE), orders.reservations());
+            page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
             page.rows = found.orders.iter().map(|order| OrderListRow::new(&organizer, order)).collect();
             (page.next, page.gaps) = (found.next.and_then(encode_cursor), found.gaps);
         }
@@ -149,17 +155,14 @@ pub(super) async fn list_performance_orders(
     if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
-    let cursor = page.decode_cursor::<OrderCursor>()?;
-    let selling = &organizer.page_context.app.selling;
-    let found = selling.orders_of_performance(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let localizer = &organizer.localizer;
     let event = &details.event;
     let here = format!("/organizer/performances/{id}");
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let trail = Breadcrumb::performance_trail(localizer, &details, &when);
     let lead = format!("{}, {}", event.facts.title, when.text);
-    let page = build_page(&organizer, &found, trail, lead, format!("{here}/orders"), q, false);
-    organizer.page_context.render(&OrdersPage { performance: Some(id), ..page })
+    let list = build_page(&organizer, trail, lead, format!("{here}/orders"), q, false);
+    render_list(&organizer, event, OrdersPage { performance: Some(id), ..list }, &page).await
 }
 
 /// Lists the orders of an event, grouped by performance.
@@ -174,20 +177,48 @@ pub(super) async fn list_event_orders(
     if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
     }
-    let cursor = page.decode_cursor::<OrderCursor>()?;
-    let found =
-        organizer.page_context.app.selling.orders_of_event(id, cursor, Keywords::new(&q), PAGE_SIZE).await?;
     let here = format!("/organizer/events/{id}");
     let title = event.facts.title.clone();
     let trail =
         vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(here.clone(), title.clone())];
-    let page = build_page(&organizer, &found, trail, title, format!("{here}/orders"), q, true);
-    organizer.page_context.render(&OrdersPage { event: Some(id), ..page })
+    let list = build_page(&organizer, trail, title, format!("{here}/orders"), q, true);
+    render_list(&organizer, &event, OrdersPage { event: Some(id), ..list }, &page).await
+}
+
+/// Fills the list of an event or of one of its performances. A search uses the same query as the Orders tab.
+async fn render_list(
+    organizer: &OrganizerContext,
+    event: &Event,
+    mut page: OrdersPage,
+    pagination: &Pagination,
+) -> Result<Response, Problem> {
+    let selling = &organizer.page_context.app.selling;
+    let words = Keywords::new(&page.words);
+    let orders = if words.is_empty() {
+        let cursor = pagination.decode_cursor::<OrderCursor>()?;
+        let found = match page.performance {
+            Some(id) => selling.orders_of_performance(id, cursor, words, PAGE_SIZE).await?,
+            None => selling.orders_of_event(event.id, cursor, words, PAGE_SIZE).await?,
+        };
+        page.next = found.next.and_then(encode_cursor);
+        found.orders
+    } else {
+        let mut filter = OrderFilter::matching(&truncate_search(&page.words));
+        filter.event = Some(event.id);
+        filter.performance = page.performance;
+        let selection = selling.seller_selection(Some(event.stamp.owner));
+        let cursor = pagination.decode_cursor()?;
+        let found = selling.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
+        page.next = found.next.and_then(encode_cursor);
+        page.gaps = found.gaps;
+        found.orders
+    };
+    page.rows = orders.iter().map(|order| OrderListRow::new(organizer, order)).collect();
+    organizer.page_context.render(&page)
 }
 
 fn build_page(
     organizer: &OrganizerContext,
-    found: &OrderSearchPage,
     trail: Vec<Breadcrumb>,
     lead: String,
     here: String,
@@ -196,6 +227,7 @@ fn build_page(
 ) -> OrdersPage {
     OrdersPage {
         frame: organizer.page_context.layout(NavItem::Organize),
+        reservations: Vec::new(),
         trail,
         heading: organizer.localizer.t("org-orders"),
         lead,
@@ -203,8 +235,8 @@ fn build_page(
         query: if words.is_empty() { String::new() } else { encode_param("q", &words) },
         words,
         form: OrderFilterForm::default(),
-        rows: found.orders.iter().map(|order| OrderListRow::new(organizer, order)).collect(),
-        next: found.next.and_then(encode_cursor),
+        rows: Vec::new(),
+        next: None,
         with_dates,
         is_tab: false,
         is_first_page: true,

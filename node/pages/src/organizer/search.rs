@@ -10,6 +10,7 @@ use marquee_search::fold::fold;
 use marquee_services::selling::reports::order_list::OrderListParams;
 use serde::Deserialize;
 
+use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::order_filters::{encode_param, select_orders};
@@ -75,6 +76,7 @@ struct HitGroup {
 #[template(path = "organizer/search.html")]
 struct SearchPage {
     frame: PageLayout,
+    reservations: Vec<ReservationHit>,
     words: String,
     groups: Vec<HitGroup>,
     gaps: Gaps,
@@ -91,6 +93,7 @@ pub(super) async fn show_results(
     if let Ok(Some(order)) = orders::resolve_order_number(&organizer, &words).await {
         return Ok(redirect_to(&organizer.order_path(order)));
     }
+    let mut reservations = Vec::new();
     if !words.is_empty() {
         groups.push(event_hits(&organizer, &query));
 
@@ -108,7 +111,8 @@ pub(super) async fn show_results(
 
         params.q = Some(words.clone());
         let selected = select_orders(&organizer, &params)?;
-        let found = Box::pin(selected.page(None, HITS_PER_KIND)).await;
+        let (found, reserved) = tokio::join!(selected.page(None, HITS_PER_KIND), selected.reservations());
+        reservations = ReservationHit::list(&organizer.page_context, &reserved);
         let hits = found.orders.iter().map(|order| orders::search_hit(&organizer, order)).collect();
         groups.push(HitGroup {
             list: "orders",
@@ -120,7 +124,7 @@ pub(super) async fn show_results(
     }
     groups.retain(|group| group.has_more || !group.hits.is_empty());
     let frame = organizer.page_context.layout(NavItem::Organize);
-    organizer.page_context.render(&SearchPage { frame, words, groups, gaps })
+    organizer.page_context.render(&SearchPage { frame, reservations, words, groups, gaps })
 }
 
 fn event_hits(organizer: &OrganizerContext, query: &SearchQuery) -> HitGroup {

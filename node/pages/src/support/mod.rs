@@ -9,6 +9,7 @@ pub(crate) mod conversations;
 pub(crate) mod help_articles;
 pub(crate) mod help_center;
 mod queue;
+pub(crate) mod reservations;
 pub(crate) mod staff_names;
 
 use marquee_http::routing::Routes;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_http::Problem;
@@ -20,6 +21,7 @@ use serde::Deserialize;
 
 use super::super::selling::booking::{StatusBadge, order_status_badge};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
+use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{
     NavItem, PageContext, PageLayout, format_age, ok_within_timeout, redirect_to,
 };
@@ -31,6 +33,7 @@ const PAGE_SIZE: usize = 50;
 #[template(path = "support/queue.html")]
 struct QueuePage {
     frame: PageLayout,
+    reservations: Vec<ReservationHit>,
     words: String,
     is_mine: bool,
     states: Vec<StateFilterLink>,
@@ -152,8 +155,14 @@ pub(super) async fn show_queue(
         AgentScope::Own(account) => (Some(account), "/organizer"),
     };
     let listed = list_for_agent(&page_context.app.replica, &by, wish);
-    let (listed, found) =
-        tokio::join!(listed, page_context.app.selling.search_orders_from(&sought.q, seller, orders_after));
+    let selling = &page_context.app.selling;
+    let selection = selling.seller_selection(seller);
+    let filter = OrderFilter::matching(&sought.q);
+    let (listed, found, reserved) = tokio::join!(
+        listed,
+        selling.search_orders_from(&sought.q, seller, orders_after),
+        selling.find_reservations(&selection, &filter),
+    );
     let listed = listed?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
@@ -193,6 +202,7 @@ pub(super) async fn show_queue(
             .next
             .and_then(encode_cursor)
             .map(|cursor| sought.build_url(state.as_str(), Some(&cursor)) + "&orders=true"),
+        reservations: ReservationHit::list(&page_context, &reserved),
         gaps: found.gaps,
         states: states.into(),
         state: state.as_str(),

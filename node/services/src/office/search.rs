@@ -1,6 +1,8 @@
 //! Finds orders and reservations for counter and door staff. It reads only the office's ledger and this node's
 //! catalog copy, so it works offline. The functions block; call them on a blocking thread.
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{
     IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, referenced_orders,
@@ -42,8 +44,8 @@ impl Matches {
     }
 }
 
-/// Looks up `text` as a booking number, invoice number or transfer reference. Returns `None` if the venue has no such
-/// order.
+/// Looks up `text` as a booking number, invoice number, transfer reference, or an imported order's number or barcode.
+/// Returns `None` if the venue has no such order.
 pub fn by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Option<Matches>, Failure> {
     let snapshot = replica.snapshot()?;
     let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
@@ -95,11 +97,9 @@ pub fn in_venue(
     let (mut indexed, mut positions);
     if let Some(matches) = indexed_matches(&index, office.venue(), text)? {
         indexed = matches;
-        // The index has no reservations.
-        for performance in index.performances_open_from(office.venue(), now_ms)?.unwrap_or_default() {
-            if ledger.reservations(performance)?.iter().any(|open| is_match(&words, open)) {
-                indexed.entry(performance).or_default();
-            }
+        let venue = Selection::new(None, [office.venue()]);
+        for found in ReservationQuery::new(text).read(&venue, &index, &snapshot)? {
+            indexed.entry(found.performance).or_default();
         }
         if let Some(performance) = preferred {
             if needs_scan(&index, &ledger, performance, text)? {

@@ -46,6 +46,22 @@ async fn booking_of(show: &SalesFixture, barcode: &str) -> (Value, String) {
 }
 
 #[tokio::test]
+async fn old_numbers_and_barcodes_find_their_order() {
+    let (show, office, organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
+    import(&organizer, show.performance, "A").await;
+    let search = format!("offices/{office}/bookings?q=");
+    for (text, barcode) in [("4711+000001", BARCODES[0]), ("TKT_old", BARCODES[2]), ("%230004", BARCODES[3])]
+    {
+        let (booking, _token) = booking_of(&show, barcode).await;
+        let found = clerk.get(&format!("{search}{text}")).await;
+        assert_eq!(found["items"][0]["id"], booking["id"], "{text}");
+        assert_eq!(found["items"][1], Value::Null, "{text}");
+    }
+    assert_eq!(clerk.get(&format!("{search}4711")).await["items"], json!([]));
+    show.close().await;
+}
+
+#[tokio::test]
 async fn old_and_new_code_share_one_admission() {
     let (show, _office, organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
     import(&organizer, show.performance, "A").await;

@@ -347,6 +347,7 @@ org-gateway = Nummer beim Zahlungsdienst
 org-cancel-until = Käufer kann stornieren bis
 org-refunds = Erstattungen
 org-no-refunds = Es wurde nichts erstattet.
+org-reservations-at-till = Reservierungen werden an einer Kasse über die Buchungssuche verkauft oder freigegeben.
 org-refundable = Höchstens { $amount } können erstattet werden.
 org-refund-requested = Unterwegs
 org-refund-settled = Erstattet

@@ -347,6 +347,7 @@ org-gateway = Payment reference
 org-cancel-until = Buyer can cancel until
 org-refunds = Refunds
 org-no-refunds = No refunds.
+org-reservations-at-till = To sell or release a reservation, use Find booking at a till.
 org-refundable = Up to { $amount } can be refunded.
 org-refund-requested = Processing
 org-refund-settled = Refunded

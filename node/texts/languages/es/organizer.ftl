@@ -347,6 +347,7 @@ org-gateway = Referencia del pago
 org-cancel-until = El comprador puede cancelar hasta
 org-refunds = Devoluciones
 org-no-refunds = No se ha devuelto nada.
+org-reservations-at-till = Las reservas se venden o se liberan desde la búsqueda de una caja.
 org-refundable = Se pueden devolver como máximo { $amount }.
 org-refund-requested = En camino
 org-refund-settled = Devuelto

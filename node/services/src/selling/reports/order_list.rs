@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::extras::ExtrasQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
+use marquee_cluster::queries::reservations::ReservationMatch;
 use marquee_compile_once::compile_once;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rules::Channel;
@@ -41,7 +42,7 @@ pub const IMPORT_CHANNEL: &str = "import";
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct OrderListParams {
-    /// A name, e-mail address, booking number, invoice number or transfer reference.
+    /// A name, e-mail address, booking number, invoice number, transfer reference, or an imported order's number or barcode.
     pub q: Option<String>,
     /// Only the orders of this event.
     pub event_id: Option<String>,
@@ -117,6 +118,16 @@ impl SellerOrders {
             keys.extend(groups.into_iter().flat_map(|extras| extras.questions));
         }
         Ok(keys.into_iter().collect())
+    }
+
+    /// Returns the open reservations that match the search text, event and venue.
+    #[compile_once]
+    pub async fn reservations(&self) -> Vec<ReservationMatch> {
+        let mut found = Vec::new();
+        for (selection, filter) in &self.parts {
+            found.extend(self.context.selling().find_reservations(selection, filter).await);
+        }
+        found
     }
 
     /// Returns the page behind `cursor`.

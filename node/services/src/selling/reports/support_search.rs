@@ -8,7 +8,9 @@ use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::messages::OrdersByEmailQuery;
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
+use marquee_cluster::queries::reservations::{ReservationMatch, ReservationQuery};
 use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::order_search::Keywords;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_replication::GroupId;
@@ -64,9 +66,37 @@ impl SalesService {
         if text.trim().is_empty() {
             return OrderListPage::default();
         }
+        self.list_orders(&self.seller_selection(seller), &OrderFilter::matching(text), cursor, MAX_RESULTS)
+            .await
+    }
+
+    /// Selects all sales of an organizer, or everybody's for `None`.
+    #[must_use]
+    pub fn seller_selection(&self, seller: Option<AccountId>) -> Selection {
         let scope = seller.map_or(OrganizerScope::All, OrganizerScope::Of);
-        let selection = scope.selection(&self.0.replica.catalog_cache().read());
-        self.list_orders(&selection, &OrderFilter::matching(text), cursor, MAX_RESULTS).await
+        scope.selection(&self.0.replica.catalog_cache().read())
+    }
+
+    /// Returns the open reservations that match the filter's words and event, and none for a blank text. The caller
+    /// checks the permission. Unreachable venues are left out, because the list of orders reports them.
+    #[compile_once]
+    pub async fn find_reservations(
+        &self,
+        selection: &Selection,
+        filter: &OrderFilter,
+    ) -> Vec<ReservationMatch> {
+        if Keywords::new(&filter.words).is_empty() {
+            return Vec::new();
+        }
+        let (groups, _gaps) =
+            self.0.replica.query_index(selection, ReservationQuery::new(&filter.words)).await;
+        let is_selected = |found: &ReservationMatch| {
+            self.performance_details_or_draft(found.performance).is_some_and(|details| {
+                selection.seller.is_none_or(|seller| seller.owner() == details.event.stamp.owner)
+                    && filter.event.is_none_or(|event| event == details.event.id)
+            })
+        };
+        groups.into_iter().flatten().filter(is_selected).collect()
     }
 
     /// Returns the first page of [`search_orders_from`](Self::search_orders_from).

@@ -6,6 +6,7 @@ pub mod customers;
 pub mod disputes;
 mod door_closings;
 pub mod extras;
+mod lookup;
 mod promo_codes;
 mod schedule;
 pub(super) mod totals;
@@ -77,6 +78,10 @@ pub enum View {
     DoorClosings = 90,
     /// Limited promo codes by event and text.
     PromoCodes = 95,
+    /// Imported orders by their old order numbers and barcodes.
+    OldNumbers = 96,
+    /// Open reservations.
+    Reservations = 97,
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
@@ -97,7 +102,10 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             totals::add_order(&mut entries, order, sale);
             orders::add_order(&mut entries, order, counterpart, sale.scope);
             terms::post_order(&mut entries, order, counterpart, sale.scope);
+            lookup::post_order(&mut entries, order);
         }
+        (SourceRow::OldBarcode(old), _) => lookup::post_barcode(&mut entries, old),
+        (SourceRow::Reservation(hold), _) => lookup::post_reservation(&mut entries, *hold),
         (SourceRow::Campaign(order), Some(sale)) => campaigns::add_order(&mut entries, order, sale.scope),
         (SourceRow::LimitedCode { venue, event_scope, text }, _) => {
             promo_codes::post(&mut entries, *venue, *event_scope, text);

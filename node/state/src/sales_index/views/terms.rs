@@ -25,6 +25,8 @@ const TERM_BYTES_MAX: usize = 32;
 const KEY_TAIL_BYTES: usize = size_of::<Recency>() + size_of::<u16>();
 /// Bounds the postings of an absurd name.
 const NAME_WORDS_MAX: usize = 64;
+/// Bounds the folded name, which each of its postings repeats. Folding can multiply a name's length.
+const NAME_BYTES_MAX: usize = 256;
 /// Replaces the venue in the key of an e-mail address. No venue has this number.
 pub(super) const ANY_VENUE: u32 = u32::MAX;
 /// Follows the term and its zero byte in the key of a customer's sums. The [`Recency`] of an order starts with 255.
@@ -41,10 +43,14 @@ pub struct Person {
 }
 
 impl Person {
-    /// Folds a name and an e-mail address.
+    /// Folds a name and an e-mail address, and truncates an overlong name.
     #[must_use]
     pub fn new(name: &str, email: &str) -> Self {
-        Self { name: fold(name), email: fold(email) }
+        let mut name = fold(name);
+        while name.len() > NAME_BYTES_MAX {
+            name.pop();
+        }
+        Self { name, email: fold(email) }
     }
 
     /// Returns the people by whom staff find an order.
@@ -271,4 +277,14 @@ pub const fn is_unspaced_script(letter: char) -> bool {
             | '\u{f900}'..='\u{faff}'
             | '\u{20000}'..='\u{3ffff}'
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn overlong_names_are_cut_between_characters() {
+        assert_eq!(Person::new(&"山".repeat(200), "").name, "山".repeat(NAME_BYTES_MAX / 3));
+    }
 }

@@ -1,0 +1,78 @@
+//! Finds open reservations for the till, the back office and support.
+
+use std::collections::BTreeSet;
+
+use marquee_ledger::PerformanceId;
+use marquee_state::sales_index::SalesIndex;
+use serde::{Deserialize, Serialize};
+
+use super::indexed::{IndexQuery, Indexed, Selection};
+use crate::replica::{Failure, Snapshot};
+use crate::reports::order_search::Keywords;
+
+/// Searches names and phone numbers. It ignores the selection's seller, whom only the catalog knows before a sale.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ReservationQuery(Keywords);
+
+/// A [`ReservationQuery`] for one group.
+pub type IndexedReservations = Indexed<ReservationQuery>;
+
+/// An open reservation that matches a search.
+#[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReservationMatch {
+    /// The performance whose seats are reserved.
+    pub performance: PerformanceId,
+    /// The customer's name.
+    pub name: String,
+    /// The customer's phone number. May be empty.
+    pub phone: String,
+    /// The number of reserved tickets.
+    pub tickets: usize,
+    /// The time at which the seats go back on sale, in Unix milliseconds.
+    pub expires_at_ms: u64,
+}
+
+impl ReservationQuery {
+    /// Creates the query for a text as it was typed.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        Self(Keywords::new(text))
+    }
+}
+
+impl IndexQuery for ReservationQuery {
+    type Answer = Vec<ReservationMatch>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut performances = BTreeSet::<PerformanceId>::new();
+        for id in index.reserved_holds(&selection.venues)? {
+            performances.extend(ledger.hold(id)?.map(|hold| hold.performance));
+        }
+        let mut matches = Vec::new();
+        for performance in performances {
+            for (_id, customer, hold) in ledger.reservations(performance)? {
+                if self.0.matches_contact(&customer.name, &customer.phone) {
+                    matches.push(ReservationMatch {
+                        performance,
+                        name: customer.name,
+                        phone: customer.phone,
+                        tickets: hold.places.len(),
+                        expires_at_ms: hold.expires_at_ms,
+                    });
+                }
+            }
+        }
+        Ok(matches)
+    }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.iter().all(|found| venues.contains(&found.performance.partition()))
+    }
+}
