@@ -68,6 +68,12 @@ impl<'o> PurchaseView<'o> {
         self.order
     }
 
+    /// Returns all orders of the purchase, oldest first.
+    #[must_use]
+    pub fn orders(&self) -> &[Order] {
+        self.state.as_ref().map_or(std::slice::from_ref(self.order), |state| state.orders.as_slice())
+    }
+
     /// Returns the purchase, if it had to be read.
     #[must_use]
     pub const fn state(&self) -> Option<&PurchaseState> {

@@ -31,6 +31,7 @@ use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor}
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
+use crate::selling::purchase_summary::PurchaseSummary;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, api::display_text, routes, selling::guest_tokens};
 
@@ -82,6 +83,15 @@ pub(super) struct OfficeBooking {
     /// Whether the venue has blocked the booking's tickets.
     is_blocked: bool,
     tickets: Vec<OfficeTicket>,
+    /// The purchase that the booking belongs to. Returned only when counter staff search.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    purchase: Option<PurchaseSummary>,
+    /// The most that a till's settlement can take, in minor units. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    due_at_till: Option<i64>,
+    /// The refunds beyond `owed` that a till's settlement pays out, in minor units. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    owed_at_till: Option<i64>,
 }
 
 /// A ticket as shown to box office staff.
@@ -93,6 +103,8 @@ struct OfficeTicket {
     place: OfficeSeat,
     /// The holder's name; may be empty.
     name: String,
+    /// Whether an exchange replaced the ticket.
+    is_exchanged: bool,
     /// False if the ticket was cancelled.
     is_valid: bool,
     /// Whether a hand-out includes the ticket. False if it is canceled, transferred, being transferred or disputed.
@@ -270,6 +282,7 @@ impl OfficeBooking {
                     id: order.id.ticket(index),
                     place: OfficeSeat::new(&shop, texts, &ticket.place),
                     name: order.holder(ticket).name.clone(),
+                    is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
                     is_valid: ticket.status == TicketStatus::Valid,
                     is_printable: order
                         .permits(Action::Reprint, Party::Buyer, usize::from(index), false)
@@ -312,6 +325,9 @@ impl OfficeBooking {
             add_ons: DoorAddOn::list(&app.selling.sold_extras(order)?),
             is_blocked: note.is_blocked,
             tickets,
+            purchase: None,
+            due_at_till: None,
+            owed_at_till: None,
         })
     }
 }
@@ -336,8 +352,10 @@ async fn search_bookings(
     if !id.is_venue_office() {
         return Err(OfficeRefusal::OtherOffice.into());
     }
+    let is_counter = who.authorize(&app, id, StaffPermission::Counter).is_ok();
     let found =
-        tokio::task::spawn_blocking(move || run_booking_search(&app, id, &sought, &page, texts)).await;
+        tokio::task::spawn_blocking(move || run_booking_search(&app, id, &sought, &page, texts, is_counter))
+            .await;
     found.map_err(|panicked| Problem::internal(&panicked))?.map(axum::Json)
 }
 
@@ -347,6 +365,7 @@ fn run_booking_search(
     sought: &BookingSearchQuery,
     page: &Pagination,
     texts: Texts,
+    is_counter: bool,
 ) -> Result<BookingSearchResults, Problem> {
     let (found, next) = find_matches(app, office, sought, page)?;
     let ids: BTreeSet<_> = (found.orders.iter().map(|order| order.performance))
@@ -361,10 +380,16 @@ fn run_booking_search(
             starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
         })
     });
-    let items = found
-        .orders
-        .iter()
-        .map(|order| OfficeBooking::new(app, order.performance.office(), order, texts, &[]));
+    let items = found.orders.iter().map(|order| -> Result<OfficeBooking, Problem> {
+        let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
+        if is_counter {
+            let purchase = app.selling.purchase_view(order)?;
+            booking.purchase = Some(PurchaseSummary::new(app, texts, &purchase, purchase.orders())?);
+            booking.due_at_till = Some(purchase.due_at_till());
+            booking.owed_at_till = Some(purchase.owed_at_till());
+        }
+        Ok(booking)
+    });
     let reservations = found.reservations.into_iter().map(|open| ReservationBody::new(app, open, texts));
     Ok(BookingSearchResults {
         items: items.collect::<Result<_, _>>()?,

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::command::{CancellingParty, PricedSeat, SeatOrArea};
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::office::counter_pricing::{PricedSale, SaleQuery};
@@ -10,6 +10,7 @@ use marquee_ledger::office::payments::PaymentTotals;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_exchange::PricedReturn;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
+use marquee_ledger::quote::Payout;
 use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, TillId};
 use marquee_services::office::{has_exchanges, office_level, read_ledger};
 use marquee_state::sanitize::normalize_promo_code;
@@ -106,6 +107,8 @@ struct TillQuote {
     credit: i64,
     /// The `tender` that the trade must have because the till refunds money. Null if it refunds none.
     refund_tender: Option<String>,
+    /// The amount that the payment gateway refunds for a return, in addition to `credit`. It is 0 with `is_exchange`.
+    online_refund: i64,
     /// The part of `amount` that is settled in cash.
     cash: i64,
     /// The part of `amount` that is settled by card.
@@ -201,6 +204,10 @@ async fn quote_trade(
         amount,
         credit,
         refund_tender,
+        online_refund: match &form.back {
+            Some(back) if !form.is_exchange && office.is_venue_office() => online_refund(&app, office, back)?,
+            _ => 0,
+        },
         cash,
         card,
         rounding,
@@ -286,6 +293,24 @@ fn price_return(
     }
     let order = load_order(app, office, form.booking_id)?;
     quote_return(app, office, &order, &form.indices(&order), increment)
+}
+
+fn online_refund(app: &App, office: OfficeId, form: &QuotedReturnForm) -> Result<i64, Problem> {
+    // An exchange that waits for its card payment has no order yet.
+    let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, form.booking_id))?;
+    let Some(order) = order else { return Ok(0) };
+    let tickets = form.indices(&order);
+    if tickets.is_empty() {
+        return Ok(0);
+    }
+    let purchase = app.selling.purchase_view(&order)?;
+    let preview = purchase.preview_cancellation(&tickets, CancellingParty::Seller, None, app.now_ms())?;
+    Ok(preview
+        .payouts
+        .iter()
+        .filter(|(payout, _amount)| *payout == Payout::Gateway)
+        .map(|(_payout, amount)| amount)
+        .sum())
 }
 
 /// Prices the return of the valid tickets at the indices `tickets`.

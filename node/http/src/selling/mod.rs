@@ -23,6 +23,7 @@ pub mod lost_payments;
 pub(crate) mod order_imports;
 pub mod payments;
 pub mod promo_codes;
+pub mod purchase_summary;
 pub mod queue;
 pub mod remote_seat_maps;
 pub mod seats;

@@ -74,6 +74,9 @@
  * @property {number} owed
  * @property {number} return_amount
  * @property {number} invoice_due
+ * @property {number} [due_at_till]
+ * @property {number} [owed_at_till]
+ * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, amount: string}[]>} [purchase]
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} note
@@ -84,13 +87,14 @@
  */
 
 /** @typedef {{place_id: string, place: string, kind: string, price: number}} Priced */
-/** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_printable: boolean, entries: number}} Ticket */
+/** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
 /** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
-/** @typedef {{isExchange?: boolean, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
+/** @typedef {{id: string, number: string, performance: string, seats: string[]}} CurrentBooking */
+/** @typedef {{isExchange?: boolean, online_refund?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
 /** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */

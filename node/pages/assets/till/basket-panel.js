@@ -7,6 +7,7 @@ import { money } from "../words.js";
 import { reserve } from "./bookings.js";
 import { dueLabel, pay, voidSale } from "./payment.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
+import { returnLabel } from "./purchase.js";
 import { receiptTitle } from "./receipts.js";
 import { usedWords } from "./returns.js";
 
@@ -156,8 +157,17 @@ export class BasketPanel {
   }
 
   #showTotal() {
-    TENDERS.forEach(([tender], nth) => (this.tenders[nth].disabled = !this.counter.basket.takes(tender)));
-    const due = this.counter.basket.due();
+    const { basket, till } = this.counter;
+    const due = basket.due();
+    const isReturn = basket.back !== null && !basket.sells;
+    TENDERS.forEach(([tender], nth) => {
+      const control = this.tenders[nth];
+      control.disabled = !basket.takes(tender);
+      control.hidden = (isReturn && control.disabled) || (tender === "free" && !till.may("comp"));
+      control.style.gridColumn = isReturn ? "1 / -1" : "";
+      control.firstChild.textContent = isReturn ? returnLabel(this.counter, -due - (basket.quote?.rounding ?? 0)) : texts.word("till-tender", tender);
+    });
+    this.total.hidden = isReturn && due === 0;
     this.total.replaceChildren(make("span", {}, dueLabel(due, this.counter.basket.back?.booking.tender)), make("span", { class: "money" }, this.#money(Math.abs(due))));
   }
 

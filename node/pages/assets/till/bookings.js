@@ -6,6 +6,7 @@ import { allPages, dateWords, when } from "../office/dates.js";
 import { aside, button, check, closeDialogs, count, counted, dialog, entry, explain, field, lines, mistake, notice, permissionNeeded, readFirst } from "../office/forms.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
+import { balanceNotices, otherBookings, purchaseSummary } from "./purchase.js";
 import { askForLink, linkFields, sendFirstLink } from "./payment-link.js";
 
 /** @import { Booking, Office, Performance, Place, Reservation, Ticket } from "../office/shapes.js" */
@@ -140,10 +141,13 @@ function reservationEntry(counter, reservation, changed) {
 /** @param {Counter} counter @param {Booking} booking */
 function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
+  const ended = booking.tickets.some((ticket) => ticket.is_exchanged) ? t("till-exchanged") : t("till-cancelled");
+  const owed = booking.owed + (booking.owed_at_till ?? 0);
   const details = [
-    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : t("till-cancelled"), valid[0]?.place,
+    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : ended, valid[0]?.place,
+    ...(valid.length > 0 ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
     booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && invoiceWords(booking),
-    booking.is_blocked && t("till-blocked"), booking.owed && `${t("till-owed")}: ${money(booking.owed, booking.currency)}`,
+    booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
   ];
   return entry(booking.name || booking.number, details, button(t("till-show"), () => showBooking(counter, booking)));
 }
@@ -162,8 +166,8 @@ function showBooking(counter, booking) {
   const missing = mayReturn ? lacksUsed && "return_used" : "refund";
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
-  const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid }) => {
-    const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && t("till-cancelled"), entries > 0 && t("till-used")];
+  const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
+    const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && (isExchanged ? t("till-exchanged") : t("till-cancelled")), entries > 0 && t("till-used")];
     return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
   });
   const takeChosen = () => {
@@ -183,12 +187,13 @@ function showBooking(counter, booking) {
     aside(booking.number, booking.performanceLabel, texts.word("till-tender", booking.tender)),
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
-    booking.invoice_due > 0 ? notice("warn", invoiceWords(booking)) : null,
+    ...balanceNotices(counter, booking),
     booking.is_blocked ? notice("bad", t("till-blocked")) : null,
     booking.note ? notice("", booking.note) : null,
     ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("", text)),
     booking.owed > 0 ? notice("warn", `${t("till-owed")}: ${money(booking.owed, booking.currency)}`, till.may("refund") ? button(t("till-pay-out"), () => takeBack([])) : null) : null,
     make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && t("till-tick"), missing && permissionNeeded(missing))),
+    purchaseSummary(booking, async ({ id }) => showBooking(counter, (await readMatches(counter, { q: id })).items[0])),
   ], { isWide: true, others: booking.tickets.some((ticket) => ticket.is_valid) ? actions : [] });
 }
 

@@ -8,6 +8,7 @@ import { digitsOf, money } from "../words.js";
 import { readAmount, roundSums } from "./amounts.js";
 import { amountField, amountOf, reasonField } from "./drawer.js";
 import { readQuote } from "./prices.js";
+import { returnLabel } from "./purchase.js";
 import { returnWarnings, voidWarnings } from "./returns.js";
 
 /** @import { Quote, Receipt } from "../office/shapes.js" */
@@ -106,7 +107,7 @@ export function pay(counter, tender) {
   const customer = make("details", { class: "disclosure" }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
     field(t("office-name"), "name", { value: basket.back?.booking.name }),
     field(t("till-email"), "email", { type: "email", maxlength: 254 })));
-  const asking = dialog(texts.word("till-tender", basket.sells ? tender : basket.refundTender), [
+  const asking = dialog(basket.sells ? texts.word("till-tender", tender) : t("till-kind-return"), [
     due.element,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
     basket.back && basket.sells && tender === "card" && due.amount > 0 && counter.till.office.branch !== null ? notice("warn", t("till-return-before-card")) : null,
@@ -127,6 +128,14 @@ export function pay(counter, tender) {
     },
   });
   asking.dataset.ofBasket = "";
+  if (!basket.sells) {
+    const showRefund = () => {
+      due.element.hidden = due.amount === 0;
+      asking.querySelector("button:not([type])").textContent = returnLabel(counter, -(tender === "cash" ? due.cash : due.amount));
+    };
+    due.element.addEventListener("change", showRefund);
+    showRefund();
+  }
   const first = /** @type {HTMLElement} */ (asking.querySelector("form > .field input, button:not([type])"));
   first.focus();
 }

@@ -5,8 +5,10 @@ use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{CanonicalUrl, Id};
+use marquee_http::selling::purchase_summary::PurchaseSummary;
 use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
+use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus};
@@ -23,7 +25,7 @@ use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::selling::booking::till_payment_key;
+use super::super::selling::booking::{purchase_refunds, till_payment_key};
 use super::super::selling::documents::DocumentsSection;
 use super::super::selling::exchange::exchangeable_tickets;
 use super::super::selling::exchange_review::ExchangeLink;
@@ -38,7 +40,7 @@ use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
 use super::order_lines::OrderLinesView;
 use super::orders::order_badge;
 use super::refunds::can_refund;
-use super::settlement::{OpenBalance, open_balances};
+use super::settlement::{OpenBalance, open_balances, reversal_path};
 use super::view_models::{Badge, Breadcrumb};
 
 #[derive(Template)]
@@ -80,7 +82,9 @@ struct OrderPage {
     door_note: String,
     history: Vec<(FormattedTime, HistoryEntry)>,
     can_undo_scans: bool,
-    receipt: Option<String>,
+    purchase: PurchaseSummary,
+    /// Link to the form that takes back a recorded payment, if there is one.
+    reversal_href: Option<String>,
     /// Link to the refund page. `None` if there is nothing to refund or cancel.
     refund_href: Option<String>,
     /// Link to the page that changes the buyer. `None` unless the order is booked.
@@ -184,7 +188,9 @@ pub(super) async fn show_order(
         }
         Ok((ledger.door_note(order)?, attendance, ledger.answer_changes(id)?))
     })?;
-    let mut accounts = acting_accounts(order, &attendance);
+    let purchase = organizer.page_context.app.selling.purchase_view(order)?;
+    let mut accounts: Vec<_> =
+        purchase.orders().iter().flat_map(|member| acting_accounts(member, &attendance)).collect();
     accounts.extend(answer_changes.iter().map(|change| change.by));
     let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
     let letters = email_delivery::emails_for_order(&organizer.page_context.app.replica, order).await;
@@ -227,8 +233,8 @@ pub(super) async fn show_order(
         answer_changes: &answer_changes,
         names: &names,
     };
-    let refunds = order.refunds.iter().map(|refund| {
-        let (status, failure) = refund_badge(localizer, order, &refund.status);
+    let refunds = purchase_refunds(purchase.orders()).into_iter().map(|(payer, refund)| {
+        let (status, failure) = refund_badge(localizer, payer, &refund.status);
         RefundRow {
             amount: localizer.format_money(refund.amount, order.currency),
             reason: hashed_text::display(&refund.reason),
@@ -243,7 +249,6 @@ pub(super) async fn show_order(
         .enumerate()
         .any(|(index, scans)| order.permits(Action::Cancel, Party::Buyer, index, scans.is_used()).is_ok());
     let can_edit = organizer.grant.has(Permission::EditOrders);
-    let purchase = organizer.page_context.app.selling.purchase_view(order)?;
     let page = OrderPage {
         frame: organizer.order_page_layout(),
         trail: organizer.order_breadcrumbs(&details, &when),
@@ -277,7 +282,9 @@ pub(super) async fn show_order(
         can_undo_scans: !organizer.is_support_agent()
             && can_edit
             && organizer.is_allowed(Permission::EditOrders, Resource::Venue(details.venue.id)),
-        receipt: stored.receipt.as_ref().map(|receipt| receipt.index.to_string()),
+        purchase: summarize_purchase(&organizer, &purchase)?,
+        reversal_href: (purchase.reversible_payment() > 0 && organizer.grant.has(Permission::SettleBalances))
+            .then(|| reversal_path(&organizer, id)),
         refund_href: (can_refund(&purchase) && organizer.grant.has(Permission::Refund))
             .then(|| format!("{}/refund", organizer.order_path(id))),
         buyer_href: (can_edit && order.status == OrderStatus::Booked)
@@ -296,6 +303,19 @@ pub(super) async fn show_order(
         when,
     };
     organizer.page_context.render(&page)
+}
+
+fn summarize_purchase(
+    organizer: &OrganizerContext,
+    purchase: &PurchaseView<'_>,
+) -> Result<PurchaseSummary, Problem> {
+    let page_context = &organizer.page_context;
+    let mut summary =
+        PurchaseSummary::new(&page_context.app, page_context.texts(), purchase, purchase.orders())?;
+    for booking in &mut summary.bookings {
+        booking.href = (booking.id != purchase.order().id).then(|| organizer.order_path(booking.id));
+    }
+    Ok(summary)
 }
 
 /// Returns the booking URL. A guest's includes the token; account holders sign in instead.

@@ -59,7 +59,8 @@ impl OrderLinesView {
                 notes.push(localizer.with("order-lines-retained", "amount", &money(open)));
             }
             notes.retain(|note| !note.is_empty());
-            let is_reversed = !is_sold && line.ticket().map_or(is_ended, is_canceled);
+            let is_reversed =
+                purchase.is_line_refunded(index) || (!is_sold && line.ticket().map_or(is_ended, is_canceled));
             LineRow { label, note: notes.join(" · "), amount: money(line.amount()), is_reversed }
         };
         let taxes = tax_totals(lines).into_iter().filter_map(|sum| {

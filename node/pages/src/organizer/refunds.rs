@@ -1,5 +1,5 @@
-//! `/organizer/orders/{id}/refund`: refunds the whole order, selected tickets, or an amount that leaves the
-//! tickets valid. The total is shown before confirmation.
+//! `/organizer/orders/{id}/refund`: refunds the whole order, selected tickets, selected extras, or an amount that
+//! leaves the tickets valid. The total is shown before confirmation.
 
 use askama::Template;
 use axum::http::{StatusCode, Uri};
@@ -34,12 +34,16 @@ struct RefundPage {
     buyer: String,
     has_valid: bool,
     what: String,
-    tickets: Vec<TicketCheckbox>,
+    tickets: Vec<ItemCheckbox>,
     /// The chosen refund of a cancellation, as entered.
     refund_amount: String,
     allows_choices: bool,
     /// The tickets that an amount can be refunded for, with their open amounts.
-    refund_tickets: Vec<TicketCheckbox>,
+    refund_tickets: Vec<ItemCheckbox>,
+    /// The add-ons, fees and donations that can be refunded, with their open amounts.
+    extras: Vec<ItemCheckbox>,
+    /// The chosen refund for extras, as entered.
+    line_amount: String,
     amount: String,
     refundable: String,
     reason: String,
@@ -48,7 +52,7 @@ struct RefundPage {
     request: String,
 }
 
-struct TicketCheckbox {
+struct ItemCheckbox {
     id: String,
     place: String,
     price: String,
@@ -70,7 +74,9 @@ struct RefundReview {
     amount: String,
     /// The reviewed amount in minor units, used to detect changes made after the review.
     expected: i64,
+    /// The ids of the selected tickets, or the indices of the selected lines.
     tickets: String,
+    confirm_label: String,
 }
 
 /// The requested refund.
@@ -78,6 +84,8 @@ struct RefundSelection {
     /// Whether the tickets are canceled. Otherwise their price is lowered.
     cancels: bool,
     tickets: Vec<usize>,
+    /// The indices of the refunded order lines. Empty unless the refund names extras.
+    lines: Vec<u16>,
     /// `None` for a full refund.
     amount: Option<i64>,
     preview: RefundPreview,
@@ -136,7 +144,11 @@ pub(super) async fn issue_refund(
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
-    let ticket_field = if posted.form.get("what") == "amount" { "refund_ticket" } else { "ticket" };
+    let ticket_field = match posted.form.get("what").as_str() {
+        "amount" => "refund_ticket",
+        "lines" => "line",
+        _tickets => "ticket",
+    };
     for ticket in posted.form.get("tickets").split_whitespace() {
         filled.fields.push(ticket_field, ticket);
     }
@@ -157,8 +169,10 @@ pub(super) async fn issue_refund(
     let done = if selection.cancels {
         let choices = StaffChoices::new(selection.amount, filled.fields.contains("frees_used_seats"));
         use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
-    } else {
+    } else if selection.lines.is_empty() {
         use_cases::refund(&context, key, id, selection.amount, tickets, &reason).await
+    } else {
+        use_cases::refund_lines(&context, key, id, selection.amount, selection.lines, &reason).await
     };
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
@@ -192,17 +206,29 @@ fn parse_selection(
     fields: &FormValues,
 ) -> Result<RefundSelection, (&'static str, String)> {
     let (order, localizer, what) = (purchase.order(), &organizer.localizer, fields.get("what"));
-    let cancels = !matches!(what.as_str(), "amount" | "remainder");
-    let amount_field = if cancels { "refund_amount" } else { "amount" };
+    let (cancels, amount_field) = match what.as_str() {
+        "amount" | "remainder" => (false, "amount"),
+        "lines" => (false, "line_amount"),
+        _tickets => (true, "refund_amount"),
+    };
     let parse =
         |text: String| parse_amount(&text, order.currency).map_err(|error| (amount_field, error.to_string()));
-    let chosen_refund = || fields.get_non_empty("refund_amount").map(parse).transpose();
+    let chosen_refund = || fields.get_non_empty(amount_field).map(parse).transpose();
     let named = |field: &'static str, mut tickets: Vec<usize>| {
         let ids = fields.get_all(field);
         tickets.retain(|index| ids.contains(&ticket_id(order, *index).to_string()));
         tickets
     };
+    let mut lines = Vec::<u16>::new();
     let (tickets, amount) = match what.as_str() {
+        "lines" => {
+            lines.extend(purchase.refundable_extras().into_iter().map(|(index, _open)| index));
+            lines.retain(|index| fields.get_all("line").contains(&index.to_string()));
+            if lines.is_empty() {
+                return Err(("what", localizer.t("org-refund-no-extra")));
+            }
+            (Vec::new(), chosen_refund()?)
+        }
         "amount" => {
             (named("refund_ticket", (0..order.tickets.len()).collect()), Some(parse(fields.get("amount"))?))
         }
@@ -216,7 +242,10 @@ fn parse_selection(
         (true, false) => {
             purchase.preview_cancellation(&tickets, CancellingParty::Seller, amount, localizer.now_ms())
         }
-        (false, _) if amount == Some(0) => return Err(("amount", "must be greater than zero".to_owned())),
+        (false, _) if amount == Some(0) => {
+            return Err((amount_field, "must be greater than zero".to_owned()));
+        }
+        (false, _) if !lines.is_empty() => purchase.preview_line_refund(amount, &lines),
         (false, _) => purchase.preview_refund(amount, &tickets),
     };
     let preview = preview.map_err(|refusal| {
@@ -228,7 +257,7 @@ fn parse_selection(
             localizer.with("org-refund-most", "amount", &localizer.format_money(max, order.currency)),
         )
     })?;
-    Ok(RefundSelection { cancels, tickets, amount, preview })
+    Ok(RefundSelection { cancels, tickets, lines, amount, preview })
 }
 
 /// Returns the indices of the tickets that the seller can cancel. The seller can also cancel used tickets.
@@ -250,7 +279,7 @@ fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
 fn build_review(
     organizer: &OrganizerContext,
     order: &Order,
-    tickets: &[TicketCheckbox],
+    tickets: &[ItemCheckbox],
     selection: &RefundSelection,
 ) -> RefundReview {
     let localizer = &organizer.localizer;
@@ -261,8 +290,12 @@ fn build_review(
     } else {
         localizer.t("org-refund-review-amount")
     };
-    let ids: Vec<String> = chosen.iter().map(|index| ticket_id(order, *index).to_string()).collect();
-    let shown: Vec<&TicketCheckbox> = tickets.iter().filter(|ticket| ids.contains(&ticket.id)).collect();
+    let ids: Vec<String> = chosen
+        .iter()
+        .map(|index| ticket_id(order, *index).to_string())
+        .chain(selection.lines.iter().map(u16::to_string))
+        .collect();
+    let shown: Vec<&ItemCheckbox> = tickets.iter().filter(|ticket| ids.contains(&ticket.id)).collect();
     let used = shown.iter().filter(|ticket| *cancels && ticket.is_used).count();
     let (quote, expected) = (preview.quote, preview.quote.amount);
     let deductions = [
@@ -294,6 +327,12 @@ fn build_review(
         amount: money(expected),
         expected,
         tickets: ids.join(" "),
+        confirm_label: match preview.payouts.as_slice() {
+            [(Payout::Gateway, _)] => localizer.with("till-refund-card", "amount", &money(expected)),
+            _ if expected > 0 => localizer.with("org-refund-confirm", "amount", &money(expected)),
+            _ if *cancels => localizer.t("org-refund-confirm-nothing"),
+            _ => localizer.with("till-refund-invoice", "amount", &money(quote.credited)),
+        },
     }
 }
 
@@ -313,7 +352,7 @@ fn build_page(
         let id = ticket_id(order, index).to_string();
         let words =
             localizer.format_ticket_line(&hall, &details.performance.sale, &order.tickets[index].place);
-        TicketCheckbox {
+        ItemCheckbox {
             is_chosen: fields.get_all(field).contains(&id),
             is_used: used.contains(&index),
             place: format!("{} ({})", words.place, words.kind),
@@ -321,23 +360,39 @@ fn build_page(
             id,
         }
     };
-    let tickets: Vec<TicketCheckbox> = cancellable_tickets(order)
+    let tickets: Vec<ItemCheckbox> = cancellable_tickets(order)
         .into_iter()
         .map(|index| checkbox("ticket", index, order.tickets[index].place.price))
         .collect();
-    let refund_tickets: Vec<TicketCheckbox> = (0..order.tickets.len())
+    let refund_tickets: Vec<ItemCheckbox> = (0..order.tickets.len())
         .map(|index| (index, purchase.max_refund(&[index])))
         .filter(|(_index, max)| purchase.allows_choices() && *max > 0)
         .map(|(index, max)| checkbox("refund_ticket", index, max))
         .collect();
+    let extra = |(index, open): (u16, i64)| {
+        let line = order.lines().get(usize::from(index))?;
+        Some(ItemCheckbox {
+            id: index.to_string(),
+            place: match (line.add_on(), line.ticket()) {
+                (Some((_key, quantity)), _) => format!("{quantity} × {}", line.name),
+                (None, Some(ticket)) => format!("{}: {}", line.name, checkbox("ticket", ticket, 0).place),
+                (None, None) => line.name.clone(),
+            },
+            price: localizer.format_money(open, order.currency),
+            is_chosen: fields.get_all("line").contains(&index.to_string()),
+            is_used: false,
+        })
+    };
+    let extras: Vec<ItemCheckbox> = purchase.refundable_extras().into_iter().filter_map(extra).collect();
     let review = selection.map(|selection| {
-        build_review(organizer, order, if selection.cancels { &tickets } else { &refund_tickets }, selection)
+        let reduced = if selection.lines.is_empty() { &refund_tickets } else { &extras };
+        build_review(organizer, order, if selection.cancels { &tickets } else { reduced }, selection)
     });
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let here = organizer.order_path(order.id);
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(here.clone(), localizer.t("org-order")));
-    let names = ["what", "ticket", "refund_amount", "amount", "reason"];
+    let names = ["what", "ticket", "refund_amount", "line_amount", "amount", "reason"];
     let faults = names.into_iter().filter_map(|name| Some((name, faulty.message_for(name, localizer)?)));
     Ok(RefundPage {
         frame: organizer.order_page_layout(),
@@ -352,6 +407,8 @@ fn build_page(
         refund_amount: fields.get("refund_amount"),
         allows_choices: purchase.allows_choices(),
         refund_tickets,
+        extras,
+        line_amount: fields.get("line_amount"),
         amount: fields.get("amount"),
         refundable: localizer.format_money(purchase.max_refund(&[]), order.currency),
         reason: fields.get("reason"),

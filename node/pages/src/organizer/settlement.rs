@@ -1,4 +1,5 @@
-//! `/organizer/orders/{id}/settlement`: retries, records or writes off a refund that is owed or an open invoice.
+//! `/organizer/orders/{id}/settlement`: retries, records or writes off a refund that is owed or an open invoice. It
+//! also takes back a payment that was recorded by mistake.
 
 use askama::Template;
 use axum::http::Uri;
@@ -150,6 +151,10 @@ pub(super) async fn show_settlement_form(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
+    if is_reversal(&uri) {
+        let page = build_reversal_page(&organizer, &stored.order, &details, &FormState::default())?;
+        return organizer.page_context.render(&page);
+    }
     let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&organizer.order_path(id))) };
     let page = build_page(&organizer, &stored.order, &details, action, &FormState::default())?;
     if page.balance.is_some() {
@@ -169,6 +174,9 @@ pub(super) async fn submit_settlement(
     let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
+    if is_reversal(&uri) {
+        return submit_reversal(&organizer, order, &details, posted).await;
+    }
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
     let mut filled = FormState::from_submission(&posted);
     if let Some(action) = parse_form(order, chosen, &mut filled) {
@@ -186,6 +194,61 @@ pub(super) async fn submit_settlement(
         }
     }
     organizer.show_rejected_form(&filled, &build_page(&organizer, order, &details, chosen, &filled)?)
+}
+
+pub(super) fn reversal_path(organizer: &OrganizerContext, order: OrderId) -> String {
+    format!("{}/settlement?reverse=payment", organizer.order_path(order))
+}
+
+fn is_reversal(uri: &Uri) -> bool {
+    FormValues::from_query(uri).contains("reverse")
+}
+
+async fn submit_reversal(
+    organizer: &OrganizerContext,
+    order: &Order,
+    details: &PerformanceDetails,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let mut filled = FormState::from_submission(&posted);
+    // The form has the same amount and reason as the payment that it reverses.
+    if let Some(DebtAction::InvoicePaid(amount)) =
+        parse_form(order, DebtAction::InvoicePaid(None), &mut filled)
+    {
+        let context = organizer.page_context.context();
+        let reason = filled.fields.get("reason");
+        let done =
+            use_cases::reverse_payment(&context, posted.idempotency_key(), order.id, amount, &reason).await;
+        if filled.record_result(done, first_pointer_segment)?.is_some() {
+            return Ok(redirect_to(&organizer.order_path(order.id)));
+        }
+    }
+    organizer.show_rejected_form(&filled, &build_reversal_page(organizer, order, details, &filled)?)
+}
+
+fn build_reversal_page(
+    organizer: &OrganizerContext,
+    order: &Order,
+    details: &PerformanceDetails,
+    filled: &FormState,
+) -> Result<SettlementPage, Problem> {
+    let localizer = &organizer.localizer;
+    let max = organizer.page_context.app.selling.purchase_view(order)?.reversible_payment();
+    let hint = localizer.with("org-reversal-hint", "amount", &localizer.format_money(max, order.currency));
+    let amount = Field { inputmode: "decimal", ..Field::text("amount", localizer.t("org-amount")) };
+    let reason = Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX);
+    let fields = vec![amount.with_max_chars(20).with_hint(hint), reason.full_width().required()];
+    let groups = vec![FieldGroup::new(String::new(), fields)];
+    let form = FormView::new(localizer, reversal_path(organizer, order.id), groups, filled);
+    Ok(SettlementPage {
+        heading: localizer.t("org-reversal"),
+        balance: None,
+        effect: localizer.t("org-reversal-effect"),
+        form: form
+            .with_submit_label(localizer.t("org-reversal"))
+            .with_cancel_link(organizer.order_path(order.id)),
+        ..build_page(organizer, order, details, DebtAction::InvoicePaid(None), filled)?
+    })
 }
 
 fn settlement_path(organizer: &OrganizerContext, order: OrderId, action: DebtAction) -> String {

@@ -16,10 +16,11 @@ use marquee_http::api::display_text::{
 };
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
+use marquee_http::selling::purchase_summary::PurchaseSummary;
 use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
-use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
+use marquee_ledger::order::{OrderStatus, PaymentStatus, Refund, RefundStatus, TicketStatus};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
@@ -105,6 +106,9 @@ struct BookingPage {
     placed: FormattedTime,
     payment_words: String,
     refunds: Vec<RefundView>,
+    purchase: PurchaseSummary,
+    /// Whether `purchase` adds anything to the booking's own payment and refunds.
+    shows_purchase: bool,
     /// The order as it was placed.
     summary: OrderSummary,
     is_tax_recorded: bool,
@@ -301,6 +305,19 @@ fn build_page(
     let tickets = ticket_views(page_context, order, &door, &details, &hall);
     let hold_is_open = can_retry_payment(page_context, order)?;
     let payment_notice = build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back);
+    let purchase = selling.purchase_view(order)?;
+    // Staff may have given another order of the purchase to somebody else.
+    let own: Vec<Order> =
+        purchase.orders().iter().filter(|other| other.buyer.email == order.buyer.email).cloned().collect();
+    let mut purchase = PurchaseSummary::new(&page_context.app, texts, &purchase, &own)?;
+    for booking in &mut purchase.bookings {
+        let is_open = |other: &Order| {
+            other.id == booking.id && selling.order_role(other, &page_context.credentials()).is_some()
+        };
+        if booking.id != order.id && own.iter().any(is_open) {
+            booking.href = Some(format!("/bookings/{}", booking.id));
+        }
+    }
     Ok(BookingPage {
         wallets: wallets::wallet_buttons(page_context),
         frame: page_context.event_layout(NavItem::Bookings, &details.event),
@@ -357,16 +374,29 @@ fn build_page(
         documents: DocumentsSection::load(page_context, order, here.clone())?,
         placed: when(order.placed_at_ms),
         payment_words: describe_payment(texts, order),
-        refunds: order.refunds.iter().filter_map(|refund| refund_view(texts, order, refund)).collect(),
+        refunds: purchase_refunds(&own)
+            .into_iter()
+            .filter_map(|(payer, refund)| refund_view(texts, payer, refund))
+            .collect(),
+        shows_purchase: own.len() > 1 || purchase.payments.len() > 1,
+        purchase,
         summary: OrderSummary::for_order(texts, order, &page_context.app.selling.tax_descriptions(&details)),
         is_tax_recorded: order.pricing.is_some(),
         remains: view
             .remaining
-            .filter(|_amount| view.payment_status == "captured")
+            .filter(|_amount| view.payment_status == "captured" && own.len() == 1)
             .map(|amount| texts.money(amount, order.currency)),
         policy: has_tickets(order).then(|| format_order_refund_terms(texts, order, when, now_ms)),
         here,
     })
+}
+
+/// Returns the refunds of a purchase's orders, oldest first, each with the order whose payment it draws on.
+pub(crate) fn purchase_refunds(orders: &[Order]) -> Vec<(&Order, &Refund)> {
+    let mut refunds: Vec<_> =
+        orders.iter().flat_map(|payer| payer.refunds.iter().map(move |refund| (payer, refund))).collect();
+    refunds.sort_by_key(|(_payer, refund)| refund.requested_at_ms);
+    refunds
 }
 
 /// Builds the notice for a performance rescheduled from `before`. While a full refund is available, it asks

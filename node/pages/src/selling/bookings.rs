@@ -16,6 +16,7 @@ use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
 use crate::selling::booking::{StatusBadge, order_status_badge};
+use crate::selling::exchange_review::{guest_path, is_same_guest};
 use crate::selling::ticket::ticket_status_badge;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
@@ -73,7 +74,7 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
         None => OrderPage::default(),
     };
     let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
-    let remembered = app.replica.context().reachable_orders(app.replica.id(), &ids, GROUP_TIMEOUT).await;
+    let (remembered, is_partial) = Box::pin(load_guest_orders(&page_context, &ids)).await;
     let mut all: Vec<BookingCard> = Vec::new();
     if let Some(account) = account {
         // Only the cards of received tickets show door records.
@@ -90,12 +91,13 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
                 .flat_map(|stored| cards_for_order(&page_context, &stored.order, &records, account)),
         );
     }
-    for (order, _receipt) in &remembered.orders {
-        let is_in_account = account.is_some() && order.buyer.account == account;
-        if page_context.remembered.grants_access(order) && !is_in_account {
-            let details = app.selling.performance_details_or_draft(order.performance);
-            all.extend(details.map(|details| BookingCard::from_order(&page_context, order, &details)));
+    for order in remembered.iter().filter(|order| account.is_none() || order.buyer.account != account) {
+        let Some(details) = app.selling.performance_details_or_draft(order.performance) else { continue };
+        let mut card = BookingCard::from_order(&page_context, order, &details);
+        if !page_context.remembered.grants_access(order) {
+            card.href = guest_path(order);
         }
+        all.push(card);
     }
     let since_ms = app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
     let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
@@ -107,10 +109,33 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
         cards,
         past,
         next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
-        is_partial: found.is_partial() || !remembered.unavailable.is_empty(),
+        is_partial: found.is_partial() || is_partial,
         sends_mail: app.settings().cluster.mail.is_enabled(),
         can_forget: !ids.is_empty(),
     })
+}
+
+/// Loads the remembered orders `ids` and the orders that they were exchanged for. Also returns whether any is unavailable.
+async fn load_guest_orders(page_context: &PageContext, ids: &[OrderId]) -> (Vec<Order>, bool) {
+    let replica = &page_context.app.replica;
+    let mut orders = Vec::<Order>::new();
+    let mut is_partial = false;
+    let mut wanted = ids.to_vec();
+    while !wanted.is_empty() {
+        let found = replica.context().reachable_orders(replica.id(), &wanted, GROUP_TIMEOUT).await;
+        is_partial |= !found.unavailable.is_empty();
+        wanted.clear();
+        for (order, _receipt) in found.orders {
+            let replaced = order.completed_replacement().map(|replacement| replacement.order);
+            let is_own = page_context.remembered.grants_access(&order)
+                || orders.iter().any(|older| Some(older.id) == replaced && is_same_guest(older, &order));
+            if is_own && orders.iter().all(|listed| listed.id != order.id) {
+                wanted.extend(order.successors().iter().map(|later| later.order));
+                orders.push(order);
+            }
+        }
+    }
+    (orders, is_partial)
 }
 
 /// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.

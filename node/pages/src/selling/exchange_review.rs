@@ -182,11 +182,8 @@ impl ExchangeLink {
             if other.buyer.account.is_some() {
                 return Some(format!("/sign-in?then=/bookings/{id}"));
             }
-            let is_same_guest = credentials.token == Some(order.secret)
-                && other.buyer.email == order.buyer.email
-                && !has_changed_buyer(&other);
-            (is_newer && is_same_guest)
-                .then(|| format!("/bookings/{id}?key={}", guest_tokens::encode(other.secret)))
+            (is_newer && credentials.token == Some(order.secret) && is_same_guest(order, &other))
+                .then(|| guest_path(&other))
         })
     }
 }
@@ -222,6 +219,16 @@ pub(super) fn open_checkout(page_context: &PageContext, hold: HoldId, secret: Se
     let cookie = page_context.exchange_cookie(hold, secret);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     response
+}
+
+/// Returns whether the token of `order` also entitles its guest to a `newer` order of the purchase.
+pub(super) fn is_same_guest(order: &Order, newer: &Order) -> bool {
+    newer.buyer.account.is_none() && newer.buyer.email == order.buyer.email && !has_changed_buyer(newer)
+}
+
+/// Returns the path of a booking with its guest's token.
+pub(super) fn guest_path(order: &Order) -> String {
+    format!("/bookings/{}?key={}", order.id, guest_tokens::encode(order.secret))
 }
 
 /// A buyer change revokes an order's token, so an older booking must not reveal the next one.

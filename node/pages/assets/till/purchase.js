@@ -1,0 +1,106 @@
+/** The purchase that a booking belongs to: its summary, and the balances that a till can settle. */
+
+import { make } from "../elements.js";
+import { button, dialog, entry, labelled, lines, mistake, notice, select } from "../office/forms.js";
+import { t, texts } from "../texts.js";
+import { digitsOf, money } from "../words.js";
+import { readAmount } from "./amounts.js";
+import { amountField, amountOf } from "./drawer.js";
+
+/** @import { Booking, CurrentBooking } from "../office/shapes.js" */
+/** @import { Counter } from "./counter.js" */
+
+/**
+ * Returns the purchase's other bookings that have valid tickets.
+ * @param {Booking} booking
+ * @returns {CurrentBooking[]}
+ */
+export function otherBookings({ id, purchase }) {
+  return purchase?.bookings.filter((other) => other.id !== id) ?? [];
+}
+
+/**
+ * Lists the purchase's other tickets, its payments and its refunds.
+ * @param {Booking} booking
+ * @param {(other: CurrentBooking) => unknown} open
+ * @returns {?HTMLElement}
+ */
+export function purchaseSummary(booking, open) {
+  if (!booking.purchase) return null;
+  const { payments, totals } = booking.purchase;
+  const bookings = otherBookings(booking).map((other) => entry(other.performance, other.seats, button(t("till-open-booking", { number: other.number }), () => open(other))));
+  const amounts = [...payments, ...totals].map(({ label, amount }) => make("li", {}, make("span", {}, label), make("span", { class: "money" }, amount)));
+  return make("div", { "data-testid": "purchase" }, lines([...bookings, ...amounts], ""));
+}
+
+/**
+ * Returns the notices about an unpaid invoice and an owed refund, with the buttons that settle them.
+ * @param {Counter} counter
+ * @param {Booking} booking
+ * @returns {(HTMLElement | null)[]}
+ */
+export function balanceNotices(counter, booking) {
+  const { currency, due_at_till: due = 0, owed_at_till: owed = 0 } = booking;
+  const take = due > 0 ? button(t("till-take-payment"), () => settle(counter, booking, due)) : null;
+  const payOut = counter.till.may("refund") ? button(t("till-pay-out"), () => settle(counter, booking, -owed)) : null;
+  return [
+    booking.invoice_due > 0 ? notice("warn", t("till-invoice-due", { amount: money(booking.invoice_due, currency) }), take) : null,
+    owed > 0 ? notice("warn", `${t("till-owed")}: ${money(owed, currency)}`, payOut) : null,
+  ];
+}
+
+/**
+ * Returns the label of a button that pays money back.
+ * @param {string} amount formatted
+ * @param {string | undefined} tender
+ * @returns {string}
+ */
+export function refundLabel(amount, tender) {
+  if (tender === "cash") return t("till-refund-cash", { amount });
+  if (tender === "card") return t("till-refund-card", { amount });
+  return tender === "invoice" ? t("till-refund-invoice", { amount }) : t("till-refund-amount", { amount });
+}
+
+/**
+ * Returns the label of the button that confirms a basket with nothing but a return.
+ * @param {Counter} counter
+ * @param {number} paidOut the amount that the till itself refunds or credits
+ * @returns {string}
+ */
+export function returnLabel({ basket, currency }, paidOut) {
+  const online = basket.quote?.online_refund ?? 0;
+  if (online > 0) return refundLabel(money(online + paidOut, currency), paidOut > 0 ? "split" : "card");
+  if (paidOut > 0) return refundLabel(money(paidOut, currency), basket.refundTender);
+  return t("till-cancel-tickets");
+}
+
+/**
+ * @param {Counter} counter
+ * @param {Booking} booking
+ * @param {number} balance the most that the customer can pay, or the negative amount that they are owed
+ */
+function settle(counter, { id, number, currency }, balance) {
+  const digits = digitsOf(currency);
+  const tender = select("tender", ["cash", "card"].map((name) => [name, texts.word("till-tender", name)]));
+  const typed = balance > 0 ? amountField(t("till-amount"), "amount", { value: (balance / 10 ** digits).toFixed(digits) }) : null;
+  const given = balance > 0 ? amountField(t("till-given"), "given", { required: false, hint: t("till-given-hint") }) : null;
+  const terminal = notice("", t("till-card-alone"));
+  const title = balance > 0 ? t("till-take-payment") : t("till-pay-out");
+  const asking = dialog(`${title}: ${number}`, [typed, labelled(t("till-payment-method"), tender), given, terminal], {
+    submit: title,
+    act: (values) => {
+      const amount = typed ? amountOf(values.amount ?? "", currency) : balance;
+      if (amount === 0 || amount > balance) throw mistake(t("till-payment-range", { amount: money(balance, currency) }));
+      const received = tender.value === "cash" && values.given ? amountOf(values.given, currency) : undefined;
+      return counter.ring("settlements", { booking_id: id, amount, tender: tender.value, given: received });
+    },
+  });
+  const show = () => {
+    const amount = money(typed ? readAmount(typed.querySelector("input").value, digits) ?? 0 : -balance, currency);
+    asking.querySelector("button:not([type])").textContent = typed ? t("till-take-amount", { amount }) : refundLabel(amount, tender.value);
+    terminal.hidden = tender.value !== "card";
+    if (given) given.hidden = !terminal.hidden;
+  };
+  asking.addEventListener("input", show);
+  show();
+}
