@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::PerformanceId;
+use marquee_ledger::office::till::Reservation;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +12,8 @@ use super::indexed::{IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Snapshot};
 use crate::reports::order_search::Keywords;
 
-/// Searches names and phone numbers. It ignores the selection's seller, whom only the catalog knows before a sale.
+/// Searches names, phone numbers and the e-mail addresses of payment links. It ignores the selection's seller,
+/// whom only the catalog knows before a sale.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ReservationQuery(Keywords);
 
@@ -39,6 +42,28 @@ impl ReservationQuery {
     pub fn new(text: &str) -> Self {
         Self(Keywords::new(text))
     }
+
+    /// Returns the matching reservations of one performance. It needs no index.
+    ///
+    /// # Errors
+    /// If reading the state fails.
+    pub fn in_performance(
+        &self,
+        ledger: &Reader<'_>,
+        performance: PerformanceId,
+    ) -> Result<Vec<(HoldId, Reservation, Hold)>, Failure> {
+        let mut matches = Vec::new();
+        for (id, customer, hold) in ledger.reservations(performance)? {
+            if self.0.matches_contact(&customer.name, &customer.phone)
+                || ledger
+                    .payment_link(performance, id)?
+                    .is_some_and(|link| self.0.matches_contact(&link.email, ""))
+            {
+                matches.push((id, customer, hold));
+            }
+        }
+        Ok(matches)
+    }
 }
 
 impl IndexQuery for ReservationQuery {
@@ -57,16 +82,14 @@ impl IndexQuery for ReservationQuery {
         }
         let mut matches = Vec::new();
         for performance in performances {
-            for (_id, customer, hold) in ledger.reservations(performance)? {
-                if self.0.matches_contact(&customer.name, &customer.phone) {
-                    matches.push(ReservationMatch {
-                        performance,
-                        name: customer.name,
-                        phone: customer.phone,
-                        tickets: hold.places.len(),
-                        expires_at_ms: hold.expires_at_ms,
-                    });
-                }
+            for (_id, customer, hold) in self.in_performance(&ledger, performance)? {
+                matches.push(ReservationMatch {
+                    performance,
+                    name: customer.name,
+                    phone: customer.phone,
+                    tickets: hold.places.len(),
+                    expires_at_ms: hold.expires_at_ms,
+                });
             }
         }
         Ok(matches)

@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::office::member::OfficeRole;
 use marquee_ledger::office::till::{DoorNote, Reservation};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::quote::Payout;
@@ -65,6 +66,8 @@ pub(super) struct OfficeBooking {
     return_amount: i64,
     /// Unpaid part of the booking's invoice, in minor units.
     invoice_due: i64,
+    /// Whether the tickets become valid only once a bank transfer arrives, or a till takes the payment.
+    awaits_transfer: bool,
     /// How a refund reaches the buyer: `gateway`, `after_dispute`, `box_office` or `bank_transfer`.
     payout: &'static str,
     /// Whether the payment is disputed or was charged back, so that the tickets do not admit.
@@ -158,7 +161,7 @@ struct ReservationBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OfficeFinds)]
 struct BookingSearchResults {
-    /// Bookings that are or were paid, oldest first within a performance.
+    /// Bookings that are or were paid, and those of `include_unpaid`, oldest first within a performance.
     items: Vec<OfficeBooking>,
     /// Matching reservations. All those of a performance are on the page that starts searching it.
     reservations: Vec<ReservationBody>,
@@ -191,6 +194,8 @@ struct BookingSearchQuery {
     q: Option<String>,
     /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
+    /// Whether to include bookings that await a bank transfer. Their tickets are not valid yet.
+    include_unpaid: Option<bool>,
     /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
     seat_id: Option<String>,
 }
@@ -297,7 +302,12 @@ impl OfficeBooking {
             }
             Ok((ledger.door_note(order)?, tickets))
         })?;
-        let returned = quote_return(app, office, order, &order.valid_ticket_indices(), 0)?;
+        let return_amount = |tickets: &[usize]| -> Result<i64, Problem> {
+            if order.awaits_transfer() {
+                return Ok(0);
+            }
+            Ok(quote_return(app, office, order, tickets, 0)?.lines.amount)
+        };
         Ok(Self {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
@@ -309,9 +319,10 @@ impl OfficeBooking {
                 "online".to_owned()
             },
             currency: order.currency,
-            owed: quote_return(app, office, order, &[], 0)?.lines.amount,
-            return_amount: returned.lines.amount,
+            owed: return_amount(&[])?,
+            return_amount: return_amount(&order.valid_ticket_indices())?,
             invoice_due: order.receivable(),
+            awaits_transfer: order.awaits_transfer(),
             payout: match order.payout() {
                 Payout::Gateway => "gateway",
                 Payout::AfterDispute => "after_dispute",
@@ -348,11 +359,11 @@ async fn search_bookings(
     Query(sought): Query<BookingSearchQuery>,
     page: Pagination,
 ) -> Result<axum::Json<BookingSearchResults>, Problem> {
-    who.authorize(&app, id, StaffPermission::Searching)?;
+    let staff = who.authorize(&app, id, StaffPermission::Searching)?;
     if !id.is_venue_office() {
         return Err(OfficeRefusal::OtherOffice.into());
     }
-    let is_counter = who.authorize(&app, id, StaffPermission::Counter).is_ok();
+    let is_counter = !matches!(staff.duty, Some(OfficeRole::Scanner { .. }));
     let found =
         tokio::task::spawn_blocking(move || run_booking_search(&app, id, &sought, &page, texts, is_counter))
             .await;
@@ -367,7 +378,8 @@ fn run_booking_search(
     texts: Texts,
     is_counter: bool,
 ) -> Result<BookingSearchResults, Problem> {
-    let (found, next) = find_matches(app, office, sought, page)?;
+    let (mut found, next) = find_matches(app, office, sought, page)?;
+    found.orders.retain(|order| sought.include_unpaid == Some(true) || !order.awaits_transfer());
     let ids: BTreeSet<_> = (found.orders.iter().map(|order| order.performance))
         .chain(found.reservations.iter().map(|(_id, _customer, hold)| hold.performance))
         .collect();

@@ -74,6 +74,7 @@
  * @property {number} owed
  * @property {number} return_amount
  * @property {number} invoice_due
+ * @property {boolean} [awaits_transfer]
  * @property {number} [due_at_till]
  * @property {number} [owed_at_till]
  * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, amount: string}[]>} [purchase]

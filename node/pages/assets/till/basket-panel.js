@@ -164,7 +164,7 @@ export class BasketPanel {
       const control = this.tenders[nth];
       control.disabled = !basket.takes(tender);
       control.hidden = (isReturn && control.disabled) || (tender === "free" && !till.may("comp"));
-      control.style.gridColumn = isReturn ? "1 / -1" : "";
+      control.classList.toggle("is-refund", isReturn);
       control.firstChild.textContent = isReturn ? returnLabel(this.counter, -due - (basket.quote?.rounding ?? 0)) : texts.word("till-tender", tender);
     });
     this.total.hidden = isReturn && due === 0;

@@ -74,7 +74,7 @@ export async function showSeatOwner(counter, seat) {
  * @returns {Promise<{items: Booking[], reservations: Reservation[], next: ?string}>}
  */
 async function readMatches({ till: { connection, office } }, query) {
-  const page = await connection.read(`/v1/offices/${office.id}/bookings?${new URLSearchParams(query)}`);
+  const page = await connection.read(`/v1/offices/${office.id}/bookings?${new URLSearchParams({ ...query, include_unpaid: "true" })}`);
   for (const match of [...page.items, ...page.reservations]) {
     const performance = page.performances?.find(({ id }) => id === match.performance_id);
     match.performanceLabel = performance && dateWords(office, performance);
@@ -141,15 +141,20 @@ function reservationEntry(counter, reservation, changed) {
 /** @param {Counter} counter @param {Booking} booking */
 function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
-  const ended = booking.tickets.some((ticket) => ticket.is_exchanged) ? t("till-exchanged") : t("till-cancelled");
   const owed = booking.owed + (booking.owed_at_till ?? 0);
   const details = [
-    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : ended, valid[0]?.place,
+    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)), valid[0]?.place,
     ...(valid.length > 0 ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
-    booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && invoiceWords(booking),
+    booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && !booking.awaits_transfer && invoiceWords(booking),
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
   ];
   return entry(booking.name || booking.number, details, button(t("till-show"), () => showBooking(counter, booking)));
+}
+
+/** Says why tickets are not valid. @param {Booking} booking @param {boolean} [isExchanged] */
+function invalidReason(booking, isExchanged) {
+  if (booking.awaits_transfer) return t("till-awaits-transfer");
+  return isExchanged ? t("till-exchanged") : t("till-cancelled");
 }
 
 /** @param {Booking} booking */
@@ -167,7 +172,7 @@ function showBooking(counter, booking) {
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
-    const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && (isExchanged ? t("till-exchanged") : t("till-cancelled")), entries > 0 && t("till-used")];
+    const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
     return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
   });
   const takeChosen = () => {
@@ -184,7 +189,7 @@ function showBooking(counter, booking) {
   actions[1].disabled = !mayReturn;
   actions[0].autofocus = true;
   dialog(booking.name || booking.number, [
-    aside(booking.number, booking.performanceLabel, texts.word("till-tender", booking.tender)),
+    aside(booking.number, booking.performanceLabel, !booking.awaits_transfer && texts.word("till-tender", booking.tender)),
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
     ...balanceNotices(counter, booking),

@@ -43,8 +43,9 @@ export function balanceNotices(counter, booking) {
   const { currency, due_at_till: due = 0, owed_at_till: owed = 0 } = booking;
   const take = due > 0 ? button(t("till-take-payment"), () => settle(counter, booking, due)) : null;
   const payOut = counter.till.may("refund") ? button(t("till-pay-out"), () => settle(counter, booking, -owed)) : null;
+  const unpaid = booking.awaits_transfer ? t("till-awaits-transfer") : t("till-invoice-due", { amount: money(booking.invoice_due, currency) });
   return [
-    booking.invoice_due > 0 ? notice("warn", t("till-invoice-due", { amount: money(booking.invoice_due, currency) }), take) : null,
+    booking.awaits_transfer || booking.invoice_due > 0 ? notice("warn", unpaid, take) : null,
     owed > 0 ? notice("warn", `${t("till-owed")}: ${money(owed, currency)}`, payOut) : null,
   ];
 }

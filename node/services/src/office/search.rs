@@ -31,7 +31,7 @@ pub type VenueCursor = (u64, SearchPosition, Option<OrderId>);
 /// The results of a search.
 #[derive(Debug, Default)]
 pub struct Matches {
-    /// Orders that are or were paid.
+    /// Orders that are or were paid, or that await a bank transfer.
     pub orders: Vec<Order>,
     /// Open reservations.
     pub reservations: Vec<OpenReservation>,
@@ -39,7 +39,10 @@ pub struct Matches {
 
 impl Matches {
     fn new(mut orders: Vec<Order>, reservations: Vec<OpenReservation>) -> Self {
-        orders.retain(|order| order.tickets.iter().all(|ticket| ticket.status != TicketStatus::Pending));
+        orders.retain(|order| {
+            order.awaits_transfer()
+                || order.tickets.iter().all(|ticket| ticket.status != TicketStatus::Pending)
+        });
         Self { orders, reservations }
     }
 }
@@ -76,8 +79,11 @@ pub fn in_performance(
         indexed.insert(performance, matches.remove(&performance).unwrap_or_default());
     }
     let page = search_orders_with(&ledger, &query, &indexed)?;
-    let mut reservations = if after.is_none() { ledger.reservations(performance)? } else { Vec::new() };
-    reservations.retain(|open| is_match(&query.words, open));
+    let reservations = if after.is_none() {
+        ReservationQuery::new(text).in_performance(&ledger, performance)?
+    } else {
+        Vec::new()
+    };
     Ok((Matches::new(page.orders, reservations), page.next.map(|next| next.1)))
 }
 
@@ -94,11 +100,12 @@ pub fn in_venue(
     let (now_ms, first, after) = cursor.unwrap_or_else(|| (replica.now_ms(), (0, 0, PerformanceId(0)), None));
     let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
     let (ledger, index) = (snapshot.ledger()?, snapshot.sales_index()?);
+    let reserved = ReservationQuery::new(text);
     let (mut indexed, mut positions);
     if let Some(matches) = indexed_matches(&index, office.venue(), text)? {
         indexed = matches;
         let venue = Selection::new(None, [office.venue()]);
-        for found in ReservationQuery::new(text).read(&venue, &index, &snapshot)? {
+        for found in reserved.clone().read(&venue, &index, &snapshot)? {
             indexed.entry(found.performance).or_default();
         }
         if let Some(performance) = preferred {
@@ -127,8 +134,7 @@ pub fn in_venue(
     for &(_, _, performance) in positions.iter().take(PERFORMANCES_PER_PAGE_MAX) {
         // A performance's reservations are on the page that starts it.
         if after.is_none() || !performances.is_empty() {
-            reservations
-                .extend(ledger.reservations(performance)?.into_iter().filter(|open| is_match(&words, open)));
+            reservations.extend(reserved.in_performance(&ledger, performance)?);
         }
         performances.push(performance);
         if reservations.len() >= limit {
@@ -164,10 +170,6 @@ pub fn by_seat(replica: &Replica, performance: PerformanceId, seat: SeatIndex) -
             Some((SeatStatus::Free | SeatStatus::Killed, _)) | None => Matches::default(),
         })
     })
-}
-
-fn is_match(words: &Keywords, (_id, customer, _hold): &OpenReservation) -> bool {
-    words.matches_contact(&customer.name, &customer.phone)
 }
 
 /// Returns the positions of all the venue's performances, of any age.

@@ -110,6 +110,7 @@ till-return-before-card = Die alten Tickets werden sofort zurückgenommen, auch 
 till-refund-on-account = Die Kasse zahlt nichts aus. Der Betrag wird der Vorverkaufsstelle oder dem Rechnungsempfänger gutgeschrieben.
 till-refund-waits = Die Zahlung wurde angefochten. Erstattet wird nur, wenn die Bank zugunsten des Verkäufers entscheidet.
 till-exchanged = Umgetauscht
+till-awaits-transfer = Überweisung steht aus
 till-current-booking = Aktuelle Tickets: { $performance } ({ $number })
 till-open-booking = { $number } öffnen
 till-take-payment = Zahlung annehmen

@@ -112,6 +112,7 @@ till-return-before-card = The old tickets are returned at once, even if the card
 till-refund-on-account = The till pays nothing out. The amount is credited to the reseller or the invoice recipient.
 till-refund-waits = The payment is disputed. The refund is paid only if the bank decides for the seller.
 till-exchanged = Exchanged
+till-awaits-transfer = Awaiting bank transfer
 till-current-booking = Current tickets: { $performance } ({ $number })
 till-open-booking = Open { $number }
 till-take-payment = Take payment

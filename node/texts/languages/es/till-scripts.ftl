@@ -110,6 +110,7 @@ till-return-before-card = Las entradas anteriores se devuelven de inmediato, aun
 till-refund-on-account = La caja no paga nada. El importe se abona al distribuidor o al destinatario de la factura.
 till-refund-waits = El pago está en disputa. Solo se reembolsa si el banco decide a favor del vendedor.
 till-exchanged = Cambiada
+till-awaits-transfer = Transferencia pendiente
 till-current-booking = Entradas actuales: { $performance } ({ $number })
 till-open-booking = Abrir { $number }
 till-take-payment = Cobrar
