@@ -23,7 +23,7 @@ const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Rese
 #[non_exhaustive]
 pub struct OrderFilter {
     /// A name, e-mail address, booking number, invoice number or transfer reference, as typed. With a `performance`
-    /// or `event`, sections match too, and except in a large performance also parts of words.
+    /// or `event`, sections match too, and with an event or a small performance also parts of words.
     /// A blank text is no condition.
     pub words: String,
     /// The order's event.
