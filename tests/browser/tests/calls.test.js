@@ -1,0 +1,180 @@
+/** A clerk answers five calls, starting from the search box of the till or the back office. */
+
+import assert from "node:assert/strict";
+import { after, afterEach, before, test } from "node:test";
+
+import { violations } from "../src/axe.js";
+import { eventually, newPerson } from "../src/browser.js";
+import { closeHouse, openHouse } from "../src/house.js";
+import { api, signedIn } from "../src/marquee.js";
+import { book, signInAs } from "../src/pages.js";
+import { chooseCard } from "../src/paying.js";
+
+/** @import { Locator, Page } from "playwright-core" */
+
+const PASSWORD = "eleven green curtains";
+const ONE_SEAT = { best_available: { quantity: 1 } };
+
+let node, browser, organizer, friday, saturday, trades, till, desk, people;
+
+const top = () => till.locator("dialog[open]").last();
+/** @param {Page | Locator} within @param {string} name */
+const press = (within, name) => within.getByRole("button", { name, exact: true }).first().click();
+/** @param {Page | Locator} within @param {string | RegExp} text */
+const shows = (within, text) => within.getByText(text).filter({ visible: true }).first().waitFor();
+
+before(async () => {
+  const house = await openHouse();
+  ({ node, browser } = house);
+  organizer = await signedIn(node, "organizer");
+  const event = await organizer("POST", "/v1/events", { kind: "theatre", title: "Our Town" });
+  const offer = (/** @type {string} */ start) => organizer("POST", "/v1/performances", {
+    event_id: event.id, hall_id: house.stage.hall, starts_at: start, currency: "USD",
+    prices: ["front", "rear"].map((category) => ({ category, amount: 3000 })),
+    add_ons: [{ key: "dinner", name: "Dinner", amount: 4000, max_per_order: 2 }],
+  });
+  friday = await offer("2099-01-02T19:30");
+  saturday = await offer("2099-01-03T19:30");
+  const office = await organizer("GET", `/v1/offices/${house.stage.venue}`);
+  trades = `/v1/tills/${office.tills[0].id}/trades`;
+  await organizer("POST", `/v1/offices/${office.id}/members`, { name: "Ada", duty: "clerk", password: PASSWORD });
+
+  people = [await newPerson(browser, node.url), await newPerson(browser, node.url)];
+  [till, desk] = people.map(({ page }) => page);
+  await signInAs(desk, node, "organizer");
+  await desk.goto("/organizer");
+  await till.goto(`/till?office=${office.id}`);
+  await till.getByLabel("Name").fill("Ada");
+  await till.getByLabel("Password").fill(PASSWORD);
+  await till.keyboard.press("Enter");
+  await till.getByRole("button", { name: "Till 1" }).click();
+  await till.getByLabel("Float").fill("100");
+  await till.keyboard.press("Enter");
+  await till.locator("[data-testid=live][data-state=live]").waitFor();
+});
+
+afterEach(() => assert.deepEqual(people.flatMap(({ wrong }) => wrong), []));
+after(closeHouse);
+
+/** Opens the first booking that the till finds. @param {string} text */
+async function findAtTill(text) {
+  await press(till, "Find booking");
+  await top().locator("[name=q]").fill(text);
+  await till.keyboard.press("Enter");
+  await top().getByTestId("found").locator("button:focus").click();
+}
+
+/** @param {string} text */
+async function findAtDesk(text) {
+  await desk.getByTestId("staff-search").fill(text);
+  await Promise.all([desk.waitForEvent("load"), desk.keyboard.press("Enter")]);
+}
+
+test("an old order number finds the imported order, whose refund the till pays out", async () => {
+  const { email, password } = node.login("organizer");
+  const session = await api(node.url)("POST", "/v1/sessions", { email, password });
+  const imported = await fetch(`${node.url}/v1/order-imports?performance=${friday.id}`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${session.access_token}` },
+    body: "order,section,row,seat,price,status,name,barcode\n8804711,Stalls,F,5,30,paid,Olga Olsen,990012345678\n",
+  });
+  assert.equal((await imported.json()).tickets.imported, 1);
+
+  await findAtDesk("8804711");
+  await desk.getByTestId("found-orders").getByRole("link", { name: "Olga Olsen" }).click();
+  await desk.getByTestId("refund-link").click();
+  await desk.getByLabel("Reason").fill("Illness");
+  await desk.getByTestId("refund-ask").click();
+  await press(desk, "Refund $30.00");
+  await shows(desk.getByTestId("purchase"), "Still to be refunded");
+
+  await findAtTill("990012345678");
+  await press(top(), "Pay out");
+  await press(top(), "Refund $30.00 in cash");
+  await shows(till.getByTestId("last"), "Refund payout");
+});
+
+test("after a change of date, the first number leads to the current ticket and its refund", async () => {
+  const first = await book(api(node.url), friday.id, ONE_SEAT, { name: "Ben Brandt", email: "ben@example.org" });
+  const { page: buyer } = await newPerson(browser, node.url);
+  await buyer.goto(`/bookings/${first.id}?key=${first.token}`);
+  const { booking: current } = await organizer("POST", trades, {
+    is_exchange: true, sale: { performance_id: saturday.id, selection: ONE_SEAT }, return: { booking_id: first.id, reason: "Travel" }, tender: "cash",
+  });
+  await buyer.goto("/bookings");
+  await buyer.locator(`a[href^="/bookings/${current.id}"]`).click();
+  await shows(buyer.getByTestId("current-booking"), current.number);
+
+  await findAtTill(first.number);
+  await shows(top(), "Exchanged");
+  assert.deepEqual(await violations(till), []);
+  await press(top(), `Open ${current.number}`);
+  await press(top(), "Refund or exchange");
+  await press(till, "Refund $30.00 to the card");
+  await press(top(), "Refund $30.00 to the card");
+  await top().waitFor({ state: "detached" });
+  await findAtDesk(current.number);
+  await shows(desk.getByTestId("refund"), "$30.00");
+});
+
+test("an add-on is refunded, and the ticket stays valid", async () => {
+  const choice = { ...ONE_SEAT, add_ons: [{ key: "dinner", quantity: 2 }] };
+  const booking = await book(api(node.url), friday.id, choice, { name: "Cleo Cruz", email: "cleo@example.org" });
+  await findAtDesk(booking.number);
+  await desk.getByTestId("refund-link").click();
+  await desk.getByRole("radio", { name: "Add-ons, fees or donation" }).check();
+  await desk.getByLabel("2 × Dinner").check();
+  await desk.getByLabel("Reason").fill("The kitchen is closed");
+  assert.deepEqual(await violations(desk), []);
+  await desk.getByTestId("refund-ask").click();
+  await press(desk, "Refund $80.00 to the card");
+  await desk.getByTestId("order-line").filter({ hasText: "Dinner" }).locator(".tag").waitFor();
+  assert.equal(await desk.getByTestId("ticket").getAttribute("data-status"), "valid");
+});
+
+test("a payment on the wrong invoice is taken back, and the till collects that invoice", async () => {
+  const { booking } = await organizer("POST", trades, { sale: { performance_id: friday.id, selection: ONE_SEAT }, tender: "invoice", note: "Elm School" });
+  await findAtDesk(booking.number);
+  for (const action of ["Record payment", "Take back payment"]) {
+    await desk.getByRole("link", { name: action }).click();
+    await desk.getByLabel("Reason").fill("Transfer from Oak School");
+    await press(desk, action);
+  }
+  await shows(desk.getByTestId("purchase"), "Still to pay");
+
+  await findAtTill(booking.number);
+  await press(top(), "Take payment");
+  await top().getByLabel("Cash received").fill("50");
+  await press(top(), "Take $30.00");
+  await shows(till.getByTestId("last"), "$20.00");
+  await desk.reload();
+  assert.equal(await desk.getByTestId("balance").count(), 0);
+});
+
+test("a phone order is found as a reservation, and as a booking once its link is paid", async () => {
+  await till.keyboard.press("1");
+  await press(till, "Reserve");
+  for (const [name, value] of Object.entries({ name: "Eve Ebert", phone: "312 555 0188", email: "eve@example.org" })) {
+    await top().locator(`[name=${name}]`).fill(value);
+  }
+  await press(top(), "Reserve");
+  await shows(till, "payment link sent to eve@example.org");
+  await findAtDesk("3125550188");
+  await shows(desk.getByTestId("found-reservations"), "Eve Ebert");
+
+  const link = await eventually("the payment link", async () => {
+    const messages = await (await fetch(`${node.mail}/messages`)).json();
+    return messages.find(({ to }) => to.includes("eve@example.org"))?.text.match(/http\S+\/checkout\/\S+/)?.[0];
+  });
+  const { page: caller } = await newPerson(browser, node.url);
+  await caller.goto(link);
+  await caller.getByLabel("E-mail", { exact: true }).fill("eve@example.org");
+  await caller.getByLabel("Name").fill("Eve Ebert");
+  await chooseCard(caller);
+  await caller.getByTestId("pay").click();
+  await caller.getByTestId("qr").waitFor();
+
+  await findAtDesk("Ebert");
+  await shows(desk.getByTestId("found-orders"), "Eve Ebert");
+  assert.equal(await desk.getByTestId("found-reservations").count(), 0);
+});
