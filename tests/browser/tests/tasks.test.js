@@ -295,6 +295,7 @@ test("a cinema with its films and price lists", async (t) => {
 
   await t.test("adds a late show to Friday, and sells it at Friday's new price", async () => {
     await page.goto(`/organizer/calendar?from=${day(5)}`);
+    await page.locator("summary", { hasText: "Add performances" }).click();
     for (const [nth, box] of (await group(page, "Days").getByRole("checkbox").all()).entries()) await box.setChecked(nth === 0);
     await field(page, "Film or event").selectOption({ label: "Nosferatu · 100 min" });
     await field(page, "Hall").selectOption({ label: "Screen 2" });
