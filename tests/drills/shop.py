@@ -99,7 +99,10 @@ class Shop:
         sale = {"performance_id": self.office_venue.performance.id, "selection": {"best_available": {"quantity": 1}}}
         receipt = self._staff(self.deployment.box_office).post(f"{self._till}/trades", {"sale": sale, "tender": "cash"})
         booking = receipt["booking"]
-        return self._record(Order(self.office_venue, booking["id"], ticket=booking["tickets"][0]))
+        # The receipt has the ticket's code, and the booking has its section, row and number.
+        [ticket] = self._staff(self.deployment.box_office).get(f"/v1/bookings/{booking['id']}")["tickets"]
+        ticket["code"] = booking["tickets"][0]["code"]
+        return self._record(Order(self.office_venue, booking["id"], ticket=ticket))
 
     def require_paused(self, venues: list[Venue]) -> None:
         """Checks that these venues reject online buyers, and that all others sell."""
