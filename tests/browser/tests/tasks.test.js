@@ -304,7 +304,7 @@ test("a cinema with its films and price lists", async (t) => {
     await follow(page, "Publish this week");
     await uploadArtwork(page, "Nosferatu", 240, 240);
     await page.goto("/organizer/price-lists/new");
-    await fill(page, { Name: "Friday" });
+    await page.locator("#field-name").fill("Friday");
     for (const name of ["Apply automatically", "Fri"]) await page.getByRole("checkbox", { name }).check();
     await changePrice(page, "16");
 
