@@ -60,7 +60,12 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn commit_transfer_request(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
+    /// Asks the buyer of a new order for a transfer, and returns the expiry time of its hold. Returns `None` if the order
+    /// is paid another way. The caller must save the order.
+    pub(super) fn request_transfer(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
+        if self.level < levels::TRANSACTIONS {
+            return self.post_transfer_request(order);
+        }
         if !order.is_paid_by_transfer() {
             return Ok(None);
         }

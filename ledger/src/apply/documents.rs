@@ -15,7 +15,7 @@ use crate::ids::{OfficeId, OrderId};
 use crate::office::rows::OfficeRows;
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::refusal::Refusal;
-use crate::tables;
+use crate::{levels, tables};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 
@@ -31,6 +31,11 @@ impl LedgerEntry<'_> {
                 Ok(Outcome::Done)
             }
         }
+    }
+
+    /// Issues the difference between the order's documents and what it is worth.
+    pub(super) fn update_documents(&mut self, order: &Order) -> Result<(), FatalError> {
+        if self.level < levels::TRANSACTIONS { self.bill_postings(order) } else { self.bill_charges(order) }
     }
 
     pub(super) fn bill_charges(&mut self, order: &Order) -> Result<(), FatalError> {

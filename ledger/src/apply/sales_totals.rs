@@ -104,7 +104,10 @@ impl LedgerEntry<'_> {
     /// The time is recorded even if no totals include the order yet, because the backfill needs it.
     ///
     /// An imported order is sold at its original time, and an undo removes it from all days.
-    pub(super) fn count_order_change(&mut self, order: &Order) -> Result<(), FatalError> {
+    pub(super) fn update_sales_totals(&mut self, order: &Order) -> Result<(), FatalError> {
+        if self.level < levels::TRANSACTIONS {
+            return self.recount_order(order);
+        }
         let status = read_order_progress(&*self.tables.orders, order.id)?.map(|progress| progress.0);
         if matches!(status, None | Some(OrderStatus::AwaitingPayment))
             && order.is_plain_purchase(self.at.now_ms)

@@ -11,6 +11,7 @@ use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
 use crate::inventory::{Inventory, NO_OWNER, SeatOwner};
+use crate::levels;
 use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::OfficeRows;
 use crate::office::till::Reservation;
@@ -84,6 +85,7 @@ impl LedgerEntry<'_> {
             order.whole_until_ms = 0;
         }
         order.changed_at_index = self.at.index;
+        // The totals compare the order with its stored version, so they come before the write.
         self.update_sales_totals(order)?;
         self.update_campaign_sales(order)?;
         self.update_stock(order)?;
@@ -95,7 +97,10 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn insert_order(&mut self, order: &Order) -> Result<(), FatalError> {
+    fn write_order(&mut self, order: &Order) -> Result<(), FatalError> {
+        if self.level < levels::TRANSACTIONS {
+            return self.write_and_journal_order(order);
+        }
         self.tables.orders.insert(&id_key(order.id.0), &record::encode(order))
     }
 

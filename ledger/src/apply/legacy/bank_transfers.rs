@@ -28,7 +28,10 @@ use crate::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use crate::tables;
 
 impl LedgerEntry<'_> {
-    pub(super) fn post_transfer_request(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
+    pub(in crate::apply) fn post_transfer_request(
+        &mut self,
+        order: &mut Order,
+    ) -> Result<Option<u64>, FatalError> {
         if !order.is_paid_by_transfer() {
             return Ok(None);
         }

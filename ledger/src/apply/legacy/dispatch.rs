@@ -56,10 +56,6 @@ by_level! {
     pay_out_shares(payers: &[(OrderId, i64)], cash_increment: i64, clerk: &Actor) -> Result<(), FatalError>
         = post_shares | commit_shares;
 
-    /// Asks the buyer of a new order for a transfer, and returns the expiry time of its hold. Returns `None` if the order
-    /// is paid another way. The caller must save the order.
-    request_transfer(order: &mut Order) -> Result<Option<u64>, FatalError> = post_transfer_request | commit_transfer_request;
-
     /// Moves due dates that would be too close to a performance's new start, and notifies every buyer who has yet to pay.
     reschedule_transfers(performance: PerformanceId, starts_at_ms: u64) -> Result<(), FatalError>
         = move_due_times | move_transfer_deadlines;
@@ -86,19 +82,10 @@ by_level! {
     book_gateway_update(order: Order, update: GatewayUpdate<'_>) -> CommandResult
         = post_gateway_report | commit_gateway_report;
 
-    /// Issues the difference between the order's documents and what it is worth.
-    update_documents(order: &Order) -> Result<(), FatalError> = bill_postings | bill_charges;
-
-    /// Updates the sales totals for a changed order. Must be called before the order is written.
-    update_sales_totals(order: &Order) -> Result<(), FatalError> = recount_order | count_order_change;
-
     /// Books the refunds of an order's payment that a rollback lost, and cancels their tickets.
     recover_refunds(order: OrderId, intent: &str, refunds: &[GatewayRefund]) -> CommandResult
         = post_recovered_refunds | commit_lost_refunds;
 
     /// Creates the order of a payment that a rollback lost, and rebooks or refunds it.
     recover_payment(lost: &PaymentRecovery) -> CommandResult = post_lost_payment | commit_lost_payment;
-
-    /// Writes an order to its table.
-    write_order(order: &Order) -> Result<(), FatalError> = write_and_journal_order | insert_order;
 }

@@ -21,7 +21,7 @@ impl Order {
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn bill_postings(&mut self, order: &Order) -> Result<(), FatalError> {
+    pub(in crate::apply) fn bill_postings(&mut self, order: &Order) -> Result<(), FatalError> {
         if self.level < levels::ORDER_LINES || is_plain_sale(order) {
             return Ok(());
         }

@@ -10,7 +10,7 @@ use crate::{levels, record};
 
 impl LedgerEntry<'_> {
     /// Stores an order, and journals the change in its position.
-    pub(super) fn write_and_journal_order(&mut self, order: &Order) -> Result<(), FatalError> {
+    pub(in crate::apply) fn write_and_journal_order(&mut self, order: &Order) -> Result<(), FatalError> {
         let (key, bytes) = (id_key(order.id.0), record::encode(order));
         if self.level < levels::ORDER_LINES || order.capture_posting().is_none() {
             return self.tables.orders.insert(&key, &bytes);

@@ -3,6 +3,7 @@
 //! - [`steps`] lists each step of the current rules that a level added or changed, with its frozen result. To change a
 //!   money rule, make it a method, add its entry there, and call it through [`Steps`].
 //! - [`dispatch`] chooses between whole operations, where the rules below level 15 share nothing with the current ones.
+//!   A sale does not pass through it: its methods call their frozen predecessors themselves.
 //! - The other modules are the rules below level 15. They write postings, and the journal stores the difference between
 //!   an order's positions.
 

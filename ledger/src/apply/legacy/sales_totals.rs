@@ -8,7 +8,7 @@ use crate::tables;
 
 impl LedgerEntry<'_> {
     /// Subtracts the order's stored version, and adds the new one.
-    pub(super) fn recount_order(&mut self, order: &Order) -> Result<(), FatalError> {
+    pub(in crate::apply) fn recount_order(&mut self, order: &Order) -> Result<(), FatalError> {
         if let Some(turnover) = self.memory.sales_totals_mut(&self.tables, order.performance)?
             && order.id <= turnover.through
         {
