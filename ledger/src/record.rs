@@ -92,6 +92,22 @@ pub fn decode_extension<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalErr
     decode_without_checksum(content.ok_or_else(|| FatalError::damaged("the extension marker is missing"))?)
 }
 
+/// Encodes a record that shares its table with a released type. [`is_extension`] tells them apart.
+#[must_use]
+pub fn encode_extended_record<T: Serialize>(value: &T) -> Vec<u8> {
+    let mut record = encode_extension(value);
+    append_checksum(&mut record);
+    record
+}
+
+/// Verifies and decodes the output of [`encode_extended_record`].
+///
+/// # Errors
+/// Returns [`FatalError::Damaged`] if the record is corrupt or has another type.
+pub fn decode_extended_record<T: DeserializeOwned>(record: &[u8]) -> Result<T, FatalError> {
+    decode_extension(verify_checksum(record)?)
+}
+
 /// A serializer's output. Most writes are single bytes, for which a plain `Vec` would call `memcpy`.
 #[derive(Debug)]
 pub struct EncodingBuffer(Vec<u8>);

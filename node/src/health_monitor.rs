@@ -21,8 +21,9 @@ use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
 use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::messaging::email_delivery::POSTPONED_REASON;
 use marquee_services::organizations::payment_checks::run_payment_checks;
-use marquee_state::messages::{Message, MessageStatus};
+use marquee_state::messages::{MessageStatus, StoredMessage};
 use tokio::time::{Instant, sleep};
 
 use self::orders::{OrderSurvey, summarize_by_venue};
@@ -192,8 +193,8 @@ impl GroupSurvey {
             self.delayed_emails.clear();
         } else if self.emails_due_at.is_none_or(|at| at <= now) {
             let (mut delayed, mut due_at) = (Vec::new(), now);
-            state.messages().for_each_pending(&mut |message| {
-                delayed.extend(is_delayed(message, now_ms).then_some(message.written_ms));
+            state.messages().for_each_pending_email(&mut |message| {
+                delayed.extend(is_delayed(message, now_ms).then_some(message.written_ms()));
                 due_at += PAUSE_PER_EMAIL;
             })?;
             (self.delayed_emails, self.emails_due_at) = (delayed, Some(due_at));
@@ -217,11 +218,12 @@ fn check_certificate(validity: &Range<Timestamp>, now_ms: u64) -> Option<Conditi
 }
 
 /// Returns whether an e-mail keeps failing, or is overdue. Bulk e-mail may wait for its turn.
-fn is_delayed(message: &Message, now_ms: u64) -> bool {
-    let MessageStatus::Waiting { next_ms, .. } = message.state else { return false };
+fn is_delayed(message: &StoredMessage, now_ms: u64) -> bool {
+    let MessageStatus::Waiting { next_ms, because } = message.status() else { return false };
+    let has_failed = message.failures() > 0 && because != POSTPONED_REASON;
+    let is_urgent = message.base().is_none_or(|base| base.draft.about.topic().is_none());
     let is_old = |at_ms: u64| now_ms.saturating_sub(at_ms) > EMAIL_DELAY_MS_MAX;
-    is_old(message.written_ms)
-        && (message.failures > 0 || (message.draft.about.topic().is_none() && is_old(next_ms)))
+    is_old(message.written_ms()) && (has_failed || (is_urgent && is_old(*next_ms)))
 }
 
 #[cfg(test)]

@@ -101,8 +101,12 @@ fn synthetic_client_ip(node: NodeId) -> Ipv6Addr {
 /// messages by both.
 fn is_well_formed(shard: u32, draft: &MessageDraft) -> bool {
     shard == accounts::shard_of(&draft.to)
-        && draft.id.0 >> 64 == MessageId::from_cause(&draft.to, &[]).0 >> 64
+        && is_id_of(draft.id, &draft.to)
         && marquee_ledger::record::encode(draft).len() <= MESSAGE_BYTES_MAX
+}
+
+fn is_id_of(id: MessageId, to: &accounts::EmailAddress) -> bool {
+    id.0 >> 64 == MessageId::from_cause(to, &[]).0 >> 64
 }
 
 struct ConfinedSender<'v> {
@@ -129,6 +133,14 @@ impl ConfinedSender<'_> {
                 _key,
                 ExtendedCommand::Ledger(marquee_ledger::ExtendedCommand::ReportOpenCards { branch, .. }),
             ) => self.owns_branch(*branch),
+            LogCommand::Extended(
+                None,
+                ExtendedCommand::Messages(messages::ExtendedCommand::Queue(draft)),
+            ) => {
+                is_id_of(draft.id, &draft.to)
+                    && marquee_ledger::record::encode(draft).len() <= MESSAGE_BYTES_MAX
+                    && draft.about.venue().is_some_and(|venue| self.office.covers_partition(venue))
+            }
             // This includes every `WithCreator` command: a box office could name any creator.
             _ => false,
         }
@@ -180,6 +192,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::OrderRecords(_)
             | ExtendedQuery::OfficeMembers(_)
             | ExtendedQuery::OrderPayments(_)
+            | ExtendedQuery::PhoneOrder(_)
             | ExtendedQuery::ObserveGroup(_)
             | ExtendedQuery::RepairReport(_)
             | ExtendedQuery::OrderSeller(_)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_replication::NodeId;
-use marquee_state::machine::{Command, LogCommand};
+use marquee_state::machine::{Command, ExtendedCommand, LogCommand};
 use marquee_state::messages::{self, MessageId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -33,19 +33,21 @@ impl EmailBudgets {
     /// Counts a request's e-mails. Returns `false`, and counts none, if they exceed the budget.
     pub(crate) fn try_spend(&self, office: NodeId, request: &RpcRequest) -> bool {
         let RpcRequest::Command(encoded) = request else { return true };
-        let Some(LogCommand::Base(Command::Messages(command))) = LogCommand::decode(encoded) else {
-            return true;
-        };
-        self.0.lock().entry(office).or_default().try_spend(&command, Instant::now())
+        match LogCommand::decode(encoded) {
+            Some(LogCommand::Base(Command::Messages(command))) => {
+                self.0.lock().entry(office).or_default().try_spend(&command, Instant::now())
+            }
+            Some(LogCommand::Extended(_key, ExtendedCommand::Messages(_))) => {
+                self.0.lock().entry(office).or_default().try_add(1, Instant::now())
+            }
+            Some(_) | None => true,
+        }
     }
 }
 
 impl Budget {
     #[expect(clippy::wildcard_enum_match_arm, reason = "no other admitted command causes an e-mail")]
     fn try_spend(&mut self, command: &messages::Command, now: Instant) -> bool {
-        if self.window_start.is_none_or(|start| now >= start + WINDOW) {
-            (self.window_start, self.spent) = (Some(now), 0);
-        }
         let mut new_ids: Vec<MessageId> = Vec::new();
         let cost = match command {
             messages::Command::Write { messages, .. } => {
@@ -63,15 +65,26 @@ impl Budget {
             }
             _ => 0,
         };
-        if self.spent + cost > EMAILS_PER_WINDOW {
+        if !self.try_add(cost, now) {
             return false;
         }
         if self.counted.len() > COUNTED_IDS_MAX {
             self.counted.clear();
         }
-        self.spent += cost;
         self.counted.extend(new_ids);
         true
+    }
+
+    fn try_add(&mut self, cost: usize, now: Instant) -> bool {
+        if self.window_start.is_none_or(|start| now >= start + WINDOW) {
+            self.window_start = Some(now);
+            self.spent = 0;
+        }
+        let fits = self.spent + cost <= EMAILS_PER_WINDOW;
+        if fits {
+            self.spent += cost;
+        }
+        fits
     }
 }
 

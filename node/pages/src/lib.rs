@@ -74,9 +74,8 @@ pub use crate::compat::*;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::{Extension, Router, middleware};
+use axum::{Router, middleware};
 use marquee_http::extract::PageCaller;
-use marquee_http::office::phone_orders::PaymentLinkRenderer;
 use marquee_http::routing::Routes;
 use marquee_http::{App, Problem, kinds, routes, web::csrf, web::page_session};
 use tower::ServiceExt;
@@ -86,9 +85,7 @@ use tower::ServiceExt;
 /// # Errors
 /// Never fails. The result type is part of the released interface.
 pub fn router(app: App) -> Result<Router, serde_json::Error> {
-    let renderer: PaymentLinkRenderer = messaging::payment_link::render_email;
-    let api = marquee_http::api::router::router(&app)?.route_layer(Extension(renderer));
-    let everything = api.merge(page_router(&app));
+    let everything = marquee_http::api::router::router(&app)?.merge(page_router(&app));
     Ok(everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app))
 }
 

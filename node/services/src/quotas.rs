@@ -14,6 +14,7 @@ use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId, person};
 use marquee_state::accounts::{Account, Claims, EmailAddress};
+use marquee_state::messages::MessageDraft;
 use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
 use marquee_state::messages::sms_push::CODES_PER_DAY_MAX;
@@ -44,6 +45,8 @@ const PAYMENT_LINKS_PER_RECIPIENT: u32 = 20;
 pub(crate) const IMPORT_EMAILS_PER_SELLER: u32 = 10_000;
 /// Maximum number of e-mails about its imported orders that one organization may send to one mailbox per day.
 const IMPORT_EMAILS_PER_RECIPIENT: u32 = 20;
+/// Reminders and announcements stop earlier, so that they cannot delay the notice of a cancellation.
+const OPTIONAL_IMPORT_EMAILS_PER_RECIPIENT: u32 = 15;
 /// Maximum number of orders by bank transfer per mailbox and day.
 const BANK_TRANSFERS_PER_PERSON: u32 = 10;
 
@@ -261,7 +264,13 @@ impl<'a> Quotas<'a> {
         seller: OrganizationId,
         email: &str,
     ) -> Self {
-        Self::for_imported_recipient(node, "import_emails_per_recipient", seller, email)
+        Self::for_imported_recipient(
+            node,
+            "import_emails_per_recipient",
+            seller,
+            email,
+            IMPORT_EMAILS_PER_RECIPIENT,
+        )
     }
 
     /// Returns the recipient's quota for delivering any e-mail about an imported order.
@@ -269,9 +278,18 @@ impl<'a> Quotas<'a> {
     pub fn for_imported_delivery(
         node: &'a dyn NodeServices,
         seller: OrganizationId,
-        to: &EmailAddress,
+        draft: &MessageDraft,
     ) -> Self {
-        Self::for_imported_recipient(node, "deliveries_per_imported_recipient", seller, &to.folded())
+        let is_optional = draft.about.topic().is_some();
+        let max =
+            if is_optional { OPTIONAL_IMPORT_EMAILS_PER_RECIPIENT } else { IMPORT_EMAILS_PER_RECIPIENT };
+        Self::for_imported_recipient(
+            node,
+            "deliveries_per_imported_recipient",
+            seller,
+            &draft.to.folded(),
+            max,
+        )
     }
 
     fn for_imported_recipient(
@@ -279,11 +297,12 @@ impl<'a> Quotas<'a> {
         name: &'static str,
         seller: OrganizationId,
         email: &str,
+        max: u32,
     ) -> Self {
         let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
         if node.settings().cluster.mail.is_enabled() {
             let subject = format!("{} {}", seller.0, person::mailbox(email));
-            all.add(kind, name, subject.as_bytes(), 1, IMPORT_EMAILS_PER_RECIPIENT);
+            all.add(kind, name, subject.as_bytes(), 1, max);
         }
         all
     }

@@ -365,7 +365,8 @@ mod methods {
     use crate::messages::sms_push::{PhoneMessage, PhoneMessageReader, PhoneProfile};
     use crate::messages::{
         Announcement, MailboxId, Message, MessageDraft, MessageId, MessageSubject, NewNotification,
-        Notification, NotificationContent, OptOuts, ScheduledMessage, WaitlistEntry, WaitlistProgress,
+        Notification, NotificationContent, OptOuts, ScheduledMessage, StoredMessage, WaitlistEntry,
+        WaitlistProgress,
     };
     use crate::partition::Partition;
     use crate::reviews::command::Change;
@@ -881,6 +882,21 @@ mod methods {
     }
 
     impl<'t> crate::messages::Snapshot<'t> {
+        pub fn due_messages(
+            &self,
+            now_ms: u64,
+            limit: usize,
+        ) -> Result<(Vec<Message>, Option<u64>), FatalError> {
+            let (due, next_ms) = self.due_emails(now_ms, limit)?;
+            Ok((due.into_iter().filter_map(StoredMessage::into_base).collect(), next_ms))
+        }
+        pub fn for_each_pending(&self, inspect: &mut dyn FnMut(&Message)) -> Result<(), FatalError> {
+            self.for_each_pending_email(&mut |message| {
+                if let Some(base) = message.base() {
+                    inspect(base);
+                }
+            })
+        }
         pub fn due(&self, now_ms: u64, limit: usize) -> Result<(Vec<Message>, Option<u64>), FatalError> {
             self.due_messages(now_ms, limit)
         }

@@ -193,6 +193,11 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
         let answered = office.context().send_command(DIRECTORY_GROUP, encode_command(&command), true).await;
         assert!(matches!(answered, Err(Failure::Confined)), "{command:?}: {answered:?}");
     }
+    let reservation = marquee_ledger::HoldId::from_parts(1, other.venue.partition(), 1);
+    let about = messages::ExtendedSubject::PaymentLink(reservation);
+    let draft = messages::ExtendedDraft::new("ann@example.com".parse().unwrap(), "en", about, &[]);
+    let queued = office.submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft))).await;
+    assert!(matches!(queued, Err(Failure::Confined)), "{queued:?}");
     let orders = OrdersByIdQuery(vec![OrderId::from_parts(1, other.venue.partition(), 1)]);
     assert!(matches!(office.context().query(DIRECTORY_GROUP, orders).await, Err(Failure::Confined)));
     let account = AccountByEmail("ops@example.com".to_owned());

@@ -455,7 +455,7 @@ async fn orders_beyond_the_allowance_lose_only_their_email_address() {
 }
 
 #[tokio::test]
-async fn imported_recipient_gets_twenty_emails_a_day() {
+async fn imported_recipient_gets_twenty_emails_a_day_and_the_rest_later() {
     let (show, catcher) = start_with_mail().await;
     let rows: Vec<String> = (1..=22).map(|number| format!("{number},paid,Floor,ada@example.com")).collect();
     upload(&show, "", &format!("order,status,area,email\n{}", rows.join("\n"))).await;
@@ -466,14 +466,19 @@ async fn imported_recipient_gets_twenty_emails_a_day() {
     let is_settled = || {
         let snapshot = show.house.app.replica.snapshot().unwrap();
         let queued = snapshot.messages().orders(&"ada@example.com".parse().unwrap(), 100).unwrap();
-        queued.len() == rows.len() && snapshot.messages().pending_count().unwrap() == 0
+        let mut postponed = Vec::new();
+        snapshot
+            .messages()
+            .for_each_pending_email(&mut |email| postponed.push(email.failures() > 0))
+            .unwrap();
+        queued.len() == rows.len() && postponed == [true; 2]
     };
     let settled = async {
         while !is_settled() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    with_timeout("all cancellation e-mails are processed", settled).await;
+    with_timeout("only two postponed e-mails remain", settled).await;
     assert_eq!(catcher.messages().iter().filter(|message| message.to == ["ada@example.com"]).count(), 20);
     show.close().await;
 }

@@ -23,7 +23,7 @@ async fn a_caller_pays_a_reservation_through_the_emailed_link() {
     for invalid in [json!({"email": "eve"}), json!({"email": EMAIL, "expires_in_minutes": 0})] {
         assert_eq!(show.post(&link_path, &clerk, &invalid).await.status, 422, "{invalid}");
     }
-    assert_eq!(show.post(&link_path, &clerk, &json!({"email": EMAIL})).await.json()["is_sent"], true);
+    assert_eq!(show.post(&link_path, &clerk, &json!({"email": EMAIL})).await.json()["is_queued"], true);
     let link = first_link(&wait_for_email(&catcher, EMAIL, "Pay for your tickets: Harbour Lights").await);
 
     // All reservations share a placeholder holder, which must not grant access.

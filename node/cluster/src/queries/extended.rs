@@ -93,6 +93,7 @@ extended_queries! {
     BalanceAlerts(super::totals::IndexedBalanceAlerts),
     CodePage(super::promo_codes::IndexedCodePage),
     OrderPayments(super::orders::OrderPaymentsQuery),
+    PhoneOrder(super::phone_orders::PhoneOrderQuery),
     RetainedData(super::erasure::RetainedDataQuery),
     Providers(crate::provider_lookup::ProvidersQuery),
     Arrival(crate::migration::standby::ArrivalQuery),

@@ -31,6 +31,7 @@ pub mod order_records;
 pub mod orders;
 pub mod payment_list;
 pub mod payments;
+pub mod phone_orders;
 pub mod promo_codes;
 pub mod rebalancing;
 pub mod reservations;

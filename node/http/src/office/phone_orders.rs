@@ -1,12 +1,9 @@
 //! The payment link that turns a reservation into a phone order.
 
-use axum::Extension;
 use axum::extract::State;
 use marquee_ledger::office::phone_orders::{LINK_MINUTES_MAX, PaymentLinkRequest, PhoneOrder, link_token};
 use marquee_ledger::{HoldId, OfficeId};
-use marquee_services::messaging::email_delivery::EmailWithSender;
 use marquee_services::office::phone_orders;
-use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -21,9 +18,11 @@ use crate::{App, Problem, routes};
 
 const DEFAULT_MINUTES: u32 = 24 * 60;
 
-/// Renders the e-mail for a phone order and its link's URL. The pages own the e-mail templates, so they supply this as
-/// a request extension.
-pub type PaymentLinkRenderer = fn(&App, Texts, &PhoneOrder, String) -> Result<EmailWithSender, Problem>;
+/// Returns the URL that opens the checkout for a reservation.
+#[must_use]
+pub fn payment_link_url(app: &App, id: HoldId, order: &PhoneOrder) -> String {
+    format!("{}/checkout/{id}?key={}", app.shop_url(), guest_tokens::encode(link_token(order.hold.secret)))
+}
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::PAYMENT_LINK_POST, routes!(send_payment_link))
@@ -49,8 +48,8 @@ struct PaymentLinkBody {
     email: String,
     /// Time at which unpaid seats go back on sale.
     expires_at: String,
-    /// Whether the mail server accepted the e-mail. If not, send the link again, or pass `url` on yourself.
-    is_sent: bool,
+    /// Whether the e-mail is queued for delivery. If not, send the link again, or pass `url` on yourself.
+    is_queued: bool,
 }
 
 /// Send a payment link for a reservation
@@ -67,7 +66,6 @@ async fn send_payment_link(
     Id(id): Id<HoldId>,
     who: StaffCredentials,
     RequestLanguage(texts): RequestLanguage,
-    Extension(renderer): Extension<PaymentLinkRenderer>,
     key: IdempotencyKey,
     Json(form): Json<PaymentLinkForm>,
 ) -> Result<axum::Json<PaymentLinkBody>, Problem> {
@@ -81,19 +79,12 @@ async fn send_payment_link(
     }
     let email = form.email.trim().to_owned();
     let request = PaymentLinkRequest::new(id, email, clerk.name, minutes, guest_tokens::new_secret(&key));
-    let url = |order: &PhoneOrder| {
-        format!(
-            "{}/checkout/{id}?key={}",
-            app.shop_url(),
-            guest_tokens::encode(link_token(order.hold.secret))
-        )
-    };
-    let render = |order: &PhoneOrder| renderer(&app, texts, order, url(order));
-    let (order, is_sent) = phone_orders::send_payment_link(&app, key.key(), request, &render).await?;
+    let (order, is_queued) =
+        phone_orders::send_payment_link(&app, key.key(), request, texts.language().tag()).await?;
     Ok(axum::Json(PaymentLinkBody {
-        url: url(&order),
+        url: payment_link_url(&app, id, &order),
         expires_at: format_timestamp(order.link.expires_at_ms),
         email: order.link.email,
-        is_sent,
+        is_queued,
     }))
 }

@@ -49,14 +49,14 @@ export async function sendFirstLink(counter, reservation, values) {
   }
 }
 
-/** Returns whether the e-mail was sent. @param {Counter} counter @param {Reservation} reservation @param {LinkValues} values */
+/** Returns whether the e-mail was queued. @param {Counter} counter @param {Reservation} reservation @param {LinkValues} values */
 async function sendLink(counter, reservation, values) {
   const { connection, office } = counter.till;
   const body = { email: values.email, expires_in_minutes: Number(values.hours) * 60 };
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
   const link = await connection.call("POST", `/v1/reservations/${reservation.id}/payment-link`, body, key);
   const until = t("till-reserved-until", { when: when(office, link.expires_at) });
-  if (link.is_sent) {
+  if (link.is_queued) {
     counter.tell("good", `${reservation.name}: ${t("till-link-sent", { email: link.email })}, ${until}`);
     return true;
   }

@@ -12,7 +12,7 @@ use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
 use marquee_http::api::display_text::format_seat;
 use marquee_http::api::start_text::format_start;
-use marquee_http::{App, Problem, selling::guest_tokens, selling::ticket_pdf};
+use marquee_http::{App, Problem, kinds, selling::guest_tokens, selling::ticket_pdf};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
 use marquee_ledger::rules::{Action, Party};
@@ -21,14 +21,18 @@ use marquee_mail::{Attachment, Email};
 use marquee_print::ticket::PaperFormat;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::bounces::BounceToken;
-use marquee_services::messaging::email_delivery::{ComposeError, EmailComposer, EmailWithSender};
+use marquee_services::messaging::email_delivery::{
+    ComposeError, EmailComposer, EmailWithSender, POSTPONED_REASON,
+};
 use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::quotas::Quotas;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::imported_buyers::find_imported_orders;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{EmailAddress, Roles};
-use marquee_state::messages::{Message, MessageDraft, MessageSubject, has_email};
+use marquee_state::messages::{
+    ExtendedDraft, ExtendedSubject, Message, MessageDraft, MessageId, MessageSubject, has_email,
+};
 use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::Author;
@@ -37,6 +41,7 @@ use marquee_texts::{Language, Texts};
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
+use crate::messaging::payment_link::compose_payment_link;
 use crate::messaging::receipt::EmailReceipt;
 use crate::messaging::split_refunds::{describe_other_refunds, is_stated_elsewhere};
 use crate::messaging::transfer_emails::tickets_transferred_to;
@@ -132,8 +137,7 @@ impl EmailComposer for MessageComposer {
                     self.compose_transfer_email(texts, message, order.ticket(*ticket), *what).await
                 }
                 MessageSubject::Order { order, notice } => {
-                    self.compose_order_email(texts, (*order, &message.draft.to), *notice, message.written_ms)
-                        .await
+                    self.compose_order_email(texts, message, *order, *notice).await
                 }
                 MessageSubject::Password { account, credential } => {
                     let to = &message.draft.to;
@@ -184,57 +188,56 @@ impl EmailComposer for MessageComposer {
         };
         let letter = async move {
             let Some((words, attachments)) = composed.await? else { return Ok(None) };
-            self.render_email(&message.draft, words, attachments).map(Some)
+            let draft = &message.draft;
+            let (email, sender_name) = self.render_email(draft.id, &draft.to, words, attachments)?;
+            // Replies do not quote this header.
+            Ok::<_, Problem>(Some((
+                Email { unsubscribe: self.platform_unsubscribe_url(draft), ..email },
+                sender_name,
+            )))
         };
-        async move { letter.await.map_err(|problem: Problem| ComposeError(problem.message())) }.boxed()
+        async move { letter.await.map_err(|problem| compose_error(&problem)) }.boxed()
     }
 
-    fn admit<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<bool, ComposeError>> {
-        let counted = self.count_if_imported(&message.draft);
-        counted.map(|result| result.map_err(|problem| ComposeError(problem.message()))).boxed()
+    fn compose_extended<'m>(
+        &'m self,
+        draft: &'m ExtendedDraft,
+    ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
+        self.render_extended(draft).map(|result| result.map_err(|problem| compose_error(&problem))).boxed()
     }
 }
 
 impl MessageComposer {
-    /// Returns `false` if the e-mail is about an imported order and exceeds its recipient's quota. Only the seller
-    /// vouches for such an e-mail address. A retry counts once.
-    async fn count_if_imported(&self, draft: &MessageDraft) -> Result<bool, Problem> {
-        // The order of a dismissal is lost, and its venue may be too.
-        let is_dismissal = matches!(DecodedSubject::from_draft(draft), DecodedSubject::Dismissal(_));
-        let Some(id) = draft.about.order().filter(|_id| !is_dismissal) else { return Ok(true) };
-        let imported = self.fetch_orders(vec![id]).await?.pop().filter(Order::is_imported);
-        let seller = imported.and_then(|order| {
-            Resource::Performance(order.performance).organization(&self.0.replica.catalog_cache().read())
-        });
-        let Some(seller) = seller else { return Ok(true) };
-        let quotas = Quotas::for_imported_delivery(&self.0, seller, &draft.to);
-        Ok(quotas.count(Some(RequestKey { id: draft.id.0, body: 0 })).await.is_ok())
+    /// Fetches the order that an e-mail is about. Only the seller vouches for the e-mail address of an imported order,
+    /// so its e-mails count toward a quota. A retry counts once.
+    ///
+    /// An error postpones the e-mail: the quota is used up, or a node that has just started lacks the order.
+    pub(super) async fn fetch_order_for(&self, draft: &MessageDraft, id: OrderId) -> Result<Order, Problem> {
+        let order = self.fetch_orders(vec![id]).await?.pop().ok_or_else(|| Problem::not_found("order"))?;
+        if !order.is_imported() {
+            return Ok(order);
+        }
+        let seller =
+            Resource::Performance(order.performance).organization(&self.0.replica.catalog_cache().read());
+        let seller = seller.ok_or_else(|| Problem::not_found("performance"))?;
+        let quotas = Quotas::for_imported_delivery(&self.0, seller, draft);
+        quotas.count(Some(RequestKey { id: draft.id.0, body: 0 })).await?;
+        Ok(order)
+    }
+
+    async fn render_extended(&self, draft: &ExtendedDraft) -> Result<Option<EmailWithSender>, Problem> {
+        let texts = Texts::for_language(Language::by_tag(&draft.language).unwrap_or(Language::English));
+        let content = match &draft.about {
+            ExtendedSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
+            _ => return Err(Problem::unexpected(&draft.about)),
+        };
+        content.map(|content| self.render_email(draft.id, &draft.to, content, Vec::new())).transpose()
     }
 
     fn render_email(
         &self,
-        draft: &MessageDraft,
-        content: EmailContent,
-        attachments: Vec<Attachment>,
-    ) -> Result<EmailWithSender, Problem> {
-        let (email, sender_name) = self.render_content(content, attachments)?;
-        let settings = self.0.settings();
-        let email = Email {
-            to: draft.to.to_string(),
-            id: draft.id.to_string(),
-            // Replies do not quote this header.
-            unsubscribe: self.platform_unsubscribe_url(draft),
-            returns_to: settings.cluster.mail.returns.as_deref().and_then(|returns| {
-                BounceToken::from_draft(draft).bounce_address(returns, &self.0.request_secret)
-            }),
-            ..email
-        };
-        Ok((email, sender_name))
-    }
-
-    /// Renders an e-mail without its recipient and id.
-    pub(super) fn render_content(
-        &self,
+        id: MessageId,
+        to: &EmailAddress,
         mut content: EmailContent,
         mut attachments: Vec<Attachment>,
     ) -> Result<EmailWithSender, Problem> {
@@ -242,14 +245,21 @@ impl MessageComposer {
         let html = EmailHtml { email: &content, branding: &branding }.render();
         let sender_name = branding.brand.custom_name().map(str::to_owned);
         attachments.extend(content.tickets.iter().flatten().map(|ticket| ticket.image.clone()));
-        let email = Email {
-            text: content.render_plain_text(&branding),
-            html: html.map_err(|error| Problem::internal(&error))?,
-            subject: content.subject,
-            attachments,
-            reply_to: content.reply_to.or(branding.brand.reply_to),
-            ..Email::default()
-        };
+        let settings = self.0.settings();
+        let email =
+            Email {
+                to: to.to_string(),
+                id: id.to_string(),
+                text: content.render_plain_text(&branding),
+                html: html.map_err(|error| Problem::internal(&error))?,
+                subject: content.subject,
+                attachments,
+                reply_to: content.reply_to.or(branding.brand.reply_to),
+                unsubscribe: None,
+                returns_to: settings.cluster.mail.returns.as_deref().and_then(|returns| {
+                    BounceToken::new(to, id).bounce_address(returns, &self.0.request_secret)
+                }),
+            };
         Ok((email, sender_name))
     }
 
@@ -302,14 +312,14 @@ impl MessageComposer {
     async fn compose_order_email(
         &self,
         texts: Texts,
-        (id, to): (OrderId, &EmailAddress),
+        message: &Message,
+        id: OrderId,
         notice: OrderNotice,
-        written_ms: u64,
     ) -> Result<Option<(EmailContent, Vec<Attachment>)>, Problem> {
-        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
-        // retried later.
+        let to = &message.draft.to;
+        let written_ms = message.written_ms;
         let unknown = || Problem::not_found("order");
-        let order = self.fetch_orders(vec![id]).await?.pop().ok_or_else(unknown)?;
+        let order = self.fetch_order_for(&message.draft, id).await?;
         let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
         if let OrderNotice::Moved { from_ms } = notice
             && !self.is_rescheduled(&showing, from_ms, written_ms)?
@@ -630,6 +640,11 @@ impl MessageComposer {
         let pages = bought.into_iter().chain(given.flatten());
         pages.map(|page| EmailListItem { words: words.clone(), link: Some(page) }).collect()
     }
+}
+
+fn compose_error(problem: &Problem) -> ComposeError {
+    let is_over_quota = problem.code() == kinds::MESSAGE_QUOTA.code;
+    ComposeError(if is_over_quota { POSTPONED_REASON.to_owned() } else { problem.message() })
 }
 
 fn buyer_credentials(order: &Order) -> CallerCredentials {

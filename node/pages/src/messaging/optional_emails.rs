@@ -29,7 +29,7 @@ impl MessageComposer {
     ) -> Result<Option<EmailContent>, Problem> {
         let draft = &message.draft;
         let words = match &draft.about {
-            MessageSubject::Reminder(held) => self.compose_reminder(texts, held, &draft.to).await?,
+            MessageSubject::Reminder(held) => self.compose_reminder(texts, held, draft).await?,
             MessageSubject::Announcement { held, text, reply_to, to_buyer } => {
                 let words = self.compose_announcement(texts, (held, *to_buyer), message, text).await?;
                 words.map(|words| EmailContent { reply_to: Some(reply_to.to_string()), ..words })
@@ -101,9 +101,9 @@ impl MessageComposer {
         &self,
         texts: Texts,
         held: &HeldTickets,
-        to: &EmailAddress,
+        draft: &MessageDraft,
     ) -> Result<Option<EmailContent>, Problem> {
-        let page_context = self.load_attendance(texts, held, false, to, receives_reminders).await?;
+        let page_context = self.load_attendance(texts, held, false, draft, receives_reminders).await?;
         let Some(page_context) = page_context.filter(|page_context| !page_context.is_cancelled()) else {
             return Ok(None);
         };
@@ -137,7 +137,7 @@ impl MessageComposer {
         text: &str,
     ) -> Result<Option<EmailContent>, Problem> {
         let counts: fn(&Order, usize) -> bool = |order, index| receives_announcements(&order.tickets[index]);
-        let page_context = self.load_attendance(texts, held, to_buyer, &message.draft.to, counts).await?;
+        let page_context = self.load_attendance(texts, held, to_buyer, &message.draft, counts).await?;
         let Some(page_context) = page_context else { return Ok(None) };
         let is_cancelled = page_context.is_cancelled();
         // A message queued before the cancellation assumes that the performance takes place. The cancellation
@@ -237,13 +237,12 @@ impl MessageComposer {
         texts: Texts,
         held: &HeldTickets,
         to_buyer: bool,
-        to: &EmailAddress,
+        draft: &MessageDraft,
         counts: fn(&Order, usize) -> bool,
     ) -> Result<Option<AttendanceDetails>, Problem> {
-        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
-        // retried later.
+        let to = &draft.to;
         let unknown = || Problem::not_found("order");
-        let order = self.fetch_orders(vec![held.order]).await?.pop().ok_or_else(unknown)?;
+        let order = self.fetch_order_for(draft, held.order).await?;
         let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
         let hall = self.0.selling.seat_map(&showing.performance)?;
         let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.given {

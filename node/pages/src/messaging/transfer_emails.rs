@@ -34,11 +34,9 @@ impl MessageComposer {
         id: TicketId,
         what: TicketNotice,
     ) -> Result<Option<(EmailContent, Vec<Attachment>)>, Problem> {
-        // A node that has just started may not know the order yet. Return an error, so that the e-mail is
-        // retried later.
         let unknown = || Problem::not_found("order");
         let index = id.index().ok_or_else(unknown)?;
-        let order = self.fetch_orders(vec![id.order()]).await?.pop().ok_or_else(unknown)?;
+        let order = self.fetch_order_for(&message.draft, id.order()).await?;
         let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
         let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
         let to = &message.draft.to;

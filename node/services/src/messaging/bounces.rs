@@ -6,7 +6,7 @@
 
 use data_encoding::BASE32_NOPAD;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_state::accounts::shard_of;
+use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::keys::SecretKey;
 use marquee_state::messages::{Command, DeliveryFeedback, MessageDraft, MessageId};
 use subtle::ConstantTimeEq;
@@ -32,8 +32,14 @@ impl BounceToken {
     /// Returns the identifier of the e-mail for a message.
     #[must_use]
     pub fn from_draft(draft: &MessageDraft) -> Self {
+        Self::new(&draft.to, draft.id)
+    }
+
+    /// Returns the identifier of the e-mail with this recipient and id.
+    #[must_use]
+    pub fn new(to: &EmailAddress, id: MessageId) -> Self {
         // There are 64 shards.
-        Self { shard: u8::try_from(shard_of(&draft.to)).unwrap_or_default(), id: draft.id }
+        Self { shard: u8::try_from(shard_of(to)).unwrap_or_default(), id }
     }
 
     /// Returns the e-mail's bounce address. `returns` is the shared bounce mailbox, and `secret` is the

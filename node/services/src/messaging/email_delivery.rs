@@ -19,7 +19,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, BOOKING_TARGET};
 use marquee_cluster::workers::Worker;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::{Order, OrderId, PerformanceId};
+use marquee_ledger::{Order, OrderId};
 use marquee_mail::{Email, Mailer, SendError};
 use marquee_retry::Backoff;
 use marquee_state::accounts::{EmailAddress, shard_of};
@@ -27,7 +27,8 @@ use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::command::SendResult;
 use marquee_state::messages::{
-    Command, DeliveryFeedback, MailboxId, Message, MessageDraft, MessageId, MessageSubject,
+    Command, DeliveryFeedback, ExtendedDraft, MailboxId, Message, MessageDraft, MessageId, MessageSubject,
+    StoredMessage,
 };
 use marquee_state::partition::Partition;
 use tokio::sync::{Notify, Semaphore};
@@ -90,9 +91,12 @@ pub trait EmailComposer: Send + Sync {
         Box::pin(async move { self.compose(message).await.map(|email| email.map(|email| (email, None))) })
     }
 
-    /// Counts a rendered message toward its recipient's daily limit, and returns whether it may be sent.
-    fn admit<'m>(&'m self, _message: &'m Message) -> BoxFuture<'m, Result<bool, ComposeError>> {
-        Box::pin(async { Ok(true) })
+    /// Like [`compose_with_sender`](Self::compose_with_sender), for an extended subject.
+    fn compose_extended<'m>(
+        &'m self,
+        _draft: &'m ExtendedDraft,
+    ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
+        Box::pin(async { Err(ComposeError("this node cannot render this kind of e-mail".to_owned())) })
     }
 }
 
@@ -152,6 +156,10 @@ pub async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Fa
 
 /// The stored reason for a message that was stopped manually.
 pub const STOPPED_REASON: &str = "stopped";
+
+/// The stored reason for a message that waits for its recipient's next daily quota.
+pub const POSTPONED_REASON: &str =
+    "postponed: the recipient's daily limit of e-mails about imported orders is reached";
 
 /// Cancels a queued message. A message that is already being sent may still arrive.
 ///
@@ -232,7 +240,8 @@ pub async fn run_email_worker(
 }
 
 /// Returns the [pacing](marquee_cluster::pacing) cost of an e-mail that one action can cause by the thousand.
-fn bulk_cost(draft: &MessageDraft) -> Option<usize> {
+fn bulk_cost(message: &StoredMessage) -> Option<usize> {
+    let draft = &message.base()?.draft;
     (draft.about.is_audience_notice() || draft.about.topic().is_some()).then_some(SLICE_COST / 2)
 }
 
@@ -255,12 +264,13 @@ async fn send_due(
 ) -> Result<Option<Duration>, Failure> {
     let _in_flight = replica.context().deliveries.begin();
     let now_ms = replica.now_ms();
-    let (mut due, reached_ms) =
+    let (account_emails, reached_ms) =
         replica.snapshot()?.messages().due_account_emails(*scanned_ms, now_ms, limit)?;
+    let mut due: Vec<StoredMessage> = account_emails.into_iter().map(StoredMessage::Base).collect();
     let trickle_len = due.len() + TRICKLE_BATCH_SIZE;
     let (mut others, next_ms) =
-        replica.snapshot()?.messages().due_messages(now_ms, limit.saturating_sub(due.len()))?;
-    others.retain(|other| due.iter().all(|first| first.draft.id != other.draft.id));
+        replica.snapshot()?.messages().due_emails(now_ms, limit.saturating_sub(due.len()))?;
+    others.retain(|other| due.iter().all(|first| first.id() != other.id()));
     due.append(&mut others);
     if due.is_empty() {
         return Ok(next_ms.map(|next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms).max(1))));
@@ -273,14 +283,14 @@ async fn send_due(
     *scanned_ms = reached_ms;
     let (permits, begun) = (&Semaphore::new(MAX_CONCURRENT_SENDS), Instant::now());
     let is_large = due.len() > MAX_CONCURRENT_SENDS;
-    let urgent_count = due.iter().take_while(|message| bulk_cost(&message.draft).is_none()).count();
+    let urgent_count = due.iter().take_while(|message| bulk_cost(message).is_none()).count();
     let sent = stream::iter(due).enumerate().map(|(nth, message)| async move {
         // The semaphore is never closed.
         let permit = permits.acquire().await;
         if worker.is_draining() || (nth >= trickle_len && should_yield(replica)) {
             return;
         }
-        if let Some(cost) = bulk_cost(&message.draft) {
+        if let Some(cost) = bulk_cost(&message) {
             let pacer = &replica.context().pacer;
             // Each short round still sends some bulk e-mails, so that steady sales cannot starve them.
             let is_short = nth >= urgent_count + MAX_CONCURRENT_SENDS && pacer.is_selling();
@@ -300,7 +310,7 @@ async fn send_due(
                 Err(failure) => retry_or_give_up(&message, now_ms, failure.to_string()),
             }
         };
-        let trace = message.draft.about.order().and_then(|order| replica.context().traces.get(order));
+        let trace = message.order().and_then(|order| replica.context().traces.get(order));
         let result = trace::scope(trace, worker.catch_panic(attempt)).await;
         let result =
             result.unwrap_or_else(|panicked| retry_or_give_up(&message, now_ms, panicked.to_string()));
@@ -311,7 +321,7 @@ async fn send_due(
             tokio::time::sleep_until(begun + Duration::from_millis(commit_ms)).await;
         }
         // Record the result before the round ends, because an unrecorded message would be sent again.
-        let (shard, results) = (shard_of(&message.draft.to), vec![(message.draft.id, result)]);
+        let (shard, results) = (shard_of(message.recipient()), vec![(message.id(), result)]);
         while let Err(failure) =
             replica.submit_messages(Command::Settle { shard, results: results.clone() }).await
         {
@@ -325,24 +335,28 @@ async fn send_due(
 }
 
 /// Returns the result for a message that must not be sent now.
-async fn withhold(replica: &Replica, message: &Message, now_ms: u64) -> Result<Option<SendResult>, Failure> {
-    let draft = &message.draft;
-    if member_notices::is_forged(replica, draft).await? {
+async fn withhold(
+    replica: &Replica,
+    message: &StoredMessage,
+    now_ms: u64,
+) -> Result<Option<SendResult>, Failure> {
+    if let Some(Message { draft, .. }) = message.base()
+        && member_notices::is_forged(replica, draft).await?
+    {
         tracing::warn!(email_id = %draft.id, "discarded a box office's notice: it is not for an owner of its venue");
         return Ok(Some(SendResult::GivenUp {
             because: "the box office may not send this notice".to_owned(),
         }));
     }
     // Rendering reads the order from the box office, so the last attempt waits until it is online.
-    let venue =
-        draft.performance.map(PerformanceId::partition).or(draft.about.order().map(OrderId::partition));
-    if now_ms.saturating_sub(message.written_ms) > RETRY_WINDOW_MS
-        && let Some(venue) = venue
+    if now_ms.saturating_sub(message.written_ms()) > RETRY_WINDOW_MS
+        && let Some(venue) = message.venue()
         && is_office_offline(replica, venue).await
     {
-        let next_ms = now_ms + RETRY_BACKOFF.delay_ms(message.failures.into());
+        let next_ms = now_ms + RETRY_BACKOFF.delay_ms(message.failures().into());
         return Ok(Some(SendResult::Later { next_ms, because: "the box office is offline".to_owned() }));
     }
+    let Some(message) = message.base() else { return Ok(None) };
     Ok(is_unsubscribed(replica, message).await?.then_some(SendResult::Unwanted))
 }
 
@@ -372,11 +386,11 @@ async fn is_unsubscribed(replica: &Replica, message: &Message) -> Result<bool, F
 async fn send_email(
     post: &Mailer,
     composer: &dyn EmailComposer,
-    message: &Message,
+    message: &StoredMessage,
     now_ms: u64,
     has_returns: bool,
 ) -> SendResult {
-    if let Some(rest) = post.domain_cooldown(message.draft.to.as_str()) {
+    if let Some(rest) = post.domain_cooldown(message.recipient().as_str()) {
         let from_ms = now_ms + u64::try_from(rest.as_millis()).unwrap_or_default();
         return retry_or_give_up(
             message,
@@ -384,17 +398,15 @@ async fn send_email(
             "the recipient's domain is rejecting all e-mails".to_owned(),
         );
     }
-    let composed = match composer.compose_with_sender(message).await {
-        Ok(Some((email, sender_name))) => match composer.admit(message).await {
-            Ok(true) => post.send_as(&email, sender_name.as_deref()).await,
-            Ok(false) => {
-                Err(SendError::Never { because: "the recipient's daily limit is reached".to_owned() })
-            }
-            Err(ComposeError(because)) => Err(SendError::Now { because }),
-        },
+    let rendering = match message {
+        StoredMessage::Base(base) => composer.compose_with_sender(base),
+        StoredMessage::Extended(extended) => composer.compose_extended(&extended.draft),
+    };
+    let composed = match rendering.await {
+        Ok(Some((email, sender_name))) => post.send_as(&email, sender_name.as_deref()).await,
         Ok(None) => {
-            let order = message.draft.about.order().map(tracing::field::display);
-            tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.draft.id, "skipped an obsolete e-mail");
+            let order = message.order().map(tracing::field::display);
+            tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.id(), "skipped an obsolete e-mail");
             return SendResult::GivenUp { because: "the e-mail is no longer relevant".to_owned() };
         }
         Err(ComposeError(because)) => Err(SendError::Now { because }),
@@ -407,26 +419,27 @@ async fn send_email(
         }
         Err(SendError::Now { because }) => retry_or_give_up(message, now_ms, because),
     };
-    let order = message.draft.about.order().map(tracing::field::display);
+    let order = message.order().map(tracing::field::display);
     if order.is_some() {
-        tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.draft.id, ?result, "attempted to send an e-mail");
+        tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.id(), ?result, "attempted to send an e-mail");
     }
     if let SendResult::GivenUp { because } = &result {
-        tracing::warn!(message = %message.draft.id, order, because, "giving up on an e-mail");
+        tracing::warn!(message = %message.id(), order, because, "giving up on an e-mail");
     }
     result
 }
 
-fn retry_or_give_up(message: &Message, now_ms: u64, because: String) -> SendResult {
-    if now_ms.saturating_sub(message.written_ms) > RETRY_WINDOW_MS {
+fn retry_or_give_up(message: &StoredMessage, now_ms: u64, because: String) -> SendResult {
+    if now_ms.saturating_sub(message.written_ms()) > RETRY_WINDOW_MS {
         return SendResult::GivenUp { because };
     }
-    SendResult::Later { next_ms: now_ms + RETRY_BACKOFF.delay_ms(message.failures.into()), because }
+    SendResult::Later { next_ms: now_ms + RETRY_BACKOFF.delay_ms(message.failures().into()), because }
 }
 
 #[cfg(test)]
 mod tests {
     use marquee_config::{ByteSize, PasswordCost};
+    use marquee_ledger::PerformanceId;
     use marquee_mail::mock_smtp::MockSmtpServer;
     use marquee_mail::{MailCatcher, MailerOptions, ServerOptions};
     use marquee_state::accounts::{Password, PasswordHasher, Roles};
@@ -549,7 +562,7 @@ mod tests {
         let eve = await_first_attempt(&replica, &sample_message("eve@example.org")).await;
         assert!(matches!(eve.state, MessageStatus::Waiting { next_ms, .. } if next_ms >= 30_000), "{eve:?}");
         gone.abort();
-        let message = Message { written_ms: 0, ..eve };
+        let message = StoredMessage::Base(Message { written_ms: 0, ..eve });
         assert!(matches!(
             retry_or_give_up(&message, RETRY_WINDOW_MS + 1, String::new()),
             SendResult::GivenUp { .. }
@@ -565,7 +578,7 @@ mod tests {
         let performance = Some(PerformanceId::from_parts(1, 5, 1));
         let draft = MessageDraft { performance, ..sample_message("ann@example.org") };
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
-        let message = Message { draft, written_ms: 0, failures: 20, state };
+        let message = StoredMessage::Base(Message { draft, written_ms: 0, failures: 20, state });
         assert!(withhold(&replica, &message, 9 * DAY_MS).await.unwrap().is_none());
         let (group, node) = (GroupId(3), NodeId(3));
         replica.context().views.apply_changes(&[
@@ -589,6 +602,7 @@ mod tests {
         let mailer = test_mailer(server.url.clone());
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
         let message = Message { draft: sample_message("ann@example.org"), written_ms: 0, failures: 0, state };
+        let message = StoredMessage::Base(message);
         for now_ms in [0, 2 * DAY_MS] {
             let result = send_email(&mailer, &FixedTextComposer, &message, now_ms, true).await;
             assert!(matches!(result, SendResult::Later { .. }), "{result:?}");

@@ -1,28 +1,20 @@
 //! Sends the payment link of a [phone order](marquee_ledger::office::phone_orders).
-//!
-//! The e-mail is sent during the request instead of being queued, so the clerk learns of a failure while the customer
-//! is still on the line.
 
-use std::time::Duration;
-
+use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::office::phone_orders::{PaymentLinkRequest, PhoneOrder};
 use marquee_ledger::{ExtendedCommand, ExtendedRefusal, RequestKey};
-use marquee_mail::Email;
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::MessageId;
+use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
 
 use super::read_ledger;
-use crate::messaging::email_delivery::EmailWithSender;
+use crate::messaging::queueing::SHARD_TIMEOUT;
 use crate::quotas::Quotas;
 use crate::selling::unexpected_outcome;
 use crate::{NodeServices, Problem};
 
-/// A till waits ten seconds for the response.
-const SEND_TIMEOUT: Duration = Duration::from_secs(7);
-
-/// Creates or replaces a reservation's payment link, and sends the e-mail that `render` returns. Returns the phone order,
-/// and whether the mail server accepted the e-mail. The link is valid either way.
+/// Creates or replaces a reservation's payment link, and queues its e-mail. Returns the phone order, and whether the
+/// e-mail was queued. The link is valid either way, and the clerk learns of a failure while the customer is on the line.
 ///
 /// # Errors
 /// If the e-mail address is invalid, a quota is used up, or the reservation has ended or is being paid.
@@ -31,32 +23,29 @@ pub async fn send_payment_link(
     node: &dyn NodeServices,
     key: Option<RequestKey>,
     request: PaymentLinkRequest,
-    render: &(dyn Fn(&PhoneOrder) -> Result<EmailWithSender, Problem> + Sync),
+    language: &str,
 ) -> Result<(PhoneOrder, bool), Problem> {
     let id = request.reservation;
     let Ok(to) = request.email.parse::<EmailAddress>() else {
         return Err(Problem::invalid("/email", "must be an e-mail address"));
     };
-    // A retry has the same secret, so mail clients show its e-mail once.
-    let message = MessageId::from_cause(&to, &[b"payment-link", &request.secret.0.to_be_bytes()]);
-    let mailer = node.outbox().providers().mailer.clone();
-    let quotas = if mailer.is_some() {
-        Quotas::for_payment_link(node, id.partition(), &to)
-    } else {
-        Quotas::none(node)
-    };
+    let sends_email = node.replica().context().queues_email();
+    let quotas =
+        if sends_email { Quotas::for_payment_link(node, id.partition(), &to) } else { Quotas::none(node) };
+    // A retry has the same secret, so it queues no second e-mail.
+    let cause = request.secret.0.to_be_bytes();
+    let draft =
+        ExtendedDraft::new(to, language, ExtendedSubject::PaymentLink(id), &[b"payment-link", &cause]);
     let order = quotas.enforce(key, issue_link(node, key, request)).await?;
-
-    let Some(mailer) = mailer else { return Ok((order, false)) };
-    let (email, sender) = render(&order)?;
-    // The stored e-mail address differs from the request's if this is a late retry, and the link was corrected since.
-    let email = Email { to: order.link.email.clone(), id: message.to_string(), ..email };
-    let result = tokio::time::timeout(SEND_TIMEOUT, mailer.send_as(&email, sender.as_deref())).await;
-    let is_sent = matches!(result, Ok(Ok(())));
-    if !is_sent {
-        tracing::warn!(reservation = %id, ?result, "failed to e-mail a payment link; the clerk can send it again");
+    if !sends_email {
+        return Ok((order, false));
     }
-    Ok((order, is_sent))
+    let queued = node.replica().submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft)));
+    let result = tokio::time::timeout(SHARD_TIMEOUT, queued).await.unwrap_or(Err(Failure::OutcomeUnknown));
+    if let Err(failure) = &result {
+        tracing::warn!(reservation = %id, %failure, "failed to queue a payment link; the clerk can send it again");
+    }
+    Ok((order, matches!(result, Ok(Ok(_)))))
 }
 
 async fn issue_link(

@@ -96,6 +96,7 @@ fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
         ExtendedCommand::Catalog(_)
         | ExtendedCommand::Directory(_)
         | ExtendedCommand::Ledger(_)
+        | ExtendedCommand::Messages(_)
         | ExtendedCommand::Organizations(_) => &[],
     }
 }

@@ -143,6 +143,8 @@ extended_parts! {
     directory::Directory
     #[stored(since = 17)]
     catalog::Catalog
+    #[stored(since = 20)]
+    messages::Messages
 }
 
 impl From<marquee_ledger::ExtendedCommand> for ExtendedCommand {

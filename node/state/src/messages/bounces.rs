@@ -7,9 +7,10 @@
 use marquee_ledger::FatalError;
 
 use super::command::DeliveryFeedback;
-use super::entity::{Message, MessageId, MessageStatus};
+use super::entity::{MessageId, MessageStatus};
 use super::opt_outs::{MailboxId, OptOutTable, Topic};
 use super::part::truncate_reason;
+use super::stored::StoredMessage;
 use super::tables::Tables;
 use crate::accounts::EmailAddress;
 
@@ -30,24 +31,24 @@ pub(super) fn record_feedback(
     match news {
         DeliveryFeedback::Bounced { because, is_lasting } => {
             // A bounce can arrive before the message is recorded as sent.
-            if matches!(before.state, MessageStatus::Sent { .. } | MessageStatus::Waiting { .. }) {
+            if matches!(before.status(), MessageStatus::Sent { .. } | MessageStatus::Waiting { .. }) {
                 let state = MessageStatus::Bounced {
                     at_ms: now_ms,
                     because: truncate_reason(because),
                     is_lasting: *is_lasting,
                 };
-                tables.put(&Message { state, ..before.clone() }, Some(&before))?;
+                tables.put(&before.with_status(state, before.failures()), Some(&before))?;
             }
         }
         DeliveryFeedback::Complaint => {
-            let at = MailboxId::from_email(&before.draft.to);
+            let at = MailboxId::from_email(before.recipient());
             Topic::ALL.into_iter().try_for_each(|topic| choices.unsubscribe_mailbox(at, topic))?;
         }
         DeliveryFeedback::AddressRight => {
-            for before in tables.messages_to(&before.draft.to)? {
-                if let MessageStatus::Bounced { at_ms, because, is_lasting: true } = before.state.clone() {
+            for before in tables.messages_to(before.recipient())? {
+                if let MessageStatus::Bounced { at_ms, because, is_lasting: true } = before.status().clone() {
                     let state = MessageStatus::Bounced { at_ms, because, is_lasting: false };
-                    tables.put(&Message { state, ..before.clone() }, Some(&before))?;
+                    tables.put(&before.with_status(state, before.failures()), Some(&before))?;
                 }
             }
         }
@@ -57,12 +58,12 @@ pub(super) fn record_feedback(
 
 /// Returns whether an e-mail address is suppressed, because the last e-mail to it recently hard-bounced.
 pub(super) fn is_suppressed(tables: &Tables<'_>, to: &EmailAddress, now_ms: u64) -> Result<bool, FatalError> {
-    let went_out = |message: &Message| {
-        matches!(message.state, MessageStatus::Sent { .. } | MessageStatus::Bounced { .. })
+    let went_out = |message: &StoredMessage| {
+        matches!(message.status(), MessageStatus::Sent { .. } | MessageStatus::Bounced { .. })
     };
-    let last = tables.messages_to(to)?.into_iter().filter(went_out).max_by_key(|message| message.written_ms);
+    let last = tables.messages_to(to)?.into_iter().filter(went_out).max_by_key(StoredMessage::written_ms);
     Ok(last.is_some_and(|last| {
-        matches!(last.state, MessageStatus::Bounced { at_ms, is_lasting: true, .. }
+        matches!(last.status(), MessageStatus::Bounced { at_ms, is_lasting: true, .. }
             if at_ms.saturating_add(SUPPRESSION_MS) > now_ms)
     }))
 }

@@ -31,6 +31,7 @@ pub mod announcements;
 mod bounces;
 pub mod command;
 pub mod entity;
+mod extended;
 pub mod notifications;
 pub mod opt_outs;
 mod part;
@@ -41,6 +42,7 @@ pub mod recipients;
 pub mod refund_alerts;
 pub mod scheduled;
 pub mod sms_push;
+mod stored;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -52,6 +54,10 @@ pub use crate::compat::messages::*;
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
+pub use extended::{
+    ExtendedCommand, ExtendedDraft, ExtendedMessage, ExtendedOutcome, ExtendedRefusal, ExtendedResult,
+    ExtendedSubject,
+};
 pub use notifications::{NewNotification, Notification, NotificationContent};
 pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
 pub use part::Messages;
@@ -61,5 +67,6 @@ pub use recipients::{
 };
 pub use refund_alerts::RefundAlert;
 pub use scheduled::{MessageAudience, ScheduledMessage, ScheduledMessageSpec};
+pub use stored::StoredMessage;
 pub use tables::Snapshot;
 pub use waitlist::{WaitlistEntry, WaitlistMember, WaitlistProgress};

@@ -12,14 +12,17 @@ use super::command::{
     Change, Command, FAILURE_REASON_BYTES_MAX, MESSAGE_BATCH_MAX, Outcome, ProfileChange, Refusal, SendResult,
 };
 use super::entity::{Message, MessageDraft, MessageId, MessageStatus};
+use super::extended::{ExtendedCommand, ExtendedMessage, ExtendedOutcome, ExtendedResult};
 use super::notifications::NewNotification;
 use super::opt_outs::MailboxId;
 use super::phone::PhoneState;
 use super::quotas::QuotaTables;
 use super::scheduled::{REMOVAL_BATCH_MAX, ScheduledTables};
 use super::sms_push::PhoneMessageTables;
+use super::stored::StoredMessage;
 use super::tables::{RecipientTables, TableNames, Tables};
 use super::waitlist::{WaitlistEntry, WaitlistTables};
+use crate::accounts::shard_of;
 use crate::levels;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -57,6 +60,25 @@ impl Messages {
             shards.extend(Tables::open(state, &self.names, Level::FIRST)?.shards()?);
         }
         Ok(shards)
+    }
+
+    pub(crate) fn apply_extended(
+        &self,
+        entry: &EntryContext<'_>,
+        command: &ExtendedCommand,
+        changes: &mut Vec<Change>,
+    ) -> Result<ExtendedResult, FatalError> {
+        let ExtendedCommand::Queue(draft) = command;
+        let mut tables = Tables::open(entry.state, &self.names, entry.level)?;
+        let is_new = tables.message(shard_of(&draft.to), draft.id)?.is_none();
+        if is_new {
+            let written_ms = entry.at.now_ms;
+            let state = MessageStatus::Waiting { next_ms: written_ms, because: String::new() };
+            let message = ExtendedMessage { draft: (**draft).clone(), written_ms, failures: 0, state };
+            tables.put(&StoredMessage::Extended(message), None)?;
+            changes.push(Change::Waiting);
+        }
+        Ok(Ok(ExtendedOutcome::Base(Outcome::Written { count: is_new.into() })))
     }
 }
 
@@ -309,7 +331,7 @@ fn queue_messages(
             }
         }
         let message = Message { draft: draft.clone(), written_ms: now_ms, failures: 0, state };
-        tables.put(&message, None)?;
+        tables.put(&StoredMessage::Base(message), None)?;
         count += 1;
     }
     Ok(count)
@@ -332,7 +354,8 @@ fn is_rate_limited(
         message.draft.about.rate_limit_category() == Some(category)
             && message.written_ms.saturating_add(DAY_MS) > now_ms
     };
-    Ok(tables.messages_to(&draft.to)?.iter().filter(is_recent).count() >= category.daily_max())
+    Ok(tables.messages_to(&draft.to)?.iter().filter_map(StoredMessage::base).filter(is_recent).count()
+        >= category.daily_max())
 }
 
 fn record_send_result(
@@ -342,11 +365,11 @@ fn record_send_result(
     now_ms: u64,
 ) -> Result<(), FatalError> {
     let Some(before) = tables.message(shard, id)? else { return Ok(()) };
-    if !matches!(before.state, MessageStatus::Waiting { .. }) {
+    if !matches!(before.status(), MessageStatus::Waiting { .. }) {
         return Ok(());
     }
-    let (state, failures) = status_after_attempt(result, before.failures, now_ms);
-    tables.put(&Message { state, failures, ..before.clone() }, Some(&before))
+    let (state, failures) = status_after_attempt(result, before.failures(), now_ms);
+    tables.put(&before.with_status(state, failures), Some(&before))
 }
 
 /// Returns a message's status and failure count after a delivery attempt.

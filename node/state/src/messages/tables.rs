@@ -2,7 +2,7 @@
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_messages` | shard, message id | [`Message`] |
+//! | `messages_messages` | shard, message id | [`StoredMessage`] |
 //! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with less urgent e-mail offset by `AUDIENCE_QUEUE_OFFSET_MS` or `BULK_QUEUE_OFFSET_MS` |
 //! | `messages_ages` | creation time, shard, message id | none; indexes messages by age |
 //! | `messages_orders` | shard, first message id of an e-mail address, order id, message id | account id or 0; indexes an address's orders and the messages about them |
@@ -18,7 +18,6 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::record::{decode, encode};
 use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, FatalError, OrderId, PerformanceId, TableVisitor};
 use marquee_replication::Level;
@@ -34,6 +33,7 @@ use super::opt_outs::{self, MailboxId, OptOutTable, OptOuts};
 use super::quotas::QuotaTableNames;
 use super::scheduled::{self, ScheduledMessage};
 use super::sms_push::{self, PhoneMessageTables};
+use super::stored::StoredMessage;
 use super::waitlist::{self, WaitlistEntry, WaitlistProgress};
 use crate::accounts::{EmailAddress, shard_of};
 use crate::levels;
@@ -60,15 +60,17 @@ const ACCOUNT_EMAIL_SCAN_MAX: usize = 4_096;
 const LANGUAGE_SCAN_MAX: usize = 50;
 
 /// Returns a message's sort key in the delivery queue, if it is pending.
-fn queue_sort_key(message: &Message) -> Option<u64> {
-    let MessageStatus::Waiting { next_ms, .. } = message.state else { return None };
-    let begins_ms = if message.draft.about.topic().is_some() { BULK_QUEUE_OFFSET_MS } else { 0 };
+fn queue_sort_key(message: &StoredMessage) -> Option<u64> {
+    let MessageStatus::Waiting { next_ms, .. } = *message.status() else { return None };
+    let is_bulk = message.base().is_some_and(|base| base.draft.about.topic().is_some());
+    let begins_ms = if is_bulk { BULK_QUEUE_OFFSET_MS } else { 0 };
     Some(begins_ms + next_ms.min(BULK_QUEUE_OFFSET_MS - 1))
 }
 
 /// Returns the sort key of a pending audience notice from feature level 16 on.
-fn audience_sort_key(message: &Message) -> Option<u64> {
-    let due_ms = queue_sort_key(message).filter(|_due_ms| message.draft.about.is_audience_notice())?;
+fn audience_sort_key(message: &StoredMessage) -> Option<u64> {
+    let about = &message.base()?.draft.about;
+    let due_ms = queue_sort_key(message).filter(|_due_ms| about.is_audience_notice())?;
     Some(AUDIENCE_QUEUE_OFFSET_MS + due_ms.min(AUDIENCE_QUEUE_OFFSET_MS - 1))
 }
 
@@ -151,13 +153,17 @@ impl<'t> Tables<'t> {
         })
     }
 
-    pub(super) fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, FatalError> {
-        self.messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
+    pub(super) fn message(&self, shard: u32, id: MessageId) -> Result<Option<StoredMessage>, FatalError> {
+        self.messages.get((shard, id.0))?.map(|record| StoredMessage::decode(record.value())).transpose()
     }
 
     /// Stores a message. `before` is the currently stored version, if any.
-    pub(super) fn put(&mut self, message: &Message, before: Option<&Message>) -> Result<(), FatalError> {
-        let (shard, id) = (shard_of(&message.draft.to), message.draft.id.0);
+    pub(super) fn put(
+        &mut self,
+        message: &StoredMessage,
+        before: Option<&StoredMessage>,
+    ) -> Result<(), FatalError> {
+        let (shard, id) = (shard_of(message.recipient()), message.id().0);
         if let Some(before) = before {
             self.dequeue(shard, before)?;
         }
@@ -166,28 +172,28 @@ impl<'t> Tables<'t> {
             self.waiting.insert((queued_ms, shard, id), ())?;
         }
         if before.is_none() {
-            self.ages.insert((message.written_ms, shard, id), ())?;
+            self.ages.insert((message.written_ms(), shard, id), ())?;
         }
-        if let Some(order) = message.draft.about.order() {
-            let account = message.draft.account.map_or(0, |account| account.0);
-            self.orders.insert((shard, first_message_id(&message.draft.to), order.0, id), account)?;
+        if let (Some(order), Some(base)) = (message.order(), message.base()) {
+            let account = base.draft.account.map_or(0, |account| account.0);
+            self.orders.insert((shard, first_message_id(message.recipient()), order.0, id), account)?;
         }
-        self.messages.insert((shard, id), encode(message).as_slice())?;
+        self.messages.insert((shard, id), message.encode().as_slice())?;
         Ok(())
     }
 
     /// Removes a message from the delivery queue, whichever feature level it was queued at.
-    fn dequeue(&mut self, shard: u32, message: &Message) -> Result<(), FatalError> {
+    fn dequeue(&mut self, shard: u32, message: &StoredMessage) -> Result<(), FatalError> {
         for queued_ms in queue_sort_key(message).into_iter().chain(audience_sort_key(message)) {
-            self.waiting.remove((queued_ms, shard, message.draft.id.0))?;
+            self.waiting.remove((queued_ms, shard, message.id().0))?;
         }
         Ok(())
     }
 
-    fn remove(&mut self, shard: u32, message: &Message) -> Result<(), FatalError> {
-        let id = message.draft.id.0;
+    fn remove(&mut self, shard: u32, message: &StoredMessage) -> Result<(), FatalError> {
+        let id = message.id().0;
         self.dequeue(shard, message)?;
-        self.ages.remove((message.written_ms, shard, id))?;
+        self.ages.remove((message.written_ms(), shard, id))?;
         self.messages.remove((shard, id))?;
         Ok(())
     }
@@ -204,10 +210,10 @@ impl<'t> Tables<'t> {
     }
 
     /// Returns all messages to an e-mail address.
-    pub(super) fn messages_to(&self, to: &EmailAddress) -> Result<Vec<Message>, FatalError> {
+    pub(super) fn messages_to(&self, to: &EmailAddress) -> Result<Vec<StoredMessage>, FatalError> {
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         let rows = self.messages.range((shard, *ids.start())..=(shard, *ids.end()))?;
-        rows.map(|row| decode(row?.1.value())).collect()
+        rows.map(|row| StoredMessage::decode(row?.1.value())).collect()
     }
 
     /// Deletes an account's messages and order index entries for an e-mail address.
@@ -219,13 +225,13 @@ impl<'t> Tables<'t> {
     ) -> Result<(), FatalError> {
         let (shard, first) = (shard_of(to), first_message_id(to));
         let mut theirs = self.messages_to(to)?;
-        // Invitations name no account. An unsent one stays, because the account may not own the e-mail address.
-        let is_sent_invitation = |message: &Message| {
-            matches!(message.draft.about, MessageSubject::Invitation { .. })
-                && queue_sort_key(message).is_none()
-        };
+        // Invitations and extended e-mails name no account. An unsent one stays, because the account may not own the
+        // e-mail address.
         theirs.retain(|message| {
-            message.draft.account == Some(account) || (level >= levels::PEOPLE && is_sent_invitation(message))
+            let is_sent = queue_sort_key(message).is_none();
+            let Some(Message { draft, .. }) = message.base() else { return is_sent };
+            let is_invitation = matches!(draft.about, MessageSubject::Invitation { .. });
+            draft.account == Some(account) || (level >= levels::PEOPLE && is_invitation && is_sent)
         });
         theirs.iter().try_for_each(|message| self.remove(shard, message))?;
         let all = (shard, first, 0, 0)..=(shard, first, u128::MAX, u128::MAX);
@@ -262,13 +268,14 @@ impl<'t> Tables<'t> {
                 }
             }
         }
-        let mut others: Vec<Message> = Vec::new();
+        let mut others: Vec<StoredMessage> = Vec::new();
         for row in self.messages.range((shard, first)..=(shard, first | u128::from(u64::MAX)))? {
-            others.push(decode(row?.1.value())?);
+            others.push(StoredMessage::decode(row?.1.value())?);
         }
         // Erasing one order must not cancel a pending e-mail about something else.
         others.retain(|message| {
-            let is_other = message.draft.account.is_none() && message.draft.about.order().is_none();
+            let is_other =
+                message.base().is_none_or(|base| base.draft.account.is_none()) && message.order().is_none();
             is_other && (order.is_none() || queue_sort_key(message).is_none())
         });
         others.iter().try_for_each(|message| self.remove(shard, message))
@@ -350,7 +357,11 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn due_messages(&self, now_ms: u64, limit: usize) -> Result<(Vec<Message>, Option<u64>), FatalError> {
+    pub fn due_emails(
+        &self,
+        now_ms: u64,
+        limit: usize,
+    ) -> Result<(Vec<StoredMessage>, Option<u64>), FatalError> {
         let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
             return Ok((Vec::new(), None));
         };
@@ -367,7 +378,7 @@ impl<'t> Snapshot<'t> {
                     next = Some(next.map_or(next_ms, |known: u64| known.min(next_ms)));
                     break;
                 }
-                due.extend(self.message(shard, MessageId(id))?);
+                due.extend(self.stored_message(shard, MessageId(id))?);
             }
         }
         Ok((due, next))
@@ -427,13 +438,13 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn for_each_pending(&self, inspect: &mut dyn FnMut(&Message)) -> Result<(), FatalError> {
+    pub fn for_each_pending_email(&self, inspect: &mut dyn FnMut(&StoredMessage)) -> Result<(), FatalError> {
         let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
             return Ok(());
         };
         for row in waiting.range((0, 0, 0)..)? {
             let (_due_ms, shard, id) = row?.0.value();
-            if let Some(message) = self.message(shard, MessageId(id))? {
+            if let Some(message) = self.stored_message(shard, MessageId(id))? {
                 inspect(&message);
             }
         }
@@ -449,15 +460,19 @@ impl<'t> Snapshot<'t> {
             .map_or(Ok(0), |waiting| waiting.len())?)
     }
 
-    /// Looks up a message by id.
+    /// Looks up a message with a released subject by id.
     ///
     /// # Errors
     /// Fails on a storage error.
     pub fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, FatalError> {
+        Ok(self.stored_message(shard, id)?.and_then(StoredMessage::into_base))
+    }
+
+    fn stored_message(&self, shard: u32, id: MessageId) -> Result<Option<StoredMessage>, FatalError> {
         let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
             return Ok(None);
         };
-        messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
+        messages.get((shard, id.0))?.map(|record| StoredMessage::decode(record.value())).transpose()
     }
 
     /// Returns the waitlist messages to the e-mail address from which `recipient` was derived.
@@ -471,7 +486,7 @@ impl<'t> Snapshot<'t> {
         };
         let cause = u128::from(u64::MAX);
         for row in messages.range((shard, recipient.0 & !cause)..=(shard, recipient.0 | cause))? {
-            let message: Message = decode(row?.1.value())?;
+            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if matches!(message.draft.about, MessageSubject::Waitlist(_)) {
                 found.push(message);
             }
@@ -491,7 +506,7 @@ impl<'t> Snapshot<'t> {
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         let mut last: Option<Message> = None;
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGE_SCAN_MAX) {
-            let message: Message = decode(row?.1.value())?;
+            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if last.as_ref().is_none_or(|last| last.written_ms < message.written_ms) {
                 last = Some(message);
             }
@@ -736,7 +751,7 @@ impl<'t> Snapshot<'t> {
         };
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))? {
-            let message: Message = decode(row?.1.value())?;
+            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if is_booking(&message.draft.about, message.draft.performance, message.written_ms) {
                 return Ok(true);
             }

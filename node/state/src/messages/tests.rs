@@ -2,7 +2,7 @@
 
 use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
 use marquee_ledger::order::{Buyer, RefundId};
-use marquee_ledger::{AccountId, ConversationId, EventId, LogPosition, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, ConversationId, EventId, HoldId, LogPosition, OrderId, PerformanceId};
 use marquee_replication::Level;
 use redb::{Database, ReadableDatabase as _, ReadableTableMetadata as _, TableHandle as _};
 
@@ -40,6 +40,13 @@ impl Fixture {
 
     /// Applies a command. Returns its result and whether it queued anything.
     fn apply_command(&mut self, command: &Command) -> (Result<Outcome, Refusal>, bool) {
+        self.commit(|part, entry, changes| part.apply(entry, command, changes).unwrap())
+    }
+
+    fn commit<T>(
+        &mut self,
+        apply: impl FnOnce(&mut Messages, &mut EntryContext<'_>, &mut Vec<Change>) -> T,
+    ) -> (T, bool) {
         let mut changes = Vec::new();
         let write = self.state.begin_write().unwrap();
         let at = LogPosition { index: self.now_ms, now_ms: self.now_ms };
@@ -50,7 +57,7 @@ impl Fixture {
             sales: &mut NoDependencies,
             residents: &NoDependencies,
         };
-        let answer = self.part.apply(&mut entry, command, &mut changes).unwrap();
+        let answer = apply(&mut self.part, &mut entry, &mut changes);
         write.commit().unwrap();
         (answer, !changes.is_empty())
     }
@@ -72,8 +79,8 @@ impl Fixture {
     /// Returns the messages that are due now, and the due time of the next one.
     fn due_messages(&self) -> (Vec<MessageId>, Option<u64>) {
         let read = self.state.begin_read().unwrap();
-        let (due, next_ms) = Snapshot::new(&read, "g1").due_messages(self.now_ms, 10).unwrap();
-        (due.into_iter().map(|message| message.draft.id).collect(), next_ms)
+        let (due, next_ms) = Snapshot::new(&read, "g1").due_emails(self.now_ms, 10).unwrap();
+        (due.iter().map(StoredMessage::id).collect(), next_ms)
     }
 
     fn orders(&self, name: &str) -> Vec<u128> {
@@ -127,6 +134,24 @@ fn message_is_stored_once_and_pending_until_sent() {
     assert_eq!((bench.due_messages(), bench.queue_message(&ann)), ((vec![], None), 0));
     let many = Command::Write { shard: 1, messages: vec![ann; MESSAGE_BATCH_MAX + 1] };
     assert_eq!(bench.apply_command(&many), (Err(Refusal::TooMany), false));
+}
+
+#[test]
+fn extended_email_is_queued_once_retried_and_erased() {
+    let mut fixture = Fixture::new();
+    let draft = ExtendedDraft::new(email_for("ann"), "en", ExtendedSubject::PaymentLink(HoldId(1)), &[]);
+    let command = ExtendedCommand::Queue(Box::new(draft.clone()));
+    for is_new in [true, false] {
+        let (_result, is_queued) =
+            fixture.commit(|part, entry, changes| part.apply_extended(entry, &command, changes).unwrap());
+        assert_eq!(is_queued, is_new);
+    }
+    assert_eq!(fixture.due_messages(), (vec![draft.id], None));
+    let results = vec![(draft.id, SendResult::Later { next_ms: 5_000, because: String::new() })];
+    fixture.apply_ok(&Command::Settle { shard: shard_of(&draft.to), results });
+    assert_eq!(fixture.due_messages(), (vec![], Some(5_000)));
+    fixture.apply_ok(&Command::forget_recipient(&draft.to, None));
+    assert_eq!((fixture.due_messages(), fixture.shard_count()), ((vec![], None), 0));
 }
 
 #[test]

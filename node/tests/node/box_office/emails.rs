@@ -51,6 +51,12 @@ async fn office_without_provider_settings_charges_and_emails_its_buyers() {
     let catcher = enable_email(&mut cluster).await;
     cluster.buy(1, 1).await;
     wait_for_email(&catcher, "guest-1@example.com", "Your tickets: Harbour Lights").await;
+    let reservations = format!("performances/{}/reservations", cluster.on_sale.performance);
+    let form = json!({"selection": {"best_available": {"quantity": 1}}, "name": "Eve"});
+    let reservation = operator_client(&cluster.trio, 3).post(&reservations, form).await;
+    let link = format!("reservations/{}/payment-link", reservation["id"].as_str().unwrap());
+    operator_client(&cluster.trio, 3).post(&link, json!({"email": "eve@example.com"})).await;
+    wait_for_email(&catcher, "eve@example.com", "Pay for your tickets: Harbour Lights").await;
     let cancellation = format!("performances/{}/cancellation", cluster.on_sale.performance);
     operator_client(&cluster.trio, 1).post(&cancellation, json!({"reason": "Storm"})).await;
     for to in ["guest-0@example.com", "guest-1@example.com"] {

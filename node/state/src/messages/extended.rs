@@ -1,0 +1,120 @@
+//! The e-mails that the exhaustive [`MessageSubject`](super::MessageSubject) lacks, from feature level 20 on.
+//!
+//! They share the tables, the delivery queue, retention and erasure with other messages. Their recipients have asked
+//! for them, so they are sent despite opt-outs and earlier bounces. The sender must therefore count a quota.
+
+use marquee_ledger::HoldId;
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::command::{Command, Outcome, Refusal};
+use super::entity::{MessageId, MessageStatus};
+use crate::accounts::{EmailAddress, shard_of};
+use crate::partition::Partition;
+
+/// The subject matter of an [`ExtendedDraft`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedSubject {
+    /// The payment link of this reservation.
+    #[stored(since = 20)]
+    PaymentLink(HoldId),
+}
+
+impl ExtendedSubject {
+    /// Returns the venue whose ledger has the e-mail's data. That venue's box office may queue the e-mail.
+    #[must_use]
+    pub const fn venue(&self) -> Option<u32> {
+        match self {
+            Self::PaymentLink(reservation) => Some(reservation.partition()),
+        }
+    }
+}
+
+/// An e-mail to be queued.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct ExtendedDraft {
+    /// The id, derived from the recipient and the cause.
+    pub id: MessageId,
+    /// The recipient's e-mail address.
+    pub to: EmailAddress,
+    /// The language, as a BCP 47 tag.
+    pub language: String,
+    /// The subject matter.
+    pub about: ExtendedSubject,
+}
+
+impl ExtendedDraft {
+    /// Creates a draft. A recipient gets one e-mail for each `cause`.
+    #[must_use]
+    pub fn new(to: EmailAddress, language: &str, about: ExtendedSubject, cause: &[&[u8]]) -> Self {
+        Self { id: MessageId::from_cause(&to, cause), to, language: language.to_owned(), about }
+    }
+}
+
+/// A stored [`ExtendedDraft`] with its delivery status.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct ExtendedMessage {
+    /// The recipient and subject matter.
+    pub draft: ExtendedDraft,
+    pub(super) written_ms: u64,
+    pub(super) failures: u16,
+    pub(super) state: MessageStatus,
+}
+
+/// A command that the exhaustive [`Command`] lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedCommand {
+    /// Queues an e-mail, unless one with its id exists.
+    #[stored(since = 20)]
+    Queue(Box<ExtendedDraft>),
+}
+
+impl ExtendedCommand {
+    pub(crate) fn partition(&self) -> Partition {
+        match self {
+            Self::Queue(draft) => Partition::Shard(shard_of(&draft.to)),
+        }
+    }
+
+    pub(crate) const fn is_idempotent(&self) -> bool {
+        match self {
+            Self::Queue(_) => true,
+        }
+    }
+
+    /// Returns the command to submit instead if the group's feature level is too low for this one.
+    pub(crate) const fn fallback(&self) -> Option<Command> {
+        match self {
+            Self::Queue(_) => None,
+        }
+    }
+}
+
+/// The result of a successful [`ExtendedCommand`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedOutcome {
+    /// An outcome that a [`Command`] can have, too.
+    #[stored(since = 20)]
+    Base(Outcome),
+}
+
+/// The reason why an [`ExtendedCommand`] was refused.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum ExtendedRefusal {
+    /// A refusal that a [`Command`] can get, too.
+    #[stored(since = 20)]
+    Base(Refusal),
+}
+
+marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);
+
+/// The result of an [`ExtendedCommand`].
+pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
