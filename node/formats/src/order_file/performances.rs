@@ -144,26 +144,30 @@ impl<'a> PerformanceFinder<'a> {
                 format!("{} is not the chosen performance: choose where its rows go", QuotedText(&value));
             (Field::Performance, detail)
         };
-        let error = match (self.look_up(row), &self.chosen) {
-            (Ok(found), Some(chosen)) if found.id != chosen.id => mismatch(),
-            (Ok(found), _) => return Ok(Some(found)),
+        // An ambiguous date must be past in both readings.
+        let latest = dates.into_iter().flatten().max();
+        let is_past = latest.zip(self.today()).is_some_and(|(date, today)| date < today);
+        let now_ms = self.replica.clock_ms();
+        match (self.look_up(row), &self.chosen) {
+            (Ok(found), Some(chosen)) if found.id == chosen.id => Ok(Some(found)),
             // The only date of a file is never left out, because its performance may have been postponed.
-            (Err(_unknown), Some(chosen)) if !self.is_mixed => {
-                return if self.contradicts(row, chosen) {
+            (found, Some(chosen)) if !self.is_mixed => {
+                if found.is_ok() || self.contradicts(row, chosen) {
                     Err(mismatch())
                 } else {
                     Ok(Some(Arc::clone(chosen)))
-                };
+                }
             }
-            (Err(error), _) => error,
-        };
-        // An ambiguous date must be past in both readings.
-        let latest = dates.into_iter().flatten().max();
-        if latest.zip(self.today()).is_some_and(|(date, today)| date < today) {
-            self.notes.entry("rows for past dates are left out").or_insert(row.line);
-            return Ok(None);
+            // A performance that began on an earlier day may still admit.
+            (found, _)
+                if is_past && found.iter().all(|found| found.schedule.ticket_expiry_ms() <= now_ms) =>
+            {
+                self.notes.entry("rows for past dates are left out").or_insert(row.line);
+                Ok(None)
+            }
+            (Ok(_other), Some(_chosen)) => Err(mismatch()),
+            (found, _) => found.map(Some),
         }
-        Err(error)
     }
 
     /// Returns whether the row states another day, or the start of another performance. Any other time on the same

@@ -17,6 +17,8 @@ use super::FileOrder;
 
 /// A venue that takes longer is not counted, so that an offline box office does not stop imports at other venues.
 const VENUE_TIMEOUT: Duration = Duration::from_secs(2);
+/// An undone import still counts a tenth. A venue can repeat its import, but not e-mail one list after another forever.
+const UNDONE_DIVISOR: u64 = 10;
 
 /// Removes the e-mail addresses of the new orders that exceed the seller's allowance.
 pub(super) async fn apply_allowance(replica: &Replica, seller: OrganizationId, orders: &mut [FileOrder]) {
@@ -57,7 +59,7 @@ async fn used_at(replica: &Replica, seller: OrganizationId, venue: u32) -> u64 {
     };
     let counts = imports.iter().map(|import| {
         if import.status == ImportStatus::Undone {
-            import.emails.min(import.kept_orders)
+            import.emails.min(import.kept_orders).max(import.emails / UNDONE_DIVISOR)
         } else {
             import.emails
         }
