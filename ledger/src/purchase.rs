@@ -102,12 +102,14 @@ impl PurchasePart {
 }
 
 impl Order {
-    /// Returns the first order of the order's purchase.
+    /// Returns the first order of the order's purchase. An incomplete exchange is a purchase of its own.
     #[must_use]
     pub fn purchase_id(&self) -> OrderId {
-        // A till sale that was restored under a new id still has its former id as `first_order`.
-        let part = self.purchase.as_ref().filter(|_part| self.completed_replacement().is_some());
-        part.map_or(self.id, |part| part.first_order)
+        let Some(part) = &self.purchase else { return self.id };
+        // A till sale with its own payments begins a purchase. If it was restored under a new id, `first_order` is stale.
+        let has_joined =
+            if part.replaces.is_some() { self.was_booked() } else { part.till_payments.is_empty() };
+        if has_joined { part.first_order } else { self.id }
     }
 
     /// Returns whether the order's purchase has several orders.

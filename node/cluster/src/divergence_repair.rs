@@ -161,7 +161,7 @@ fn is_sale_lost(order: &Order, action: &RepairAction) -> bool {
             is_paid_at_till
                 || order.is_imported()
                 || order.is_partly_settled()
-                || order.has_exchanges()
+                || order.has_other_orders()
                 || !order.refunds.is_empty()
         }
         RepairAction::PartlyCanceledOrder => true,

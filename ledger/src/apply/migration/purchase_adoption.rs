@@ -68,7 +68,7 @@ impl LedgerEntry<'_> {
                         && is_earlier_version(stored, order)
                 }
                 // An exchange whose tickets were all returned.
-                None => order.has_exchanges() && order.is_closed(),
+                None => order.has_other_orders() && order.is_closed(),
             };
             if is_reported || !is_return {
                 return Err(ExchangeRefusal::TicketsChanged.into());

@@ -336,7 +336,7 @@ impl MessageComposer {
         if is_outdated(&order, notice) || !has_email(&order.buyer, to) {
             return Ok(None);
         }
-        let may_be_split = order.has_exchanges()
+        let may_be_split = order.has_other_orders()
             && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. });
         let purchase = if may_be_split { self.fetch_purchase(id).await? } else { None };
         let orders = purchase.map_or_else(Vec::new, |purchase| purchase.orders);

@@ -369,7 +369,7 @@ impl Outbox {
         order: &Order,
         intent: &IntentId,
     ) -> Result<bool, LookupError> {
-        if order.status != OrderStatus::Booked && !order.has_exchanges() {
+        if order.status != OrderStatus::Booked && !order.has_other_orders() {
             return Ok(false);
         }
         let Some(record) = unless_refused(order.id, client.payment_record(intent.clone()).await)? else {
@@ -541,7 +541,7 @@ fn are_tickets_unclear(order: &Order, refund: &GatewayRefund) -> bool {
             .iter()
             .filter_map(|index| order.tickets.get(usize::from(*index)))
             .any(|ticket| ticket.status == TicketStatus::Valid),
-        None => order.status == OrderStatus::Booked || order.has_exchanges(),
+        None => order.status == OrderStatus::Booked || order.has_other_orders(),
     }
 }
 

@@ -12,8 +12,10 @@
 //! If the ledger rejects a lost refund, the new one waits for the operator, and becomes a debt if sales reopen first.
 
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
+use marquee_cluster::queries::order_records::OrderRecordsQuery;
 use marquee_cluster::queries::payments::GatewayCallsQuery;
 use marquee_cluster::replica::Failure;
+use marquee_ledger::commerce::Purchase;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::lost_payments::GatewayRefund;
 use marquee_ledger::order::{OrderStatus, RefundId};
@@ -126,14 +128,39 @@ impl Outbox {
 
     /// Reads the booked orders of a purchase from their group's leader.
     pub(super) async fn fetch_purchase(&self, first: OrderId) -> Result<Vec<Order>, Failure> {
-        let (mut orders, mut unread) = (Vec::new(), vec![first]);
-        for _order in 0..MAX_ORDERS {
-            let Some(id) = unread.pop() else { break };
-            let Some(order) = self.fetch_order(id).await? else { continue };
-            unread.extend(order.successors().iter().map(|successor| successor.order));
-            orders.push(order);
+        let Some(order) = self.fetch_order(first).await? else { return Ok(Vec::new()) };
+        let accounts =
+            self.fetch_accounts(&order).await?.map(|purchase| purchase.accounts).unwrap_or_default();
+        let mut orders = vec![order];
+        let mut seen = vec![first];
+        while seen.len() < MAX_ORDERS {
+            let mut members: Vec<OrderId> = accounts.iter().map(|account| account.order).collect();
+            // Below feature level 15, only the exchange links name the members.
+            members.extend(orders.iter().flat_map(Order::successors).map(|successor| successor.order));
+            let Some(id) = members.into_iter().find(|id| !seen.contains(id)) else { break };
+            seen.push(id);
+            orders.extend(self.fetch_order(id).await?);
         }
         Ok(orders)
+    }
+
+    /// Reads the accounts and payments of a purchase with several orders. Returns `None` below feature level 15.
+    pub(super) async fn fetch_accounts(&self, order: &Order) -> Result<Option<Purchase>, Failure> {
+        if !order.has_other_orders() {
+            return Ok(None);
+        }
+        let replica = &self.0.replica;
+        let query = OrderRecordsQuery::new(vec![order.id]);
+        match replica
+            .context()
+            .query_extended(replica.id(), Partition::Venue(order.id.partition()), query)
+            .await
+        {
+            Err(Failure::TooNew { .. }) => Ok(None),
+            answer => {
+                Ok(answer?.pop().flatten().and_then(|records| records.state).map(|state| state.purchase))
+            }
+        }
     }
 
     /// Books the refunds that one of `orders` lacks. `waiting` is the number and epoch of a refund of the first order. It

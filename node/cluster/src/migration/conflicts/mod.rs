@@ -212,7 +212,7 @@ impl ConflictResolver<'_> {
                 }
             }
             ConflictOutcome::Kept
-                if order.has_exchanges() && self.replica.group().level() >= levels::CLUSTER_CONTROL =>
+                if order.has_other_orders() && self.replica.group().level() >= levels::CLUSTER_CONTROL =>
             {
                 if let Err(why) = self.keep_purchase(order.id).await? {
                     tracing::warn!(order = %order.id, why, "failed to keep an exchange; withdrawing the verdicts on its purchase");
