@@ -46,6 +46,14 @@ impl LedgerEntry<'_> {
         commerce::read_account(&*self.tables.offices, order)
     }
 
+    /// See [`commerce::Purchase::amount_due`]. A plain order needs no read.
+    pub(super) fn amount_due(&self, order: &Order) -> Result<i64, FatalError> {
+        if order.purchase.is_none() {
+            return Ok(order.amount_due());
+        }
+        commerce::read_amount_due(&*self.tables.offices, order)
+    }
+
     /// Returns what chargebacks left of an order's lines. Only a stored purchase has such an amount.
     pub(super) fn retained_by_chargebacks(&self, order: &Order) -> Result<i64, FatalError> {
         let purchase = commerce::read_purchase(&*self.tables.offices, order)?;

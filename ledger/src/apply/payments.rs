@@ -169,7 +169,7 @@ impl LedgerEntry<'_> {
         let whereabouts = self.seat_availability(order, &places, came)?;
         let obstacle = if came == CaptureTiming::Now && self.is_claim_displaced(order)? {
             Some(LIMIT_REASON)
-        } else if amount == order.amount_due() {
+        } else if amount == self.amount_due(order)? {
             self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?
         } else {
             Some("another amount was paid than the order costs")

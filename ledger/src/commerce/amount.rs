@@ -111,6 +111,15 @@ impl Sum for Amount {
     }
 }
 
+/// Adds `amount` to the sum for `key`. Only a positive amount begins a new sum.
+pub(super) fn add_to<K: PartialEq>(sums: &mut Vec<(K, i64)>, key: K, amount: i64) {
+    if let Some(sum) = sums.iter_mut().find(|sum| sum.0 == key) {
+        sum.1 += amount;
+    } else if amount > 0 {
+        sums.push((key, amount));
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

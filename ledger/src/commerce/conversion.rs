@@ -39,7 +39,7 @@ impl Purchase {
         let (order, tender) = (order.id, movement.tender);
         match self.payments.iter_mut().find(|payment| payment.order == order && payment.tender == tender) {
             Some(payment) => payment.held += movement.amount,
-            None => self.payments.push(Payment { order, tender, held: movement.amount }),
+            None => self.payments.push(Payment { order, tender, held: movement.amount, due: 0 }),
         }
     }
 }

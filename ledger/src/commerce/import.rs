@@ -19,6 +19,7 @@ impl Purchase {
         let is_valid = |payment: &Payment| {
             self.account(payment.order).is_some()
                 && (-AMOUNT_MAX..=AMOUNT_MAX).contains(&payment.held)
+                && (0..=AMOUNT_MAX).contains(&payment.due)
                 && seen.insert((payment.order, payment.tender))
         };
         let derived = Self::from_orders(self.seller, orders);
@@ -31,6 +32,7 @@ impl Purchase {
             && orders.iter().zip(&derived.accounts).all(|(order, expected)| {
                 self.accounts[0].order == order.purchase_id()
                     && held(self, order) == held(&derived, order)
+                    && self.amount_due(order) == derived.amount_due(order)
                     && self.account(order.id).is_some_and(|account| account.agrees_with(order, expected))
             })
     }
@@ -107,10 +109,6 @@ impl Purchase {
             order: Some(OrderReference::new(order, self)),
             ..Transaction::new(at_ms, self.seller, cause, Initiator::System, order.currency)
         }
-    }
-
-    fn payments_of<'p>(&'p self, order: &'p Order) -> impl Iterator<Item = &'p Payment> {
-        self.payments.iter().filter(move |payment| payment.order == order.id)
     }
 }
 

@@ -8,6 +8,7 @@ mod amount;
 mod conversion;
 mod import;
 mod imported_tax;
+mod payments;
 mod plan;
 mod purchase;
 mod refund_command;
@@ -19,6 +20,7 @@ mod view;
 
 pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
+pub(crate) use self::payments::read_amount_due;
 pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};

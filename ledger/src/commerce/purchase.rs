@@ -104,6 +104,11 @@ pub struct Payment {
     pub tender: Tender,
     /// The sum of the movements: the money that arrived, minus refunds and chargebacks.
     pub held: i64,
+    /// The amount that the checkout asks of this tender. It is stored as 0 if the order pays only for itself, so read
+    /// it through [`Purchase::amount_due`].
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub due: i64,
 }
 
 impl Purchase {

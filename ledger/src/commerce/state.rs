@@ -112,8 +112,7 @@ impl PurchaseState {
     /// Returns what the payments of `order` can still refund. It is negative if a bank charged back refunded money.
     #[must_use]
     pub fn funds(&self, order: &Order) -> i64 {
-        let payments = self.purchase.payments.iter().filter(|payment| payment.order == order.id);
-        payments.map(|payment| payment.held).sum::<i64>() - order.owed()
+        self.purchase.payments_of(order).map(|payment| payment.held).sum::<i64>() - order.owed()
     }
 }
 

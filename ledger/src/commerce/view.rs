@@ -3,6 +3,7 @@
 
 use marquee_schema::Level;
 
+use super::amount::add_to;
 use super::plan::quote_change;
 use super::{
     ChangeContext, ChargeKind, Item, OrderAccount, Plan, Purchase, PurchaseChange, PurchaseState, Seller,
@@ -347,12 +348,4 @@ fn is_unchanged(order: &Order) -> bool {
 
 fn withheld(state: &PurchaseState) -> i64 {
     state.purchase.accounts.iter().flat_map(|account| &account.lines).map(|line| line.withheld).sum()
-}
-
-fn add_to<K: PartialEq>(sums: &mut Vec<(K, i64)>, key: K, amount: i64) {
-    if let Some(sum) = sums.iter_mut().find(|sum| sum.0 == key) {
-        sum.1 += amount;
-    } else if amount > 0 {
-        sums.push((key, amount));
-    }
 }

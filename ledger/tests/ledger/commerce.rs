@@ -3,13 +3,17 @@
 
 use marquee_ledger::command::CancellingParty::{self, Buyer, Seller};
 use marquee_ledger::command::{Cancellation, OrderRequest, Selection};
-use marquee_ledger::commerce::{Item, OrderAccount, PurchaseView, RefundCommand};
+use marquee_ledger::commerce::{
+    ChangeContext, Item, OrderAccount, PurchaseChange, PurchaseView, RefundCommand, Tender, plan,
+};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::exchange::ExchangeRequest;
+use marquee_ledger::history::Actor;
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::door::{DoorCommand, Scan};
 use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, DisputeWon, Disputed, Refunded};
 use marquee_ledger::pricing::{FeeScope, LineRefund};
+use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::{
     AccountId, Command, ExtendedCommand, ExtendedRefusal, Level, Order, OrderId, Outcome, Refusal, levels,
@@ -362,4 +366,34 @@ fn repaid_chargeback_is_not_refunded_through_the_gateway() {
     let order = booking.order();
     assert!(order.refunds.iter().all(|refund| refund.task.is_none()));
     assert_eq!(order.debts().iter().map(|debt| debt.amount).collect::<Vec<_>>(), [2_000]);
+}
+
+#[test]
+fn each_listed_payment_collects_and_refunds_its_own_part() {
+    let booking = Booking::new(&tickets(2), 100);
+    let mut state = booking.ledger.read(|reader| reader.purchase_state(booking.id)).unwrap().unwrap();
+    // Without an account, the order is about to be sold.
+    state.purchase.accounts.clear();
+    let mut payment = state.purchase.payments.remove(0);
+    payment.held = 0;
+    for (tender, due) in [(Tender::Elsewhere, 3_000), (Tender::Gateway, 7_000)] {
+        payment.tender = tender;
+        payment.due = due;
+        state.purchase.payments.push(payment);
+    }
+    let actor = Actor::System;
+    let context = ChangeContext::new(&actor, 0);
+    state = plan(state, booking.id, PurchaseChange::Sale, context).unwrap().state;
+    assert!(state.purchase.payments.iter().all(|payment| payment.held == payment.due));
+
+    let first = vec![(Payout::BankTransfer, 3_000), (Payout::Gateway, 2_000)];
+    for (tickets, expected) in [([0], first), ([1], vec![(Payout::Gateway, 5_000)])] {
+        let change = PurchaseChange::Cancel { tickets: &tickets, party: Seller, refund: None };
+        let planned = plan(state, booking.id, change, context).unwrap();
+        assert_eq!(
+            Vec::from_iter(planned.refunds.iter().map(|refund| (refund.payout, refund.amount))),
+            expected
+        );
+        state = planned.state;
+    }
 }

@@ -121,7 +121,8 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
                 Request { key, command: Command::Restore(Box::new(lost)) }
             }
             RepairAction::Payment { intent } => {
-                let result = PaymentResult::Captured { intent, amount: order.amount_due() };
+                let amount = replica.snapshot()?.ledger()?.amount_due(&order)?;
+                let result = PaymentResult::Captured { intent, amount };
                 Request { key: None, command: Command::SettlePayment { order: id, result } }
             }
             RepairAction::Judgement | RepairAction::PartlyCanceledOrder => {

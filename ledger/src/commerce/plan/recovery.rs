@@ -324,7 +324,8 @@ impl Draft<'_> {
                 .iter()
                 .filter_map(|refund| refund.key)
                 .any(|(number, _epoch)| usize::from(number.0) >= entries);
-        let upgrades: i64 = self.replacing_orders(is_named).map(Order::amount_due).sum();
+        let upgrades: i64 =
+            self.replacing_orders(is_named).map(|new| self.state.purchase.amount_due(new)).sum();
         let mut lines = self.state.lines_ended_by(&tickets);
         self.context.steps.remove_kept_extras(self, &mut lines, payer, is_named);
         let is_exchange = !has_other_entry && amount + fee + upgrades < self.open_total(&lines);
@@ -385,10 +386,11 @@ impl Draft<'_> {
     /// Returns whether the lost history refunded the payment of an exchange that it rejected, and that this one booked.
     fn returns_difference(&self, payer: usize, paid: &[&GatewayRefund]) -> bool {
         let order = self.order(payer);
+        let due = self.state.purchase.amount_due(order);
         let voids_all = |void: &Vec<u8>| (0..order.tickets.len()).all(|ticket| names(void, ticket));
         order.completed_replacement().is_some()
             && order.valid_tickets().next().is_some()
-            && matches!(paid, [refund] if refund.amount == order.amount_due() && refund.void_tickets.as_ref().is_some_and(voids_all))
+            && matches!(paid, [refund] if refund.amount == due && refund.void_tickets.as_ref().is_some_and(voids_all))
     }
 
     /// Returns the orders that keep tickets which `history` has exchanged.

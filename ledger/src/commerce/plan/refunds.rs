@@ -3,6 +3,7 @@
 use super::draft::Draft;
 use super::{Effect, PlannedRefund};
 use crate::change::OrderNotice;
+use crate::commerce::amount::add_to;
 use crate::commerce::{Initiator, Movement, Tender};
 use crate::debts::{DebtKind, OVERPAID_REASON, UNCONFIRMED_REFUND};
 use crate::history::{Actor, OrderAction};
@@ -78,18 +79,28 @@ impl Draft<'_> {
         self.state.funds(order) - repaid.map_or(0, |repaid| repaid.held.max(0))
     }
 
-    fn request_refund(&mut self, payer: usize, amount: i64, reason: &str) {
+    /// Refunds `amount` from the payments of `payer`, whose funds must cover it. Tenders with the same payout share a refund.
+    fn request_refund(&mut self, payer: usize, mut amount: i64, reason: &str) {
         let order = self.order(payer);
-        let is_at_gateway = amount <= self.gateway_funds(payer);
-        let (payout, status) = match order.payout() {
-            _ if order.is_paid_by_transfer() => (Payout::BankTransfer, RefundStatus::Requested),
-            Payout::Gateway if !is_at_gateway => {
-                (Payout::BankTransfer, RefundStatus::Unpaid { message: REPAID_MESSAGE.to_owned() })
+        // The gateway may reject any refund of a payment that was charged back, so one transfer returns both parts.
+        let needs_repayment = amount > self.gateway_funds(payer);
+        let mut parts = Vec::new();
+        for (tender, mut funds) in self.state.funds_by_tender(order) {
+            let tender = if tender == Tender::Gateway && needs_repayment { Tender::Bank } else { tender };
+            add_to(&mut parts, order.payout_for(tender), take(&mut amount, &mut funds));
+        }
+        for (payout, part) in parts {
+            self.grant_refund(payer, payout, part, reason);
+        }
+    }
+
+    fn grant_refund(&mut self, payer: usize, payout: Payout, amount: i64, reason: &str) {
+        let status = match payout {
+            Payout::BankTransfer if !self.order(payer).is_paid_without_gateway() => {
+                RefundStatus::Unpaid { message: REPAID_MESSAGE.to_owned() }
             }
-            Payout::AfterDispute => (Payout::AfterDispute, RefundStatus::Held),
-            payout @ (Payout::Gateway | Payout::BoxOffice | Payout::BankTransfer) => {
-                (payout, RefundStatus::Requested)
-            }
+            Payout::AfterDispute => RefundStatus::Held,
+            Payout::Gateway | Payout::BoxOffice | Payout::BankTransfer => RefundStatus::Requested,
         };
         let id = self.push_refund(payer, amount, status, reason);
         if payout == Payout::Gateway {

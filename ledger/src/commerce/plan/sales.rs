@@ -7,10 +7,10 @@ use super::draft::{Draft, LineId};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::commerce::amount::round_to_steps;
-use crate::commerce::{Item, Line, Movement, Tender, TransactionCause};
+use crate::commerce::{Item, Line, Movement, Payment, Tender, TransactionCause};
 use crate::exchange::{Replacement, Successor};
 use crate::history::{MAX_REMARKS, OrderAction};
-use crate::order::{PaymentStatus, REFUNDS_MAX, RefundStatus};
+use crate::order::{REFUNDS_MAX, RefundStatus};
 use crate::pricing::LineRefund;
 use crate::refusal::Refusal;
 use crate::rules::Prohibition;
@@ -23,25 +23,29 @@ impl Draft<'_> {
             return Ok(TransactionCause::Sale);
         }
         (0..self.account(order).lines.len()).for_each(|line| self.set_sold((order, line), true));
-        let sold = self.order(order);
-        let due = sold.amount_due();
-        if sold.payment == PaymentStatus::Invoiced || sold.is_paid_by_transfer() {
-            self.account(order).receivable += due;
-            self.offset_refunds(order);
-        } else if sold.till_payments().is_empty() {
-            self.move_money(order, Movement::new(sold.tender(), due));
-        } else {
-            let movements: Vec<Movement> = sold.till_payments().iter().map(Movement::from).collect();
-            let unlisted = due - movements.iter().map(|movement| movement.amount).sum::<i64>();
-            if unlisted != 0 {
-                return Err(Refusal::AmountMismatch);
-            }
-            movements.into_iter().for_each(|movement| self.move_money(order, movement));
+        for payment in self.state.purchase.payments_due(self.order(order)) {
+            self.collect(order, payment)?;
         }
         let Some(replacement) = self.order(order).replacement().cloned() else {
             return Ok(TransactionCause::Sale);
         };
         self.replace(order, &replacement).and(Ok(TransactionCause::Exchange))
+    }
+
+    /// Books the amount that is due from one payment of a sale. Money through the bank arrives later.
+    fn collect(&mut self, order: usize, payment: Payment) -> Result<(), Refusal> {
+        let listed: Vec<Movement> = self.order(order).till_payments().iter().map(Movement::from).collect();
+        if payment.tender == Tender::Bank {
+            self.account(order).receivable += payment.due;
+            self.offset_refunds(order);
+        } else if listed.is_empty() || payment.tender != self.order(order).tender() {
+            self.move_money(order, Movement::new(payment.tender, payment.due));
+        } else if listed.iter().map(|movement| movement.amount).sum::<i64>() == payment.due {
+            listed.into_iter().for_each(|movement| self.move_money(order, movement));
+        } else {
+            return Err(Refusal::AmountMismatch);
+        }
+        Ok(())
     }
 
     /// Reverses the lines that the order `new` replaces. They pay its credit and the fee, and the rest is refunded.

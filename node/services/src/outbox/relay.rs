@@ -91,9 +91,10 @@ impl Outbox {
             if !self.sells_performance(merchant, order.performance) {
                 return Err(retry("the order is not on its seller's gateway account"));
             }
-            if request.amount
-                != to_gateway_money(Money { amount: order.amount_due(), currency: order.currency })
-            {
+            let purchase = Box::pin(self.fetch_accounts(&order)).await;
+            let purchase = purchase.map_err(|_failure| retry("the full node cannot read the purchase"))?;
+            let amount = purchase.map_or_else(|| order.amount_due(), |purchase| purchase.amount_due(&order));
+            if request.amount != to_gateway_money(Money { amount, currency: order.currency }) {
                 return Err(rejection("the amount is not the order's total"));
             }
             if request.method == HOSTED_PAGE_METHOD {
