@@ -248,7 +248,8 @@ impl Order {
     /// Returns the order's revenue in minor units: the amount paid or invoiced, minus refunds and chargebacks.
     #[must_use]
     pub fn net_revenue(&self) -> i64 {
-        self.refundable() + self.receivable()
+        use PostingAccount::{Bank, Exchange, Gateway, Owed, Receivable};
+        [Gateway, Bank, Owed, Exchange, Receivable].into_iter().map(|account| self.balance(account)).sum()
     }
 
     /// Returns whether the order has a debt or a receivable, or awaits a bank transfer.

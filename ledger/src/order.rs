@@ -20,7 +20,6 @@ use crate::money::{Currency, PostingAccount};
 use crate::office::till::COUNTER_GATEWAY;
 use crate::pricing::Pricing;
 use crate::purchase::PurchasePart;
-use crate::quote::{Payout, RefundQuote};
 use crate::rules::DisputeState;
 use crate::terms::RefundPolicy;
 
@@ -451,20 +450,6 @@ impl Order {
         self.choice.gateway == COUNTER_GATEWAY
     }
 
-    /// Returns the amount in minor units that passes through a till for returned tickets worth `price`: their
-    /// refund and any refund already owed, or the credit on an unpaid invoice. Returns 0 for an order paid online.
-    #[must_use]
-    pub fn counter_refund_amount(&self, price: i64) -> i64 {
-        let quote = RefundQuote::split(self, price, price);
-        match quote.payout {
-            Payout::BoxOffice => {
-                quote.amount.min(self.own_funds().max(0)) - self.balance(PostingAccount::Owed)
-            }
-            Payout::BankTransfer => quote.credited,
-            Payout::Gateway | Payout::AfterDispute => 0,
-        }
-    }
-
     /// Returns whether a dispute blocks the tickets; see [`dispute_state`](Self::dispute_state).
     #[must_use]
     pub fn is_blocked(&self) -> bool {
@@ -550,16 +535,6 @@ impl Order {
             .sum()
     }
 
-    /// Returns the amount that can still be refunded, in minor units: the captured amount and exchange credit, minus
-    /// settled and pending refunds. It is negative if a bank charged back money that was already refunded.
-    #[must_use]
-    pub fn refundable(&self) -> i64 {
-        [PostingAccount::Gateway, PostingAccount::Bank, PostingAccount::Owed, PostingAccount::Exchange]
-            .map(|account| self.balance(account))
-            .iter()
-            .sum()
-    }
-
     /// Returns the buyer's refund share at `now_ms`, in basis points. The order needs its
     /// [current deadlines](Self::with_current_deadlines).
     #[must_use]
@@ -567,7 +542,7 @@ impl Order {
         if now_ms < self.whole_until_ms { 10_000 } else { self.refund_policy.share_basis_points }
     }
 
-    /// Returns the part of `price` that the refund policy grants at `now_ms`. [`refund_quote`](crate::quote::refund_quote)
+    /// Returns the part of `price` that the refund policy grants at `now_ms`. [`PurchaseView`](crate::commerce::PurchaseView)
     /// returns the amount that is paid.
     #[must_use]
     pub fn refund_for_price(&self, price: i64, now_ms: u64) -> i64 {

@@ -136,13 +136,6 @@ impl Order {
         self.purchase.as_ref()?.retired_secret
     }
 
-    /// Returns what the order's own payment can still refund, in minor units. Unlike [`refundable`](Self::refundable),
-    /// it ignores the credit that exchanges moved.
-    #[must_use]
-    pub fn own_funds(&self) -> i64 {
-        self.refundable() - self.balance(PostingAccount::Exchange)
-    }
-
     /// Follows the exchange links: the orders that this one descends from, nearest first, and then the rest. The members
     /// of a stored purchase come from [`read_other_orders`] instead.
     pub(crate) fn other_orders(

@@ -1,11 +1,11 @@
-//! Computes the total of a purchase and the refund for a cancellation.
+//! The total of a purchase, the parts of a refund, and cancellation deadlines. Amounts are in minor units.
 //!
-//! The ledger books the results of these pure functions, and pages, e-mails and API responses show them, so the
-//! two cannot differ. Amounts are in minor units.
+//! Quote a refund with [`PurchaseView`](crate::commerce::PurchaseView). [`refund_quote`] and [`full_refund_quote`] are the
+//! rules below feature level 15, which see only one order.
 
-use crate::command::{CancellingParty, PricedSeat};
+pub use crate::apply::legacy::quotes::{full_refund_quote, refund_quote};
+use crate::command::PricedSeat;
 use crate::order::Order;
-use crate::pricing::{LineRefund, OrderLine};
 use crate::refusal::Refusal;
 use crate::rules::{Action, DisputeState, Party};
 use crate::terms::{Rescheduling, Terms};
@@ -55,51 +55,6 @@ pub fn quote<'s>(seats: impl IntoIterator<Item = &'s PricedSeat>) -> Quote {
     let add =
         |sum: Quote, seat: &PricedSeat| Quote { tickets: sum.tickets + 1, total: sum.total + seat.price };
     seats.into_iter().fold(Quote::default(), add)
-}
-
-/// Returns the refund for canceling the tickets at the indices `tickets` at `now_ms`. It does not check whether
-/// the cancellation is allowed.
-///
-/// For [`CancellingParty::Buyer`], the order needs its [current deadlines](Order::with_current_deadlines), which
-/// [`Reader::order`](crate::read::Reader::order) provides.
-#[must_use]
-pub fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, now_ms: u64) -> RefundQuote {
-    let seats = || tickets.iter().filter_map(|index| order.tickets.get(*index)).map(|ticket| &ticket.place);
-    let line_refund = |line: &OrderLine| match line.refund {
-        LineRefund::ByPolicy => order.refund_for_price(line.amount(), now_ms),
-        LineRefund::Refunded => line.amount(),
-        LineRefund::Retained => 0,
-    };
-    let price = order.price_of(tickets);
-    let granted = match party {
-        CancellingParty::Seller => price,
-        // The performance was rescheduled, so even retained fees are refunded.
-        CancellingParty::Buyer if now_ms < order.whole_until_ms => price,
-        CancellingParty::Buyer if order.pricing.is_some() => {
-            let granted: i64 = order.lines_reversed_by(tickets).map(line_refund).sum();
-            let step = order.currency.price_step();
-            ((granted + step - 1) / step * step).min(price)
-        }
-        CancellingParty::Buyer => seats().map(|seat| order.refund_for_price(seat.price, now_ms)).sum(),
-    };
-    RefundQuote::split(order, price, granted)
-}
-
-/// Returns the refund if the seller cancels all valid tickets.
-#[must_use]
-pub fn full_refund_quote(order: &Order) -> RefundQuote {
-    let price = order.live_amount();
-    RefundQuote::split(order, price, price)
-}
-
-impl RefundQuote {
-    /// Divides the `granted` part of `price`. A buyer never gets back more than they paid.
-    pub(crate) fn split(order: &Order, price: i64, granted: i64) -> Self {
-        let credited = granted.min(order.receivable()).max(0);
-        let amount = (granted - credited - order.written_off_invoice()).min(order.refundable()).max(0);
-        let already_returned = granted - credited - amount;
-        Self { price, fee: price - granted, credited, already_returned, amount, payout: order.payout() }
-    }
 }
 
 impl Order {

@@ -10,6 +10,7 @@ use super::till::{ReceiptLines, Tender};
 use super::till_plan::EarlierRefund;
 use super::till_tax::TaxShares;
 use crate::apply::legacy::Steps;
+use crate::apply::legacy::quotes::till_shares;
 use crate::command::PricedSeat;
 use crate::commerce::{PurchaseState, read_other_orders};
 use crate::error::FatalError;
@@ -21,7 +22,7 @@ use crate::levels;
 use crate::order::{Buyer, Order};
 use crate::pricing::{QuantityLimits, SaleKind};
 use crate::purchase::{MAX_ORDERS, TillMethod, TillPayment};
-use crate::quote::{Payout, RefundQuote};
+use crate::quote::RefundQuote;
 use crate::read::Reader;
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party};
@@ -321,21 +322,6 @@ impl Reader<'_> {
             FatalError::contradiction(format!("{id} is part of a purchase, but does not exist"))
         })
     }
-}
-
-/// Divides a refund of `order` among the payments of its purchase, as the ledger does below feature level 15.
-/// Returns the parts that were paid at a till in cash or by card.
-fn till_shares<'o>(order: &'o Order, others: &'o [Order], mut rest: i64) -> Vec<(&'o Order, i64)> {
-    let mut shares = Vec::new();
-    for payer in std::iter::once(order).chain(others) {
-        let part = rest.min(payer.own_funds()).max(0);
-        rest -= part;
-        let is_in_till = matches!(payer.choice.method.as_str(), "cash" | "card" | SPLIT_METHOD);
-        if part > 0 && is_in_till && payer.payout() == Payout::BoxOffice {
-            shares.push((payer, part));
-        }
-    }
-    shares
 }
 
 /// Like [`Order::till_payouts`], but also lists a payout that is neither split nor rounded.

@@ -18,6 +18,7 @@ mod gateway_updates;
 mod journal;
 mod lost_payments;
 mod purchases;
+pub(crate) mod quotes;
 mod refunds;
 mod sales;
 mod sales_totals;
