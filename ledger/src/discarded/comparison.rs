@@ -79,7 +79,7 @@ impl DiscardedOrder {
             && !stored.is_paid_without_gateway()
             && was_sold(stored)
             && !stored.occupies_seats()
-            && stored.refundable() == 0
+            && stored.net_revenue() == 0
             && stored.refunds.iter().all(|refund| !refund.status.is_unsent())
     }
 

@@ -206,7 +206,7 @@ impl Reader<'_> {
             tickets_now,
             tickets_discarded: orders().map(|order| order.valid_tickets().count() as u64).sum(),
             paid: latest.map(|order| Money {
-                amount: orders().map(Order::own_funds).sum(),
+                amount: orders().map(|order| order.net_revenue() - order.receivable()).sum(),
                 currency: order.currency,
             }),
             accounts: Vec::from_iter(accounts),

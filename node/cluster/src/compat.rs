@@ -51,6 +51,18 @@ pub mod books {
     }
 }
 
+pub(crate) mod revenue {
+    use marquee_ledger::Order;
+    use marquee_ledger::quote::full_refund_quote;
+
+    /// Returns the refund if the seller cancels valid tickets worth `price`. Prefer
+    /// [`PurchaseView`](marquee_ledger::commerce::PurchaseView), which takes the tickets.
+    #[must_use]
+    pub fn seller_refund_amount(order: &Order, price: i64) -> i64 {
+        (price - order.receivable()).clamp(0, full_refund_quote(order).amount)
+    }
+}
+
 pub(crate) mod confinement {
     pub use crate::confinement::{
         ClusterPublicKeys as ClusterKeys, FORM_KEY_NAME as FORM_KEY,

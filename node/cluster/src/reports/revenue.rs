@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::quote::full_refund_quote;
 use marquee_ledger::read::Reader;
 use marquee_ledger::sales_totals::{CurrencySales, UtcOffsets};
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
 
 use super::SCAN_BATCH_SIZE;
+#[doc(hidden)]
+pub use crate::compat::revenue::seller_refund_amount;
 use crate::replica::Failure;
 
 /// Revenue and order totals of one or more performances.
@@ -111,13 +112,6 @@ impl RevenueTotals {
             known.amount += takings.amount;
         }
     }
-}
-
-/// Returns the refund if the seller cancels valid tickets worth `price`. Prefer
-/// [`refund_quote`](marquee_ledger::quote::refund_quote), which takes the tickets.
-#[must_use]
-pub fn seller_refund_amount(order: &Order, price: i64) -> i64 {
-    (price - order.receivable()).clamp(0, full_refund_quote(order).amount)
 }
 
 /// Returns the totals of the performances. Uses the ledger's counters where they are complete, and scans the

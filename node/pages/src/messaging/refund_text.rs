@@ -125,11 +125,13 @@ pub(crate) fn describe_dispute_effects(
     };
     let sent =
         total(|status| *status == RefundStatus::Requested || (status.is_refunded() && !status.is_dispute()));
+    let funds: i64 = state
+        .map_or_else(|| order.net_revenue(), |state| orders.iter().map(|payer| state.funds(payer)).sum());
     let amounts = [
         ("letter-dispute-refunds-held", total(|status| *status == RefundStatus::Held)),
         ("letter-dispute-refunds-sent", sent),
         ("letter-dispute-refunds-failed", total(|status| matches!(status, RefundStatus::Unpaid { .. }))),
-        ("letter-dispute-overpaid", -orders.iter().map(Order::refundable).sum::<i64>()),
+        ("letter-dispute-overpaid", -funds),
         ("email-dispute-unpaid", accounts().map(|account| account.charged_back).sum::<i64>()),
         ("email-dispute-remainder", accounts().map(OrderAccount::remainder).sum::<i64>()),
     ];

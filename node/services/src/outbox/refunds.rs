@@ -306,7 +306,7 @@ impl DisputeEffect {
                     order.refunds.get(usize::from(refund.0)).map_or(0, |refund| refund.requested_at_ms);
                 let predates_chargeback = chargebacks.any(|entry| requested_at_ms <= entry.requested_at_ms);
                 let is_covered = predates_chargeback && order.balance(PostingAccount::Chargebacks) > 0;
-                if is_covered || order.refundable() < 0 { Self::Withhold } else { Self::TryOnce }
+                if is_covered || order.net_revenue() < 0 { Self::Withhold } else { Self::TryOnce }
             }
         }
     }

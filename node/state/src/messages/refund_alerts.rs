@@ -45,7 +45,7 @@ impl RefundAlert {
                 .get(usize::from(id.0))
                 .is_some_and(|refund| matches!(refund.status, RefundStatus::Unpaid { .. })),
             Self::TicketsStillValid => {
-                order.refundable() <= 0
+                order.net_revenue() <= 0
                     && order.dispute_state() != DisputeState::Lost
                     && order.valid_tickets().next().is_some()
             }
