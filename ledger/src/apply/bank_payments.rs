@@ -42,6 +42,7 @@ impl LedgerEntry<'_> {
         self.check_history_length(&order, MAX_REMARKS)?;
         let cause = Cause { reason: &reversal.reason, actor: Actor::Account(reversal.by) };
         self.change_purchase(&mut order, PurchaseChange::ReversePayment(amount), &cause)?;
+        self.report_payment_event(&order, PaymentEventKind::Reversed, amount, OrderNotice::PaymentDue)?;
         Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
     }
 
@@ -122,13 +123,23 @@ impl LedgerEntry<'_> {
         self.notify_buyer(order, notice)
     }
 
-    /// Returns the latest value date of the order's recorded payments.
+    /// Returns the latest value date of the order's recorded payments. A reversal takes back the newest ones.
     pub(super) fn last_value_date_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
-        let value_date = |event: PaymentEvent| match event.kind {
-            PaymentEventKind::Recorded(value_at_ms) => Some(value_at_ms.unwrap_or(event.at_ms)),
-            PaymentEventKind::Requested | PaymentEventKind::Ended => None,
-        };
-        Ok(self.payment_events(order)?.0.into_iter().filter_map(value_date).max())
+        let mut payments: Vec<(u64, i64)> = Vec::new();
+        for PaymentEvent { kind, mut amount, at_ms, .. } in self.payment_events(order)?.0 {
+            match kind {
+                PaymentEventKind::Recorded(value_at_ms) => {
+                    payments.push((value_at_ms.unwrap_or(at_ms), amount))
+                }
+                PaymentEventKind::Reversed => {
+                    while let Some((_value_at_ms, paid)) = payments.pop_if(|payment| payment.1 <= amount) {
+                        amount -= paid;
+                    }
+                }
+                PaymentEventKind::Requested | PaymentEventKind::Ended => {}
+            }
+        }
+        Ok(payments.into_iter().map(|(value_at_ms, _amount)| value_at_ms).max())
     }
 
     fn payment_events(&self, order: &Order) -> Result<PaymentEvents, FatalError> {

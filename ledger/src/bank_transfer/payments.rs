@@ -28,7 +28,7 @@ pub struct BankPayment {
 pub struct PaymentEvent {
     /// The step.
     pub kind: PaymentEventKind,
-    /// The amount that is requested, received or owed back, in minor units.
+    /// The amount that is requested, received, reversed or owed back, in minor units.
     pub amount: i64,
     /// The time of the log entry, in Unix milliseconds.
     pub at_ms: u64,
@@ -49,6 +49,9 @@ pub enum PaymentEventKind {
     /// The order expired or was withdrawn.
     #[stored(since = 15)]
     Ended,
+    /// Staff took back a recorded payment.
+    #[stored(since = 20)]
+    Reversed,
 }
 
 /// An order's events, oldest first. The limit on remarks bounds the number of payments.

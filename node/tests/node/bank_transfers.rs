@@ -26,14 +26,19 @@ async fn set_up_seller(show: &SalesFixture, seller: OrganizationId) -> MockEndpo
     );
     assert_eq!(show.send("PUT", &path, &headers, &bank).await.status, 200);
     let endpoint = MockEndpoint::start(Vec::new()).await;
-    let kinds = ["booking.payment_requested", "booking.payment_recorded", "booking.expired"];
+    let kinds = [
+        "booking.payment_requested",
+        "booking.payment_recorded",
+        "booking.expired",
+        "booking.payment_reversed",
+    ];
     let added =
         show.post("/v1/webhook-endpoints", &headers, &json!({"url": endpoint.url, "kinds": kinds})).await;
     assert_eq!(added.json()["kinds"], json!(kinds));
     endpoint
 }
 
-/// Expects the webhooks of two orders: one withdrawn, and one paid in two parts.
+/// Expects the webhooks of two orders: one withdrawn, and one paid in two parts, overpaid by mistake, and corrected.
 async fn expect_webhooks(endpoint: &mut MockEndpoint, total: i64) {
     let mut expected = vec![
         json!(["booking.payment_requested", total]),
@@ -41,6 +46,8 @@ async fn expect_webhooks(endpoint: &mut MockEndpoint, total: i64) {
         json!(["booking.expired", null]),
         json!(["booking.payment_recorded", 1]),
         json!(["booking.payment_recorded", total - 1]),
+        json!(["booking.payment_recorded", 2]),
+        json!(["booking.payment_reversed", 2]),
     ];
     while !expected.is_empty() {
         let payload: Value = serde_json::from_slice(&endpoint.next_delivery().await.2).unwrap();
@@ -124,6 +131,9 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
     assert!(email.contains("We have received") && email.contains(IBAN), "{email}");
     let paid = host.post(&payments, json!({"reason": "Statement 4"})).await.json();
     assert_eq!((&paid["status"], &paid["payment"]["status"]), (&json!("booked"), &json!("captured")));
+    for route in [&payments, &format!("/v1{}/payment-reversals", path(&first))] {
+        assert_eq!(host.post(route, json!({"amount": 2, "reason": "Typo"})).await.status, 200);
+    }
     expect_webhooks(&mut endpoint, total).await;
 
     for _order in 2..10 {

@@ -179,6 +179,7 @@ fn event_from_payment(order: &Order, position: u32, payment: PaymentEvent) -> Op
         PaymentEventKind::Requested => ExtendedEventType::PaymentRequested,
         PaymentEventKind::Recorded(_value_date) => ExtendedEventType::PaymentRecorded,
         PaymentEventKind::Ended => ExtendedEventType::BookingExpired,
+        PaymentEventKind::Reversed => ExtendedEventType::PaymentReversed,
         _unknown => return None,
     };
     let id = DeliveryId::from_cause(&[

@@ -20,10 +20,13 @@ pub enum ExtendedEventType {
     PaymentRecorded,
     /// An order that awaited a bank transfer expired or was withdrawn.
     BookingExpired,
+    /// Staff took back a recorded payment.
+    PaymentReversed,
 }
 
 impl ExtendedEventType {
-    const ADDED: [Self; 3] = [Self::PaymentRequested, Self::PaymentRecorded, Self::BookingExpired];
+    const ADDED: [Self; 4] =
+        [Self::PaymentRequested, Self::PaymentRecorded, Self::BookingExpired, Self::PaymentReversed];
 
     /// Returns the types that endpoints can subscribe to.
     pub fn all() -> impl Iterator<Item = Self> {
@@ -61,11 +64,16 @@ impl ExtendedEventType {
             Self::PaymentRequested => "booking.payment_requested",
             Self::PaymentRecorded => "booking.payment_recorded",
             Self::BookingExpired => "booking.expired",
+            Self::PaymentReversed => "booking.payment_reversed",
         }
     }
 
     pub(super) fn level(self) -> Level {
-        if let Self::Base(kind) = self { kind.required_level() } else { levels::TRANSACTIONS }
+        match self {
+            Self::Base(kind) => kind.required_level(),
+            Self::PaymentRequested | Self::PaymentRecorded | Self::BookingExpired => levels::TRANSACTIONS,
+            Self::PaymentReversed => marquee_ledger::levels::PURCHASE_CORRECTIONS,
+        }
     }
 
     /// The values are stored and must never change.
@@ -75,6 +83,7 @@ impl ExtendedEventType {
             Self::PaymentRequested => 1 << 13,
             Self::PaymentRecorded => 1 << 14,
             Self::BookingExpired => 1 << 15,
+            Self::PaymentReversed => 1 << 16,
         }
     }
 

@@ -28,6 +28,7 @@ bank-transfer-edit-iban = Bankverbindung bearbeiten
 email-payment-reminder = Zahlungserinnerung: { $title }
 webhook-booking-payment-requested = Überweisung angefordert
 webhook-booking-payment-recorded = Zahlung erfasst
+webhook-booking-payment-reversed = Zahlung zurückgenommen
 webhook-booking-expired = Unbezahlte Bestellung verfallen oder zurückgezogen
 email-payment-due = Bitte überweisen Sie: { $title }
 email-order-expired = Ihre Bestellung ist beendet: { $title }

@@ -28,6 +28,7 @@ bank-transfer-edit-iban = Edit bank details
 email-payment-reminder = Payment reminder: { $title }
 webhook-booking-payment-requested = Bank transfer requested
 webhook-booking-payment-recorded = Payment recorded
+webhook-booking-payment-reversed = Payment reversed
 webhook-booking-expired = Unpaid order expired or withdrawn
 email-payment-due = Please pay by bank transfer: { $title }
 email-order-expired = Your order has ended: { $title }

@@ -28,6 +28,7 @@ bank-transfer-edit-iban = Editar los datos bancarios
 email-payment-reminder = Recordatorio de pago: { $title }
 webhook-booking-payment-requested = Transferencia solicitada
 webhook-booking-payment-recorded = Pago registrado
+webhook-booking-payment-reversed = Pago anulado
 webhook-booking-expired = Pedido sin pagar caducado o retirado
 email-payment-due = Pague por transferencia: { $title }
 email-order-expired = Su pedido ha finalizado: { $title }

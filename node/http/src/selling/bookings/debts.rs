@@ -217,7 +217,8 @@ async fn record_invoice_payment(
 ///
 /// For the event's organizer and support. Takes back up to the sum of the bank payments that were recorded for an
 /// invoice or bank transfer, except money that has since been paid out or has paid for an exchange. Refunds that are
-/// still owed are dropped first, and the rest is due again. Issued tickets stay valid, and the buyer is not notified.
+/// still owed are dropped first, and the rest is due again. Issued tickets stay valid. Only a buyer who still awaits
+/// tickets is notified.
 #[utoipa::path(
     post, operation_id = "reverse_payment", path = routes::BOOKING_PAYMENT_REVERSALS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
