@@ -4,6 +4,7 @@
 
 use marquee_ledger::Order;
 use marquee_ledger::commerce::{OrderAccount, PurchaseState};
+use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::office::till::INVOICE_METHOD;
 use marquee_ledger::order::{GatewayRefundState, RefundId, RefundStatus};
 use marquee_ledger::quote::Payout;
@@ -69,6 +70,10 @@ pub(crate) fn describe_refund(texts: Texts, order: &Order, id: RefundId) -> Opti
     let amount = texts.money(refund.amount, order.currency);
     // Below feature level 9, an invoice was recorded as paid whether or not it was.
     let may_be_unpaid = order.choice.method == INVOICE_METHOD && order.sold_by().is_none();
+    let is_paid_at_till = order.remarks().any(|(_at_ms, remark)| {
+        remark.deed == OrderAction::RefundPaidOtherwise(id)
+            && matches!(remark.actor, Some(Actor::Clerk { .. }))
+    });
     let key = match &refund.status {
         RefundStatus::Requested | RefundStatus::Settled => match order.payout() {
             // The refund reached the gateway before the dispute was opened.
@@ -89,6 +94,7 @@ pub(crate) fn describe_refund(texts: Texts, order: &Order, id: RefundId) -> Opti
         }
         RefundStatus::Dropped if order.has_reversed_payment() => return None,
         RefundStatus::Dropped => "letter-refund-dropped",
+        RefundStatus::PaidOtherwise if is_paid_at_till => "counter-paid-back-words",
         RefundStatus::PaidOtherwise => "letter-refund-paid-otherwise",
         RefundStatus::WrittenOff
         | RefundStatus::AtGateway { act: Disputed | DisputeWon | DisputeLost, .. } => {
