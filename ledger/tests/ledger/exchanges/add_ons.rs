@@ -2,9 +2,11 @@
 
 use marquee_ledger::ExtendedCommand;
 use marquee_ledger::commerce::RefundCommand;
+use marquee_ledger::pricing::{FeeScope, LineRefund};
 
 use super::stock::tier_rules;
 use super::*;
+use crate::order_lines::sale::sale;
 
 /// Returns an order with two tickets and parking, under a policy that refunds 80%.
 fn order_with_parking() -> (Theater, OrderId) {
@@ -70,4 +72,17 @@ fn an_add_on_moves_with_the_last_ticket_for_its_performance() {
     assert_eq!((theater.order(last).extras(), theater.counts()[2]), (200, (0, 0)));
     assert_eq!(theater.sent([order, reseated]), [0; 2]);
     assert_eq!([order, reseated].map(|id| theater.order(id).refunded_total()), [0; 2]);
+}
+
+#[test]
+fn a_downgrade_retains_from_the_ticket_and_not_from_the_fee_that_moves() {
+    let fees = sale("EUR", &[]).fee(FeeScope::Ticket, 150, "0").refund(LineRefund::Retained).rules.fees;
+    let mut terms = terms_with(SalesRules { fees, ..exchange_rules() });
+    terms.refund.share_basis_points = 8_000;
+    let mut theater = Theater::with_terms(terms);
+    theater.0.level = levels::PURCHASE_CORRECTIONS;
+    let order = theater.buy(&[10]);
+    theater.exchange(request(order, PERFORMANCE, &[0]));
+    let account = theater.0.read(|reader| reader.order_account(&theater.order(order))).unwrap();
+    assert_eq!(Vec::from_iter(account.lines.iter().map(|line| line.retained.gross())), [200, 0]);
 }

@@ -1,5 +1,8 @@
 //! Exchanges of imported tickets: their tax, and going live after them.
 
+use std::ops::ControlFlow;
+
+use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::imported_orders::ImportedTicket;
@@ -77,5 +80,24 @@ fn a_refund_that_was_paid_by_hand_is_not_owed_again_after_going_live() {
             assert_eq!((owed, theater.sales_and_tax()), (2_000 - paid, [0; 3]));
             assert!(books(&theater.0).contains(&("bank", -paid)));
         }
+    }
+}
+
+#[test]
+fn an_imported_sale_is_not_deferred() {
+    for (level, expected) in [(levels::IMPORTED_ORDERS, 1_070), (levels::PURCHASE_CORRECTIONS, 0)] {
+        let mut theater = Theater::new();
+        theater.0.level = level;
+        let row = ImportedTicket::new(SeatOrArea::Seat(0), 0, 1_070, "a".to_owned());
+        import(&mut theater.0, 1, vec![order("1", vec![row])]);
+        let mut deferred = 0;
+        let scan = theater.0.read(|reader| {
+            reader.scan_journal_rows(fixture::VENUE, &JournalSelection::Numbers(1..=9), 0, |_number, row| {
+                deferred += row.performance_revenue();
+                ControlFlow::Continue(())
+            })
+        });
+        scan.unwrap();
+        assert_eq!(deferred, expected);
     }
 }

@@ -1,8 +1,9 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
-use marquee_ledger::Level;
 use marquee_ledger::accounting::JournalAccount;
 use marquee_ledger::checkout::HoldOptions;
+use marquee_ledger::commerce::TillSettlement;
+use marquee_ledger::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
@@ -11,6 +12,7 @@ use marquee_ledger::office::till::{
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
 use marquee_ledger::rollback::RollbackCause;
+use marquee_ledger::{ExtendedCommand, Level};
 
 use super::*;
 use crate::imported_orders::books;
@@ -476,4 +478,25 @@ fn adopted_cash_of_a_lost_session_goes_to_the_safe() {
     theater.adopt_change(refunded).unwrap();
     theater.ring(Operation::Close(4_000)).unwrap();
     assert_eq!(cash_accounts(&theater), [0, 4_000, 0]);
+}
+
+#[test]
+fn a_till_pays_a_failed_card_refund_once_unless_the_gateway_may_have_paid_it() {
+    for (message, is_payable) in [("The card has expired.", true), (UNCONFIRMED_REFUND, false)] {
+        let mut theater = Theater::with_till(0);
+        theater.0.level = levels::PURCHASE_CORRECTIONS;
+        theater.sell(&[10], CASH);
+        let order = theater.buy(&[0]);
+        theater.cancel(order, &[], CancellingParty::Seller);
+        let till = PERFORMANCE.office().till(1);
+        let payout = TillSettlement::new(till, order, -1_000, CASH, "Kim".to_owned(), ClerkPermissions::ALL);
+        let payout = ExtendedCommand::SettleAtTill(Box::new(payout));
+        assert!(theater.0.apply_extended(None, &payout).is_err(), "the refund is still pending");
+        let refund = marquee_ledger::order::RefundId(0);
+        theater.apply(Command::SettleRefund { order, refund, result: Err(message.to_owned()) }).unwrap();
+        for is_accepted in [is_payable, false] {
+            assert_eq!(theater.0.apply_extended(None, &payout).is_ok(), is_accepted);
+        }
+        theater.0.audit();
+    }
 }
