@@ -182,6 +182,7 @@ async fn a_seller_that_cannot_be_paid_is_paused_until_the_gateway_accepts_paymen
     for (path, expected) in [
         (format!("/events/{}", show.event), "payment-blocked"),
         (format!("/events/{}", show.event), "showing stopped"),
+        (format!("/events/{}", show.event), "schema.org/OutOfStock"),
         ("/".to_owned(), "Not on sale online"),
         (format!("/organizer/performances/{}", show.performance), "data-status=\"stopped\""),
         (format!("/performances/{}", show.performance), "payment-blocked"),
@@ -189,6 +190,10 @@ async fn a_seller_that_cannot_be_paid_is_paused_until_the_gateway_accepts_paymen
         ("/organizer/payouts".to_owned(), "was disconnected"),
     ] {
         assert!(body_text(&browser.get(&path).await).contains(expected), "{path}");
+    }
+    let home = browser.get("/").await;
+    for highlight in ["feature", "shelf-", "picks-"] {
+        assert!(!body_text(&home).contains(&format!("data-testid=\"{highlight}")), "{highlight}");
     }
     let status = Box::pin(collect_cluster_status(app, 0)).await;
     assert!(status.findings.iter().any(|finding| finding.code == "seller-blocked"), "{status:?}");

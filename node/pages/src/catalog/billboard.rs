@@ -16,6 +16,7 @@ use marquee_texts::Texts;
 use crate::catalog::event::details::summarize_event;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
+use crate::catalog::sale_state::SaleState;
 use crate::web::visit::PageContext;
 
 /// Number of recommended events to request. It is several shelves' worth, because events that the visitor
@@ -74,7 +75,13 @@ impl HomeHighlights {
 
         let catalog = app.replica.catalog_cache().read();
         let card = |listed: &ListedEvent| EventCard::new(app, &catalog, texts, listed, now_ms);
-        let cards = |listed: &[ListedEvent]| listed.iter().map(card).collect::<Vec<_>>();
+        // The lists are cached, and do not know whether a seller can take payments.
+        let is_offered = |listed: &&ListedEvent| {
+            let state = listed.next.as_ref().map(|next| SaleState::of(app, next, false, now_ms));
+            matches!(state, Some(SaleState::OnSale | SaleState::NotYet))
+        };
+        let promoted: Vec<ListedEvent> = around.promoted.iter().filter(is_offered).cloned().collect();
+        let cards = |listed: &[ListedEvent]| listed.iter().filter(is_offered).map(card).collect::<Vec<_>>();
         let with_reasons = |picked: &[&Recommendation]| -> Vec<EventCard> {
             let with_reason = |picked: &&Recommendation| EventCard {
                 note: recommendation_reason(&catalog, texts, picked),
@@ -109,12 +116,15 @@ impl HomeHighlights {
             },
             ("shelf-weekend", cards(&around.weekend)),
             (if is_near { "picks-near" } else { "picks-popular" }, with_reasons(&others)),
-            ("shelf-promoted", cards(around.promoted.get(1..).unwrap_or_default())),
-            ("shelf-last-seats", around.last_seats.iter().filter_map(with_places).collect()),
+            ("shelf-promoted", cards(promoted.get(1..).unwrap_or_default())),
+            (
+                "shelf-last-seats",
+                around.last_seats.iter().filter(is_offered).filter_map(with_places).collect(),
+            ),
             ("shelf-announced", cards(&around.announced)),
         ];
         let filled = shelves.into_iter().filter(|(_key, cards)| !cards.is_empty());
-        let featured = around.promoted.first().cloned().or_else(|| picked.first().map(to_listed_event));
+        let featured = promoted.first().cloned().or_else(|| picked.first().map(to_listed_event));
         Self {
             feature: featured.map(|listed| FeaturedEvent {
                 card: card(&listed),

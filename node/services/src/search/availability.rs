@@ -11,11 +11,13 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 
 use crate::NodeServices;
+use crate::selling::SalesService;
 
 /// Ticket availability lookup for searches that run on another thread.
 pub(super) struct AvailabilityLookup {
     copy: Arc<CatalogCache>,
     spread: Arc<PublicCache>,
+    selling: SalesService,
 }
 
 impl AvailabilityLookup {
@@ -23,6 +25,7 @@ impl AvailabilityLookup {
         Self {
             copy: Arc::clone(node.replica().catalog_cache()),
             spread: Arc::clone(&node.replica().context().spread),
+            selling: node.selling().clone(),
         }
     }
 
@@ -38,6 +41,7 @@ impl AvailabilityLookup {
         self.spread
             .availability(performance)
             .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
+            && !self.selling.is_online_sale_stopped(performance)
     }
 }
 

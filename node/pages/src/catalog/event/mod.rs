@@ -221,7 +221,7 @@ pub(crate) async fn build_event_page(
         showtimes,
         preview_key: page_context.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
-        structured: json_ld::event_json_ld(&catalog, event, described, &full, now_ms, &front.0),
+        structured: json_ld::event_json_ld(&page_context.app, event, described, &full, now_ms, &front.0),
         rating: rating_view(&catalog, texts, id),
         reviews,
         reviewing,

@@ -3,22 +3,34 @@
 use std::collections::BTreeSet;
 
 use marquee_formats::jsonld::{DetailLevel, build_graph};
+use marquee_http::App;
 use marquee_ledger::PerformanceId;
-use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance};
+
+use crate::catalog::sale_state::SaleState;
 
 /// Returns the content of an `application/ld+json` script element, with one item per performance. Those in
 /// `full` are marked as sold out.
 pub(crate) fn event_json_ld(
-    catalog: &CatalogIndex,
+    app: &App,
     event: &Event,
     performances: &[std::sync::Arc<Performance>],
     full: &BTreeSet<PerformanceId>,
     now_ms: u64,
     front: &str,
 ) -> String {
-    let performances = performances.iter().map(|performance| (event, performance));
-    let document = build_graph(catalog, performances, full, now_ms, front, DetailLevel::Briefly);
+    let catalog = app.replica.catalog_cache().read();
+    // The graph omits a performance whose venue this node does not know yet.
+    let described = performances.iter().filter(|performance| catalog.venue(performance.venue).is_some());
+    let items = described.clone().map(|performance| (event, performance));
+    let mut document = build_graph(&catalog, items, full, now_ms, front, DetailLevel::Briefly);
+    for (index, performance) in described.enumerate() {
+        if SaleState::of(app, performance, false, now_ms) == SaleState::Stopped
+            && let Some(availability) = document.pointer_mut(&format!("/@graph/{index}/offers/availability"))
+        {
+            *availability = "https://schema.org/OutOfStock".into();
+        }
+    }
     // Escape `<` so that the content cannot close the script element.
     document.to_string().replace('<', "\\u003c")
 }
