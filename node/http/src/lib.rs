@@ -172,6 +172,23 @@ impl AppState {
     pub fn settings(&self) -> Arc<Settings> {
         self.replica.context().settings()
     }
+
+    /// Returns whether pages, tickets and e-mails say that every sale is a test.
+    ///
+    /// A node of a live cluster has the default sandbox if its own file names no gateway, as on a box office that takes
+    /// only cash. Its sales are real.
+    #[must_use]
+    pub fn is_test_mode(&self) -> bool {
+        let context = self.replica.context();
+        let lacks_cluster_gateway = || {
+            let settings = self.settings();
+            settings.cluster.payments.gateway == marquee_config::GatewayKind::Sandbox
+                && settings.cluster.payments.url.is_none()
+                && context.settings_store().is_none_or(|store| store.version() == 0)
+                && self.net.as_ref().is_some_and(|net| !net.belonging.peers().is_empty())
+        };
+        context.has_test_payments() && !lacks_cluster_gateway()
+    }
 }
 
 impl Deref for AppState {

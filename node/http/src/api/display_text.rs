@@ -40,7 +40,7 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
 /// Returns the warning for the tickets and e-mails of an order that going live will delete. Imported orders stay.
 #[must_use]
 pub fn test_sale_notice(app: &crate::App, texts: Texts, order: &Order) -> Option<String> {
-    let is_test = app.replica.context().has_test_payments() && !order.is_imported();
+    let is_test = app.is_test_mode() && !order.is_imported();
     is_test.then(|| texts.t("test-mode-sale").into_owned())
 }
 

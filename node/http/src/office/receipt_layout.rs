@@ -98,7 +98,7 @@ fn layout_receipt(
         PrintoutLine::Rule,
         PrintoutLine::Heading(title.clone()),
     ];
-    if app.replica.context().has_test_payments() {
+    if app.is_test_mode() {
         lines.push(PrintoutLine::Text(format!("{} {}", texts.t("test-mode"), texts.t("test-mode-text"))));
     }
     for (sign, traded) in [(-1, &body.returned), (1, &body.sold)] {

@@ -296,7 +296,7 @@ pub async fn document_pdf_response(
     let document = documents.iter().find(|document| document.number == number);
     let document = document.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let details = app.selling.document_details(number)?;
-    document_response(document, details.as_ref(), app.replica.context().has_test_payments()).await
+    document_response(document, details.as_ref(), app.is_test_mode()).await
 }
 
 /// Returns the path of a document's PDF on the storefront. The API's path has the prefix `/v1`.

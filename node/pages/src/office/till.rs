@@ -39,7 +39,7 @@ pub(crate) async fn show_till(
     let page = TillPage {
         texts: Texts::for_language(language),
         site_name: Branding::for_site(&app.selling).name,
-        is_test_mode: app.replica.context().has_test_payments(),
+        is_test_mode: app.is_test_mode(),
         assets: assets::url_prefix(),
         modules: assets::modules_to_preload("till/page.js"),
         sheets: [

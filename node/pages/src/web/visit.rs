@@ -275,7 +275,7 @@ impl PageContext {
             person: organizer.map(|account| account.to_string()),
             other_nodes: self.seller_host.is_none() && self.app.siblings.has_peers(&self.app.geo),
             operator: self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator)),
-            shows_sandbox_notice: self.app.replica.context().has_test_payments(),
+            shows_sandbox_notice: self.app.is_test_mode(),
             organizer: organizer.is_some(),
             is_platform_staff: self
                 .caller

@@ -106,6 +106,7 @@ async fn brand_and_legal_seller_follow_a_purchase() {
                 assert_eq!(output.matches(name).count(), usize::from(name == legal_seller), "{output}");
             }
             assert!(!output.to_lowercase().contains("marquee"), "{output}");
+            assert!(output.contains("TEST: this sale will be deleted"), "{output}");
         }
 
         let mut browser = Browser::new(&show.house);
