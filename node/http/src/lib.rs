@@ -51,7 +51,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
-use marquee_config::{Secret, Settings};
+use marquee_config::{GatewayKind, Secret, Settings};
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::accounts::AccountService;
@@ -182,7 +182,7 @@ impl AppState {
         let context = self.replica.context();
         let lacks_cluster_gateway = || {
             let settings = self.settings();
-            settings.cluster.payments.gateway == marquee_config::GatewayKind::Sandbox
+            settings.cluster.payments.gateway == GatewayKind::Sandbox
                 && settings.cluster.payments.url.is_none()
                 && context.settings_store().is_none_or(|store| store.version() == 0)
                 && self.net.as_ref().is_some_and(|net| !net.belonging.peers().is_empty())

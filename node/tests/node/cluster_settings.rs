@@ -78,6 +78,10 @@ async fn differences_are_named_until_adoption_and_later_edits_are_reported() {
     let mut cluster = TestCluster::open(2, 1).await;
     cluster.join_confined(3, 1).await;
     cluster.wait_until_formed().await;
+    assert!(
+        !cluster.app(3).is_test_mode(),
+        "a default sandbox does not show that the cluster is in test mode"
+    );
     let key_file = cluster.settings(2).storage.data_dir.join("gateway-key");
     fs::write(&key_file, "same\n").unwrap();
     let second = |limit: u16| {
@@ -112,6 +116,7 @@ async fn valid_changes_reach_every_node_and_secrets_only_full_nodes() {
     cluster.join_confined(3, 1).await;
     assert!(cluster.app(3).settings().cluster.payments.via_full_node, "the join delivers the settings");
     cluster.wait_until_formed().await;
+    assert!(cluster.app(3).is_test_mode());
 
     for mut set in [
         json!({"cluster.selling.hold": "1s"}),
