@@ -20,6 +20,7 @@ use crate::api::display_text::{
     distinct_hall_name, format_door_time, format_line_item, format_venue, presentation_formats_text,
     seat_label_parts, test_sale_notice,
 };
+use crate::api::start_text::{format_program_day, late_show_label};
 
 impl PassComposer for App {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
@@ -86,6 +87,9 @@ impl PassComposer for App {
             notes.push(field("org-formats", &presentation_formats_text(texts, performance)));
         }
         if code.is_some() {
+            let start = texts.format_time(performance.schedule.starts_at_ms, &showing.zone, 0);
+            let day = format_program_day(texts, performance.schedule.starts_at_ms, &showing.zone, 0);
+            notes.extend(late_show_label(texts, &day, &start).map(|night| field("wallet-start", &night)));
             notes.extend(format_door_time(texts, &showing).map(|doors| field("wallet-start", &doors)));
             notes.push(field("printed-terms", &texts.t("printed-admits")));
         }
