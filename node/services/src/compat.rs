@@ -130,6 +130,58 @@ pub(crate) mod office {
         pub use crate::office::printer::PrinterFault as Fault;
     }
 
+    /// These searches leave out the orders that await a bank transfer.
+    pub(crate) mod search {
+        use marquee_cluster::replica::{Failure, Replica};
+        use marquee_ledger::layout::SeatIndex;
+        use marquee_ledger::{OfficeId, OrderId, PerformanceId};
+
+        use crate::office::search::{
+            Matches, VenueCursor, find_by_number, find_by_seat, find_in_performance, find_in_venue,
+        };
+
+        pub fn by_number(
+            replica: &Replica,
+            office: OfficeId,
+            text: &str,
+        ) -> Result<Option<Matches>, Failure> {
+            Ok(find_by_number(replica, office, text)?.map(paid))
+        }
+        pub fn by_seat(
+            replica: &Replica,
+            performance: PerformanceId,
+            seat: SeatIndex,
+        ) -> Result<Matches, Failure> {
+            find_by_seat(replica, performance, seat).map(paid)
+        }
+        pub fn in_performance(
+            replica: &Replica,
+            performance: PerformanceId,
+            text: &str,
+            after: Option<OrderId>,
+            limit: usize,
+        ) -> Result<(Matches, Option<OrderId>), Failure> {
+            let (found, next) = find_in_performance(replica, performance, text, after, limit)?;
+            Ok((paid(found), next))
+        }
+        pub fn in_venue(
+            replica: &Replica,
+            office: OfficeId,
+            preferred: Option<PerformanceId>,
+            text: &str,
+            cursor: Option<VenueCursor>,
+            limit: usize,
+        ) -> Result<(Matches, Option<VenueCursor>), Failure> {
+            let (found, next) = find_in_venue(replica, office, preferred, text, cursor, limit)?;
+            Ok((paid(found), next))
+        }
+
+        fn paid(mut found: Matches) -> Matches {
+            found.orders.retain(|order| !order.awaits_transfer());
+            found
+        }
+    }
+
     pub(crate) mod staff {
         pub use crate::office::staff::{
             clerk_by_account as by_account, clerk_by_password as by_password, encode_password_hash as kept,

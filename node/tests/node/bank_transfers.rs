@@ -1,9 +1,10 @@
 //! Paying by bank transfer, and complimentary tickets.
 
 use marquee_config::{AllowedEndpoints, Settings};
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{OrderId, OrganizationId};
 use marquee_node::accounts::Role;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::office::{read_ledger, search};
 use serde_json::{Value, json};
 
 use crate::catalog::{CatalogClient, performance_body};
@@ -36,6 +37,23 @@ async fn set_up_seller(show: &SalesFixture, seller: OrganizationId) -> MockEndpo
         show.post("/v1/webhook-endpoints", &headers, &json!({"url": endpoint.url, "kinds": kinds})).await;
     assert_eq!(added.json()["kinds"], json!(kinds));
     endpoint
+}
+
+async fn assert_box_office_finds_only_on_request(
+    show: &SalesFixture,
+    unpaid: &Value,
+    seller: OrganizationId,
+) {
+    let id: OrderId = unpaid["id"].as_str().unwrap().parse().unwrap();
+    let replica = &show.house.app.replica;
+    let office = read_ledger(replica, |ledger| ledger.order(id)).unwrap().unwrap().performance.office();
+    assert!(search::by_number(replica, office, &id.to_string()).unwrap().unwrap().orders.is_empty());
+    let token = show.bearer(seller.owner(), &[Role::Organizer]);
+    let headers = [("authorization", token.as_str())];
+    let path = format!("/v1/offices/{office}/bookings?q={id}");
+    assert_eq!(show.get(&path, &headers).await.json()["items"], json!([]));
+    let found = show.get(&format!("{path}&include_unpaid=true"), &headers).await.json();
+    assert_eq!(found["items"][0]["due_at_till"], unpaid["total"]["amount"]);
 }
 
 /// Expects the webhooks of two orders: one withdrawn, and one paid in two parts, overpaid by mistake, and corrected.
@@ -99,6 +117,7 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
         (&first["status"], &first["bank_transfer"]["reference"]),
         (&json!("awaiting_payment"), &first["number"])
     );
+    Box::pin(assert_box_office_finds_only_on_request(&show, &first, OrganizationId::from_owner(owner))).await;
     let path = |order: &Value| format!("/bookings/{}", order["id"].as_str().unwrap());
     let documents = show.get(&format!("/v1{}/documents", path(&first)), &ann).await.json();
     assert_eq!(documents["items"][0]["kind"], "invoice");

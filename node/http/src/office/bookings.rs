@@ -424,11 +424,11 @@ fn find_matches(
         let performance = performance.ok_or_else(|| Problem::not_found("performance"))?;
         let seat = SeatResolver::for_published(app, performance)?.map.seat_index(seat);
         return Ok((
-            search::by_seat(replica, performance, seat.ok_or_else(|| Problem::not_found("seat"))?)?,
+            search::find_by_seat(replica, performance, seat.ok_or_else(|| Problem::not_found("seat"))?)?,
             None,
         ));
     }
-    let numbered = search::by_number(replica, office, text)?.unwrap_or_default();
+    let numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
     // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
     let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
     let is_first_page;
@@ -438,7 +438,7 @@ fn find_matches(
             return Ok((numbered, None));
         }
         is_first_page = cursor.is_none();
-        let (found, next) = search::in_venue(replica, office, performance, text, cursor, page.limit)?;
+        let (found, next) = search::find_in_venue(replica, office, performance, text, cursor, page.limit)?;
         (found, next.and_then(encode_cursor))
     } else {
         let after = page.decode_cursor::<OrderId>()?;
@@ -447,7 +447,7 @@ fn find_matches(
         if is_first_page {
             SeatResolver::for_published(app, performance)?;
         }
-        let (found, next) = search::in_performance(replica, performance, text, after, page.limit)?;
+        let (found, next) = search::find_in_performance(replica, performance, text, after, page.limit)?;
         (found, next.and_then(encode_cursor))
     };
     found.orders.retain(|order| numbered.orders.iter().all(|listed| listed.id != order.id));

@@ -16,6 +16,8 @@ use marquee_state::catalog::entity::Performance;
 
 use super::reservations::OpenReservation;
 use super::{read_ledger, staff};
+#[doc(hidden)]
+pub use crate::compat::office::search::*;
 
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;
@@ -49,7 +51,7 @@ impl Matches {
 
 /// Looks up `text` as a booking number, invoice number, transfer reference, or an imported order's number or barcode.
 /// Returns `None` if the venue has no such order.
-pub fn by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Option<Matches>, Failure> {
+pub fn find_by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Option<Matches>, Failure> {
     let snapshot = replica.snapshot()?;
     let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
@@ -57,7 +59,7 @@ pub fn by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Opti
 
 /// Returns a page of one performance's matches and the cursor of the next page. The first page has all matching
 /// reservations.
-pub fn in_performance(
+pub fn find_in_performance(
     replica: &Replica,
     performance: PerformanceId,
     text: &str,
@@ -89,7 +91,7 @@ pub fn in_performance(
 
 /// Returns a page of matches from the `preferred` performance, then the venue's upcoming performances, then its
 /// past ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
-pub fn in_venue(
+pub fn find_in_venue(
     replica: &Replica,
     office: OfficeId,
     preferred: Option<PerformanceId>,
@@ -156,7 +158,11 @@ pub fn in_venue(
 }
 
 /// Returns the order or reservation that has a seat, if there is one.
-pub fn by_seat(replica: &Replica, performance: PerformanceId, seat: SeatIndex) -> Result<Matches, Failure> {
+pub fn find_by_seat(
+    replica: &Replica,
+    performance: PerformanceId,
+    seat: SeatIndex,
+) -> Result<Matches, Failure> {
     read_ledger(replica, |ledger| {
         Ok(match ledger.seat_owner(performance, seat)? {
             Some((SeatStatus::Booked, owner)) => {
