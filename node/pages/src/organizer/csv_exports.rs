@@ -231,6 +231,7 @@ async fn stream_orders(
     };
     more_columns.push(Cell::text(paid_elsewhere));
     more_columns.extend(CAMPAIGN_PARAMETERS.map(Cell::text));
+    more_columns.push(Cell::text("old_order_number"));
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -272,6 +273,7 @@ fn build_rows(
                 rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &details, &hall, nth, ticket)));
             }
         }
+        let old_number = exported.order.intent.as_deref().filter(|_number| exported.order.is_imported());
         for (nth, row) in rows[first_row..].iter_mut().enumerate() {
             row.push(if nth == 0 { add_on_cell(&exported.order) } else { Cell::Empty });
             row.extend(question_keys.iter().map(|key| Cell::text(exported.order.answer(key))));
@@ -281,6 +283,7 @@ fn build_rows(
                 Cell::Empty
             });
             row.extend(exported.campaign.as_ref().map(Campaign::values).unwrap_or_default().map(Cell::text));
+            row.push(old_number.map_or(Cell::Empty, Cell::text));
         }
     }
     Ok(rows)

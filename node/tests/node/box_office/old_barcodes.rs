@@ -11,6 +11,8 @@ use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::organizer::organizer_browser;
+use crate::pages::body_text;
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::{self, build_request};
 use crate::three_nodes::ThreeNodeCluster;
@@ -58,6 +60,8 @@ async fn old_numbers_and_barcodes_find_their_order() {
         assert_eq!(found["items"][1], Value::Null, "{text}");
     }
     assert_eq!(clerk.get(&format!("{search}4711")).await["items"], json!([]));
+    let export = organizer_browser(&show.house).get("/organizer/orders.csv?q=tkt_Old").await;
+    assert!(body_text(&export).ends_with(",3\r\n"), "{}", body_text(&export));
     show.close().await;
 }
 
