@@ -4,7 +4,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::order_list::OrderFilter;
+use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
@@ -207,7 +207,11 @@ async fn render_list(
         filter.event = Some(event.id);
         filter.performance = page.performance;
         let selection = selling.seller_selection(Some(event.stamp.owner));
-        let cursor = pagination.decode_cursor()?;
+        let cursor = pagination.decode_cursor::<OrderListCursor>()?;
+        if cursor.is_none() {
+            let reserved = selling.find_reservations(&selection, &filter).await;
+            page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
+        }
         let found = selling.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
         page.next = found.next.and_then(encode_cursor);
         page.gaps = found.gaps;

@@ -206,6 +206,22 @@ async fn only_the_seller_finds_an_order_by_the_text_of_a_bank_statement() {
 }
 
 #[tokio::test]
+async fn only_the_seller_finds_a_reservation() {
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let form = json!({"selection": {"best_available": {"quantity": 1}}, "name": "Jo Muller"});
+    clerk.post(&format!("performances/{}/reservations", show.performance), form).await;
+    let mut browser = organizer_browser(&show.house);
+    for (performance, is_listed) in [(show.performance, true), (show.other_performance, false)] {
+        let page = browser.get(&format!("/organizer/performances/{performance}/orders?q=muller")).await;
+        assert_eq!(body_text(&page).contains("Jo Muller"), is_listed);
+    }
+    let strangers_sales = Selection::new(Some(OrganizationId::from_owner(STRANGER)), [office.venue()]);
+    let filter = OrderFilter::matching("muller");
+    assert!(show.house.app.selling.find_reservations(&strangers_sales, &filter).await.is_empty());
+    show.close().await;
+}
+
+#[tokio::test]
 async fn a_name_or_seat_is_found_a_year_after_the_performance() {
     let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
     let booking = show.book(&show.hold(&[0]).await, "card_ok").await.json();

@@ -77,15 +77,16 @@ impl SalesService {
         scope.selection(&self.0.replica.catalog_cache().read())
     }
 
-    /// Returns the open reservations that match the filter's words and event, and none for a blank text. The caller
-    /// checks the permission. Unreachable venues are left out, because the list of orders reports them.
+    /// Returns the open reservations that match the filter's words, event and performance. A blank text or a status
+    /// matches none. The caller checks the permission. Unreachable venues are left out, because the list of orders
+    /// reports them.
     #[compile_once]
     pub async fn find_reservations(
         &self,
         selection: &Selection,
         filter: &OrderFilter,
     ) -> Vec<ReservationMatch> {
-        if Keywords::new(&filter.words).is_empty() {
+        if Keywords::new(&filter.words).is_empty() || filter.status.is_some() {
             return Vec::new();
         }
         let (groups, _gaps) =
@@ -94,6 +95,7 @@ impl SalesService {
             self.performance_details_or_draft(found.performance).is_some_and(|details| {
                 selection.seller.is_none_or(|seller| seller.owner() == details.event.stamp.owner)
                     && filter.event.is_none_or(|event| event == details.event.id)
+                    && filter.performance.is_none_or(|performance| performance == found.performance)
             })
         };
         groups.into_iter().flatten().filter(is_selected).collect()
