@@ -130,6 +130,9 @@ test("an add-on is refunded, and the ticket stays valid", async () => {
   await press(desk, "Refund $80.00 to the card");
   await desk.getByTestId("order-line").filter({ hasText: "Dinner" }).locator(".tag").waitFor();
   assert.equal(await desk.getByTestId("ticket").getAttribute("data-status"), "valid");
+  const { page: buyer } = await newPerson(browser, node.url);
+  await buyer.goto(`/bookings/${booking.id}?key=${booking.token}`);
+  await shows(buyer, "2 × Dinner ($80.00 refunded)");
 });
 
 test("a payment on the wrong invoice is taken back, and the till collects that invoice", async () => {

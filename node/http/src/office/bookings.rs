@@ -396,7 +396,7 @@ fn run_booking_search(
         let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
         if is_counter {
             let purchase = app.selling.purchase_view(order)?;
-            booking.purchase = Some(PurchaseSummary::new(app, texts, &purchase, purchase.orders())?);
+            booking.purchase = Some(PurchaseSummary::new(app, texts, order, purchase.orders())?);
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
         }

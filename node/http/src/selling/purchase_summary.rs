@@ -1,9 +1,9 @@
 //! The summary of a purchase that the till, the back office, support and the buyer all see.
 
-use marquee_ledger::commerce::{PurchaseView, Tender};
+use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::purchase::PurchaseRecord;
+use marquee_ledger::order::{GatewayRefundState, RefundStatus};
+use marquee_ledger::purchase::TillMethod;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_texts::Texts;
 use serde::Serialize;
@@ -19,7 +19,7 @@ use crate::{App, Problem};
 pub struct PurchaseSummary {
     /// The bookings that have valid tickets, oldest first. Empty if the purchase has only one booking.
     pub bookings: Vec<CurrentBooking>,
-    /// Every payment, paid refund, chargeback and reversal, by booking.
+    /// Every payment, paid refund, chargeback and reversal, oldest first.
     pub payments: Vec<PurchaseAmount>,
     /// The sum of the payments, followed by the amounts that either side still owes.
     pub totals: Vec<PurchaseAmount>,
@@ -47,46 +47,56 @@ pub struct CurrentBooking {
 #[derive(Debug, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct PurchaseAmount {
-    /// The kind of amount, and the means of payment.
+    /// The kind of amount, such as "Refund".
     pub label: String,
+    /// The means of payment, and the time if it is known. Empty for a total.
+    pub detail: String,
     /// The formatted amount with its currency.
     pub amount: String,
 }
 
+/// Money that the seller received, or returned if the amount is negative. `kind` and `method` are message keys.
+struct Movement {
+    kind: &'static str,
+    method: &'static str,
+    at_ms: Option<u64>,
+    amount: i64,
+}
+
 impl PurchaseSummary {
-    /// Summarizes those `orders` of a purchase that the reader may see.
+    /// Summarizes the purchase of the `viewed` order. `orders` are those of its orders that the reader may see.
     ///
     /// # Errors
     /// If a seat map cannot be read.
-    pub fn new(
-        app: &App,
-        texts: Texts,
-        purchase: &PurchaseView<'_>,
-        orders: &[Order],
-    ) -> Result<Self, Problem> {
-        let row = |label: String, amount: i64| PurchaseAmount {
-            label,
-            amount: texts.money(amount, purchase.order().currency),
+    pub fn new(app: &App, texts: Texts, viewed: &Order, orders: &[Order]) -> Result<Self, Problem> {
+        let row = |key: &str, detail: String, amount: i64| PurchaseAmount {
+            label: texts.t(key).into_owned(),
+            detail,
+            amount: texts.money(amount, viewed.currency),
         };
         let mut summary = Self { bookings: Vec::new(), payments: Vec::new(), totals: Vec::new() };
-        let mut paid = 0;
         for order in orders {
             if orders.len() > 1 && order.valid_tickets().next().is_some() {
                 summary.bookings.extend(CurrentBooking::new(app, texts, order)?);
             }
-            for (method, amount) in movements(order) {
-                let kind = if amount < 0 { "purchase-money-out" } else { "purchase-money-in" };
-                let method = texts.t(method_key(purchase, order, &method));
-                summary.payments.push(row(format!("{} · {method}", texts.t(kind)), amount));
-                paid += amount;
-            }
         }
-        summary.totals.push(row(texts.t("purchase-net-paid").into_owned(), paid));
+        let performance = app.selling.performance_details_or_draft(viewed.performance);
+        let mut moved: Vec<Movement> = orders.iter().flat_map(movements).collect();
+        moved.sort_by_key(|movement| movement.at_ms);
+        for movement in &moved {
+            let mut detail = vec![texts.t(movement.method).into_owned()];
+            if let Some((at_ms, performance)) = movement.at_ms.zip(performance.as_ref()) {
+                detail.push(texts.format_time(at_ms, &performance.zone, app.now_ms()).text);
+            }
+            summary.payments.push(row(movement.kind, detail.join(" · "), movement.amount));
+        }
+        let paid: i64 = moved.iter().map(|movement| movement.amount).sum();
+        summary.totals.push(row("purchase-net-paid", String::new(), paid));
         let unpaid: i64 = orders.iter().map(Order::open_amount).sum();
         let owed: i64 = orders.iter().map(|order| -order.balance(PostingAccount::Owed)).sum();
         for (key, amount) in [("purchase-unpaid", unpaid), ("purchase-owed", owed)] {
             if amount > 0 {
-                summary.totals.push(row(texts.t(key).into_owned(), amount));
+                summary.totals.push(row(key, String::new(), amount));
             }
         }
         Ok(summary)
@@ -115,39 +125,78 @@ impl CurrentBooking {
     }
 }
 
-/// Returns the method and amount of each movement of an order's money.
-fn movements(order: &Order) -> Vec<(String, i64)> {
-    let payments = PurchaseRecord::from_orders(order.id, vec![order.clone()]).payments;
-    let mut movements: Vec<_> = payments.into_iter().map(|paid| (paid.method, paid.amount)).collect();
-    // The record of an order with till payments lists nothing else.
-    if !order.till_payments().is_empty() {
-        movements.push((BANK_TRANSFER_GATEWAY.to_owned(), order.balance(PostingAccount::Bank)));
-    }
-    movements.retain(|(_method, amount)| *amount != 0);
-    movements
-}
-
-fn method_key(purchase: &PurchaseView<'_>, order: &Order, method: &str) -> &'static str {
-    match method {
+/// Returns the message key for a box office payment method.
+#[must_use]
+pub fn till_payment_key(order: &Order) -> &'static str {
+    match order.choice.method.as_str() {
         "cash" => "counter-cash",
         "card" => "counter-card",
-        "invoice" | BANK_TRANSFER_GATEWAY => {
-            // A till can settle these too. Only the purchase records the tenders, and only as sums.
-            let payments = purchase.state().into_iter().flat_map(|state| &state.purchase.payments);
-            let tenders: Vec<Tender> = payments
-                .filter(|payment| payment.order == order.id)
-                .map(|payment| payment.tender)
-                .filter(|tender| !matches!(tender, Tender::Gateway | Tender::Elsewhere))
-                .collect();
-            match tenders.as_slice() {
-                [Tender::Cash] => "counter-cash",
-                [Tender::Terminal] => "counter-card",
-                [Tender::Bank] => "purchase-by-transfer",
-                [] | [Tender::Reseller] if method == "invoice" => "counter-invoice",
-                _several => "purchase-by-transfer-or-till",
+        "split" => "counter-split",
+        _invoice => "counter-invoice",
+    }
+}
+
+fn movements(order: &Order) -> Vec<Movement> {
+    let mut moved = Vec::<Movement>::new();
+    // A split or rounded sale lists its tenders, without times. They replace its `Gateway` postings.
+    for payment in order.till_payments() {
+        let method = match payment.method {
+            TillMethod::Cash => "counter-cash",
+            TillMethod::Card => "counter-card",
+        };
+        moved.push(Movement::new(method, None, payment.amount));
+    }
+    for posting in &order.postings {
+        for &(account, amount) in &posting.lines {
+            if account == PostingAccount::Bank {
+                moved.push(Movement::settlement(order, posting.at_ms, amount));
+            } else if account == PostingAccount::Gateway && order.till_payments().is_empty() {
+                let mut movement = Movement::new(sale_method(order), Some(posting.at_ms), amount);
+                if is_chargeback(order, posting.at_ms, amount) {
+                    movement.kind = "dispute-lost";
+                } else if amount > 0 && moved.iter().any(|earlier| earlier.amount < 0) {
+                    movement.kind = "purchase-returned";
+                }
+                moved.push(movement);
             }
         }
-        _ if order.is_imported() => "purchase-elsewhere",
-        _gateway => "purchase-online",
     }
+    moved
+}
+
+impl Movement {
+    const fn new(method: &'static str, at_ms: Option<u64>, amount: i64) -> Self {
+        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount }
+    }
+
+    /// Describes money that staff recorded after the sale. The remark of the same change tells who did what.
+    fn settlement(order: &Order, at_ms: u64, amount: i64) -> Self {
+        let mut movement = Self::new("purchase-by-transfer", Some(at_ms), amount);
+        for (_at_ms, remark) in order.remarks().filter(|(remarked_ms, _remark)| *remarked_ms == at_ms) {
+            if matches!(remark.actor, Some(Actor::Clerk { .. })) {
+                movement.method = "purchase-at-till";
+            } else if amount < 0 && remark.deed == OrderAction::InvoicePaid(amount) {
+                movement.kind = "purchase-reversal";
+            }
+        }
+        movement
+    }
+}
+
+fn sale_method(order: &Order) -> &'static str {
+    if order.is_imported() {
+        "purchase-elsewhere"
+    } else if order.is_paid_at_counter() {
+        till_payment_key(order)
+    } else {
+        "purchase-online"
+    }
+}
+
+fn is_chargeback(order: &Order, at_ms: u64, amount: i64) -> bool {
+    order.refunds.iter().any(|dispute| {
+        matches!(dispute.status, RefundStatus::AtGateway { act: GatewayRefundState::DisputeLost, .. })
+            && dispute.requested_at_ms <= at_ms
+            && dispute.amount == -amount
+    })
 }

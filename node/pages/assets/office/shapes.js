@@ -77,7 +77,7 @@
  * @property {boolean} [awaits_transfer]
  * @property {number} [due_at_till]
  * @property {number} [owed_at_till]
- * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, amount: string}[]>} [purchase]
+ * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} note

@@ -29,7 +29,7 @@ export function purchaseSummary(booking, open) {
   if (!booking.purchase) return null;
   const { payments, totals } = booking.purchase;
   const bookings = otherBookings(booking).map((other) => entry(other.performance, other.seats, button(t("till-open-booking", { number: other.number }), () => open(other))));
-  const amounts = [...payments, ...totals].map(({ label, amount }) => make("li", {}, make("span", {}, label), make("span", { class: "money" }, amount)));
+  const amounts = [...payments, ...totals].map(({ label, detail, amount }) => entry(label, [detail], make("span", { class: "money" }, amount)));
   return make("div", { "data-testid": "purchase" }, lines([...bookings, ...amounts], ""));
 }
 

@@ -5,7 +5,7 @@ use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{CanonicalUrl, Id};
-use marquee_http::selling::purchase_summary::PurchaseSummary;
+use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseView;
@@ -25,7 +25,7 @@ use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::selling::booking::{purchase_refunds, till_payment_key};
+use super::super::selling::booking::purchase_refunds;
 use super::super::selling::documents::DocumentsSection;
 use super::super::selling::exchange::exchangeable_tickets;
 use super::super::selling::exchange_review::ExchangeLink;
@@ -61,8 +61,6 @@ struct OrderPage {
     tickets: Vec<TicketRow>,
     total: String,
     breakdown: OrderLinesView,
-    /// The total after refunds, if there were any.
-    remains: Option<String>,
     /// The operator's fee and its refunded part, for an order on a connected account.
     platform_fee: Option<(String, String)>,
     payment: String,
@@ -265,7 +263,6 @@ pub(super) async fn show_order(
         total: localizer.format_money(order.total, order.currency),
         breakdown: OrderLinesView::new(localizer, &purchase, &seats),
         platform_fee: view.platform_fee.map(|fee| (money(fee), money(order.refunded_platform_fee()))),
-        remains: view.remaining.map(money),
         payment: describe_payment(localizer, order),
         gateway: order.intent.clone().unwrap_or_default(),
         is_paid_at_counter: order.is_paid_at_counter(),
@@ -311,7 +308,7 @@ fn summarize_purchase(
 ) -> Result<PurchaseSummary, Problem> {
     let page_context = &organizer.page_context;
     let mut summary =
-        PurchaseSummary::new(&page_context.app, page_context.texts(), purchase, purchase.orders())?;
+        PurchaseSummary::new(&page_context.app, page_context.texts(), purchase.order(), purchase.orders())?;
     for booking in &mut summary.bookings {
         booking.href = (booking.id != purchase.order().id).then(|| organizer.order_path(booking.id));
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use marquee_http::selling::purchase_summary::till_payment_key;
 use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
@@ -12,7 +13,7 @@ use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
 use marquee_services::selling::order_history::{OrderEvent, sum};
 use marquee_services::selling::order_view::OrderView;
 
-use super::super::selling::booking::{till_payment_key, translate_reason};
+use super::super::selling::booking::translate_reason;
 use super::localizer::Localizer;
 
 /// An entry in the order history.

@@ -16,7 +16,7 @@ use marquee_http::api::display_text::{
 };
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
-use marquee_http::selling::purchase_summary::PurchaseSummary;
+use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
@@ -107,13 +107,11 @@ struct BookingPage {
     payment_words: String,
     refunds: Vec<RefundView>,
     purchase: PurchaseSummary,
-    /// Whether `purchase` adds anything to the booking's own payment and refunds.
+    /// Whether `purchase` adds anything to the booking's own payment.
     shows_purchase: bool,
     /// The order as it was placed.
     summary: OrderSummary,
     is_tax_recorded: bool,
-    /// The total after refunds, if there were any.
-    remains: Option<String>,
     /// The refund policy. `None` if no tickets are left to cancel.
     policy: Option<String>,
 }
@@ -306,10 +304,11 @@ fn build_page(
     let hold_is_open = can_retry_payment(page_context, order)?;
     let payment_notice = build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back);
     let purchase = selling.purchase_view(order)?;
+    let summary = OrderSummary::for_purchase(texts, &purchase, &selling.tax_descriptions(&details));
     // Staff may have given another order of the purchase to somebody else.
     let own: Vec<Order> =
         purchase.orders().iter().filter(|other| other.buyer.email == order.buyer.email).cloned().collect();
-    let mut purchase = PurchaseSummary::new(&page_context.app, texts, &purchase, &own)?;
+    let mut purchase = PurchaseSummary::new(&page_context.app, texts, order, &own)?;
     for booking in &mut purchase.bookings {
         let is_open = |other: &Order| {
             other.id == booking.id && selling.order_role(other, &page_context.credentials()).is_some()
@@ -378,14 +377,10 @@ fn build_page(
             .into_iter()
             .filter_map(|(payer, refund)| refund_view(texts, payer, refund))
             .collect(),
-        shows_purchase: own.len() > 1 || purchase.payments.len() > 1,
+        shows_purchase: own.len() > 1 || purchase.payments.len() > 1 || !order.refunds.is_empty(),
         purchase,
-        summary: OrderSummary::for_order(texts, order, &page_context.app.selling.tax_descriptions(&details)),
+        summary,
         is_tax_recorded: order.pricing.is_some(),
-        remains: view
-            .remaining
-            .filter(|_amount| view.payment_status == "captured" && own.len() == 1)
-            .map(|amount| texts.money(amount, order.currency)),
         policy: has_tickets(order).then(|| format_order_refund_terms(texts, order, when, now_ms)),
         here,
     })
@@ -527,16 +522,6 @@ pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
         PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),
     };
     texts.t(key).into_owned()
-}
-
-/// Returns the message key for a box office payment method.
-pub(crate) fn till_payment_key(order: &Order) -> &'static str {
-    match order.choice.method.as_str() {
-        "cash" => "counter-cash",
-        "card" => "counter-card",
-        "split" => "counter-split",
-        _invoice => "counter-invoice",
-    }
 }
 
 /// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few

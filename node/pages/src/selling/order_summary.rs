@@ -1,5 +1,6 @@
 //! The amounts of a hold or order, as `order_summary.html` shows them.
 
+use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::documents::TaxDescription;
 use marquee_ledger::pricing::{LineKind, OrderLine, Percent, tax_totals};
 use marquee_ledger::{Currency, Order};
@@ -23,6 +24,29 @@ impl OrderSummary {
     /// Summarizes an order as it was placed, before any refund.
     pub(crate) fn for_order(texts: Texts, order: &Order, descriptions: &[TaxDescription]) -> Self {
         Self::new(texts, order.lines(), order.total, order.currency, descriptions)
+    }
+
+    /// Summarizes an order as it was placed, and marks the extras that were refunded without the tickets.
+    pub(crate) fn for_purchase(
+        texts: Texts,
+        purchase: &PurchaseView<'_>,
+        descriptions: &[TaxDescription],
+    ) -> Self {
+        let order = purchase.order();
+        let mut summary = Self::for_order(texts, order, descriptions);
+        let Some(account) = purchase.account() else { return summary };
+        // The extras are the last rows.
+        let extras = order.lines().iter().enumerate().filter(|(_index, line)| line.ticket().is_none());
+        for (row, (index, line)) in summary.rows.iter_mut().rev().zip(extras.rev()) {
+            let Some(current) = account.lines.get(index) else { continue };
+            let refunded = line.amount() - current.open().gross();
+            if refunded > 0 && (current.is_sold || purchase.is_line_refunded(index)) {
+                let note =
+                    texts.with("order-lines-refunded", "amount", texts.money(refunded, order.currency));
+                row.label = format!("{} ({note})", row.label);
+            }
+        }
+        summary
     }
 
     /// Summarizes lines that sum to `total`. There are no lines below feature level 12.

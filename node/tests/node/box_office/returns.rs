@@ -144,6 +144,19 @@ async fn till_settles_an_invoice_whose_mistyped_payment_was_reversed() {
     organizer.post(&path("refunds"), json!({"lines": [0], "amount": 500, "reason": "Sightline"})).await;
     assert_eq!(clerk.post(&settlements, cash(-500)).await["cash"], -500);
     assert_eq!(clerk.get(&till_path(office, "")).await["session"]["drawer"], 18_500);
+
+    let summary = find_booking(&clerk, office, &booking).await["purchase"].take();
+    let expected = [
+        ("Payment", "By bank transfer"),
+        ("Payment recorded by mistake", "By bank transfer"),
+        ("Payment", "At the box office"),
+        ("Refund", "At the box office"),
+    ];
+    for (index, (label, method)) in expected.into_iter().enumerate() {
+        let row = &summary["payments"][index];
+        assert!(row["label"] == label && expect_str(&row["detail"]).starts_with(method), "{summary}");
+    }
+    assert_eq!(summary["totals"][0]["amount"], "$85.00");
     show.close().await;
 }
 

@@ -170,5 +170,4 @@ dispute-open = Strittig
 dispute-won = Widerspruch erledigt
 dispute-lost = Zurückgebucht
 
-paid-in-the-end = Nach Erstattungen
 past-bookings = Vergangen und storniert

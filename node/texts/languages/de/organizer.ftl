@@ -557,7 +557,6 @@ org-buyer-review-words = Die bisher verschickten Tickets und ihr Link gelten dan
 org-buyer-stays-words = Das Konto, mit dem gekauft wurde, behält die Buchung.
 org-buyer-leaves-words = Das Konto, mit dem gekauft wurde, sieht die Buchung nicht mehr.
 org-buyer-confirm = Ändern und Tickets schicken
-org-remains = Nach Erstattungen
 org-history-buyer = Name oder Adresse wurde geändert.
 org-history-given-back = { $count ->
     [one] Ein Ticket wurde storniert, für das nichts zurückging.

@@ -178,5 +178,4 @@ dispute-open = Disputed
 dispute-won = Dispute closed
 dispute-lost = Charged back
 
-paid-in-the-end = After refunds
 past-bookings = Past and canceled

@@ -554,7 +554,6 @@ org-buyer-review-words = The tickets and link sent earlier will stop working, an
 org-buyer-stays-words = The booking stays in the buyer’s account.
 org-buyer-leaves-words = The booking will be removed from the buyer’s account.
 org-buyer-confirm = Save and send tickets
-org-remains = After refunds
 org-history-buyer = The name or e-mail address was changed.
 org-history-given-back = { $count ->
     [one] One ticket was canceled without a refund.

@@ -170,5 +170,4 @@ dispute-open = En disputa
 dispute-won = Disputa cerrada
 dispute-lost = Devuelto por el banco
 
-paid-in-the-end = Tras los reembolsos
 past-bookings = Pasadas y canceladas

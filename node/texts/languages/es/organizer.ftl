@@ -557,7 +557,6 @@ org-buyer-review-words = Las entradas enviadas antes y su enlace dejarán de val
 org-buyer-stays-words = La cuenta con la que se compró conserva la reserva.
 org-buyer-leaves-words = La cuenta con la que se compró ya no verá la reserva.
 org-buyer-confirm = Cambiar y enviar las entradas
-org-remains = Tras los reembolsos
 org-history-buyer = El pedido cambió de nombre o dirección.
 org-history-given-back = { $count ->
     [one] Se canceló una entrada por la que no se devolvió nada.
