@@ -49,6 +49,7 @@ before(async () => {
   await till.keyboard.press("Enter");
   await till.getByRole("button", { name: "Till 1" }).click();
   await till.getByLabel("Float").fill("100");
+  await till.locator("[name=increment]").fill("0.05");
   await till.keyboard.press("Enter");
   await till.locator("[data-testid=live][data-state=live]").waitFor();
 });
@@ -147,6 +148,9 @@ test("a payment on the wrong invoice is taken back, and the till collects that i
 
   await findAtTill(booking.number);
   await press(top(), "Take payment");
+  await top().locator("[name=amount]").fill("9.98");
+  await shows(top(), "Take $10.00");
+  await top().locator("[name=amount]").fill("30");
   await top().getByLabel("Cash received").fill("50");
   await press(top(), "Take $30.00");
   await shows(till.getByTestId("last"), "$20.00");

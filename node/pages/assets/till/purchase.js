@@ -56,7 +56,7 @@ export function balanceNotices(counter, booking) {
  * @param {string | undefined} tender
  * @returns {string}
  */
-export function refundLabel(amount, tender) {
+function refundLabel(amount, tender) {
   if (tender === "cash") return t("till-refund-cash", { amount });
   if (tender === "card") return t("till-refund-card", { amount });
   return tender === "invoice" ? t("till-refund-invoice", { amount }) : t("till-refund-amount", { amount });
@@ -97,7 +97,9 @@ function settle(counter, { id, number, currency }, balance) {
     },
   });
   const show = () => {
-    const amount = money(typed ? readAmount(typed.querySelector("input").value, digits) ?? 0 : -balance, currency);
+    const exact = typed ? readAmount(typed.querySelector("input").value, digits) ?? 0 : -balance;
+    const increment = (tender.value === "cash" && counter.till.state.session?.cash_increment) || 1;
+    const amount = money(Math.round(exact / increment) * increment, currency);
     asking.querySelector("button:not([type])").textContent = typed ? t("till-take-amount", { amount }) : refundLabel(amount, tender.value);
     terminal.hidden = tender.value !== "card";
     if (given) given.hidden = !terminal.hidden;
