@@ -2,9 +2,9 @@
 
 use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::{GatewayRefundState, RefundStatus};
 use marquee_ledger::purchase::TillMethod;
 use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::selling::order_history::{is_dispute_posting, sum};
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -152,7 +152,12 @@ fn movements(order: &Order) -> Vec<Movement> {
                 moved.push(Movement::settlement(order, posting.at_ms, amount));
             } else if account == PostingAccount::Gateway && order.till_payments().is_empty() {
                 let mut movement = Movement::new(sale_method(order), Some(posting.at_ms), amount);
-                if is_chargeback(order, posting.at_ms, amount) {
+                let is_dispute =
+                    sum(posting, PostingAccount::Chargebacks) != 0 || is_dispute_posting(order, posting);
+                if amount < 0 && order.is_imported() {
+                    // The import was undone.
+                    movement.kind = "purchase-reversal";
+                } else if amount < 0 && is_dispute {
                     movement.kind = "dispute-lost";
                 } else if amount > 0 && moved.iter().any(|earlier| earlier.amount < 0) {
                     movement.kind = "purchase-returned";
@@ -191,12 +196,4 @@ fn sale_method(order: &Order) -> &'static str {
     } else {
         "purchase-online"
     }
-}
-
-fn is_chargeback(order: &Order, at_ms: u64, amount: i64) -> bool {
-    order.refunds.iter().any(|dispute| {
-        matches!(dispute.status, RefundStatus::AtGateway { act: GatewayRefundState::DisputeLost, .. })
-            && dispute.requested_at_ms <= at_ms
-            && dispute.amount == -amount
-    })
 }

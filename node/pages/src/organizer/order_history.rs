@@ -10,7 +10,7 @@ use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::door::{GatePassage, TicketAttendance};
 use marquee_ledger::order::{GatewayRefundState, Posting, Refund, RefundId, RefundStatus};
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
-use marquee_services::selling::order_history::{OrderEvent, sum};
+use marquee_services::selling::order_history::{OrderEvent, is_dispute_posting, sum};
 use marquee_services::selling::order_view::OrderView;
 
 use super::super::selling::booking::translate_reason;
@@ -344,28 +344,4 @@ pub(super) fn describe_used_return(localizer: &Localizer, tickets: u16, are_seat
 fn join_details(details: &[String]) -> String {
     let details: Vec<&str> = details.iter().map(String::as_str).filter(|part| !part.is_empty()).collect();
     details.join(" · ")
-}
-
-/// Returns whether a bank's decision caused a posting. One that tickets or refunds cover has no `Chargebacks` line.
-fn is_dispute_posting(order: &Order, posting: &Posting) -> bool {
-    let gateway = sum(posting, PostingAccount::Gateway);
-    let mut disputes = order.refunds.iter().filter(|entry| {
-        matches!(
-            entry.status.gateway_state(),
-            Some(GatewayRefundState::DisputeLost | GatewayRefundState::DisputeWon)
-        ) && entry.amount == gateway.abs()
-    });
-    let mut remarks = order.remarks().filter(|(at_ms, _remark)| *at_ms == posting.at_ms);
-    match gateway {
-        ..=-1 => disputes.any(|entry| entry.requested_at_ms == posting.at_ms),
-        // The disputed payment belongs to another order of the purchase.
-        0 => {
-            sum(posting, PostingAccount::Sales) != 0
-                && remarks.any(|(_at_ms, remark)| matches!(remark.actor, Some(Actor::Gateway)))
-        }
-        1.. => {
-            disputes.any(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeWon))
-                && !remarks.any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::RefundFailed(_)))
-        }
-    }
 }

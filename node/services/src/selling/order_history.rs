@@ -4,7 +4,7 @@ use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::door::{GatePassage, TicketAttendance};
-use marquee_ledger::order::{Posting, Refund};
+use marquee_ledger::order::{GatewayRefundState, Order, Posting, Refund};
 
 use super::order_view::OrderView;
 
@@ -104,6 +104,31 @@ impl<'o> OrderView<'o> {
 #[must_use]
 pub fn sum(posting: &Posting, account: PostingAccount) -> i64 {
     posting.lines.iter().filter(|line| line.0 == account).map(|line| line.1).sum()
+}
+
+/// Returns whether a bank's decision caused a posting. One that tickets or refunds cover has no `Chargebacks` line.
+#[must_use]
+pub fn is_dispute_posting(order: &Order, posting: &Posting) -> bool {
+    let gateway = sum(posting, PostingAccount::Gateway);
+    let mut disputes = order.refunds.iter().filter(|entry| {
+        matches!(
+            entry.status.gateway_state(),
+            Some(GatewayRefundState::DisputeLost | GatewayRefundState::DisputeWon)
+        ) && entry.amount == gateway.abs()
+    });
+    let mut remarks = order.remarks().filter(|(at_ms, _remark)| *at_ms == posting.at_ms);
+    match gateway {
+        ..=-1 => disputes.any(|entry| entry.requested_at_ms == posting.at_ms),
+        // The disputed payment belongs to another order of the purchase.
+        0 => {
+            sum(posting, PostingAccount::Sales) != 0
+                && remarks.any(|(_at_ms, remark)| matches!(remark.actor, Some(Actor::Gateway)))
+        }
+        1.. => {
+            disputes.any(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeWon))
+                && !remarks.any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::RefundFailed(_)))
+        }
+    }
 }
 
 /// Returns whether a posting is the cancellation or the grant that created a refund.
