@@ -22,7 +22,7 @@ const REPLICATED_KEY_PREFIX: &str = "replicated-key:";
 pub struct ArchiveSettings {
     /// A directory, or `s3://BUCKET/PREFIX`. If unset, nothing is archived.
     pub location: Option<String>,
-    /// The file with the encryption key: 64 hexadecimal digits. Read it through [`Self::key_source`].
+    /// The file with the encryption key: 64 hexadecimal digits. Read it through [`Self::key`].
     pub key_file: Option<PathBuf>,
     /// URL of an S3-compatible server. If unset, Amazon S3 is used.
     pub endpoint: Option<String>,
@@ -43,6 +43,16 @@ pub struct ArchiveSettings {
     pub log_entries: u64,
 }
 
+/// The encryption key of an archive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ArchiveKey {
+    /// A file on this node.
+    File(PathBuf),
+    /// The hexadecimal digits from the cluster's replicated settings.
+    Replicated(Secret),
+}
+
 impl Default for ArchiveSettings {
     fn default() -> Self {
         Self {
@@ -60,15 +70,24 @@ impl Default for ArchiveSettings {
 }
 
 impl ArchiveSettings {
-    /// Returns the source of the encryption key: its file, or the key itself if the settings are replicated.
+    /// Decodes `key_file`, which is not a real path if the settings are replicated.
     #[must_use]
-    pub fn key_source(&self) -> Option<SecretSource> {
+    pub fn key(&self) -> Option<ArchiveKey> {
         let path = self.key_file.as_ref()?;
         let index =
             path.to_str().and_then(|text| text.strip_prefix(REPLICATED_KEY_PREFIX)?.parse::<usize>().ok());
         let keys = REPLICATED_KEYS.lock().unwrap_or_else(PoisonError::into_inner);
         let key = index.and_then(|index| keys.get(index).cloned());
-        Some(key.map_or_else(|| SecretSource::File(path.clone()), SecretSource::Text))
+        Some(key.map_or_else(|| ArchiveKey::File(path.clone()), ArchiveKey::Replicated))
+    }
+
+    /// Returns the [key](Self::key) in the form that other secrets have.
+    #[must_use]
+    pub fn key_source(&self) -> Option<SecretSource> {
+        Some(match self.key()? {
+            ArchiveKey::File(path) => SecretSource::File(path),
+            ArchiveKey::Replicated(digits) => SecretSource::Text(digits),
+        })
     }
 
     /// Returns the bucket and the prefix if the location is an `s3://` URL.

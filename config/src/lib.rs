@@ -69,7 +69,7 @@ mod secret;
 #[doc(hidden)]
 pub use crate::compat::*;
 pub use accounts::{Accounts, PasswordCost};
-pub use archive::ArchiveSettings;
+pub use archive::{ArchiveKey, ArchiveSettings};
 pub use byte_size::{ByteSize, NotAByteSize};
 pub use dns::{Dns, DomainName, NotADomainName};
 pub use error::{ConfigError, LoadError};

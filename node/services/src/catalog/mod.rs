@@ -42,6 +42,7 @@ use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
 use marquee_state::{directory, levels};
 use quotas::QuotaExceeded;
+pub(crate) use restrictions::DecodedWriteError;
 pub use step_keys::derive_idempotency_key;
 use terms::RecordExtension;
 

@@ -110,11 +110,21 @@ impl CatalogWriter {
     }
 }
 
+/// The meaning of a [`WriteError`]. That enum is released and exhaustive, so it carries a restriction as text.
+pub(crate) enum DecodedWriteError {
+    /// The variant has its literal meaning.
+    Base(WriteError),
+    Restricted(Restriction),
+}
+
 impl WriteError {
-    /// Returns the restriction that refused the write. It is carried as text, because this enum is exhaustive.
-    pub(crate) fn restriction(&self) -> Option<Restriction> {
-        let Self::Refused(Refusal::Invalid(text)) = self else { return None };
-        Restriction::ALL.iter().copied().find(|restriction| restriction.to_string() == *text)
+    pub(crate) fn decode(self) -> DecodedWriteError {
+        if let Self::Refused(Refusal::Invalid(text)) = &self
+            && let Some(restriction) = Restriction::ALL.iter().find(|known| known.to_string() == *text)
+        {
+            return DecodedWriteError::Restricted(*restriction);
+        }
+        DecodedWriteError::Base(self)
     }
 }
 

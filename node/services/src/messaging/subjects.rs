@@ -4,9 +4,10 @@
 //! |---|---|
 //! | Owner notice | An approval without an account. The last byte of the message id is the kind. |
 //! | Payment problem | A decision about [`PAYMENTS_BLOCKED_MARKER`] |
-//! | Dismissal | [`DISMISSAL_NOTICE`] |
+//! | Dismissal | A reserved ticket notice; see [`MessageSubject::dismissed_order`] |
+//!
+//! This list is closed. New subjects are variants of [`ExtendedSubject`](marquee_state::messages::ExtendedSubject).
 
-use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_state::messages::{MessageDraft, MessageSubject};
 use marquee_state::organizations::OrganizationStatus;
@@ -40,8 +41,8 @@ impl<'s> DecodedSubject<'s> {
     /// Decodes the subject of an in-app notification, or of a message about an order.
     #[must_use]
     pub fn from_subject(about: &'s MessageSubject) -> Self {
-        if let MessageSubject::Order { order, notice: DISMISSAL_NOTICE } = about {
-            return Self::Dismissal(*order);
+        if let Some(order) = about.dismissed_order() {
+            return Self::Dismissal(order);
         }
         let MessageSubject::OrganizationDecision { organization: PAYMENTS_BLOCKED_MARKER, status } = about
         else {

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use crate::accounts as service;
-use crate::catalog::WriteError;
+use crate::catalog::{DecodedWriteError, WriteError};
 use marquee_cluster::divergence_resolution::ReconcileError;
 use marquee_cluster::planning::PlanError;
 use marquee_cluster::replica::Failure;
@@ -30,9 +30,10 @@ const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 impl From<WriteError> for Problem {
     fn from(error: WriteError) -> Self {
-        if let Some(restriction) = error.restriction() {
-            return restriction.into();
-        }
+        let error = match error.decode() {
+            DecodedWriteError::Base(error) => error,
+            DecodedWriteError::Restricted(restriction) => return restriction.into(),
+        };
         match error {
             WriteError::Invalid(faults) => Self::invalid_fields(faults),
             WriteError::HallTaken { by, detail } => Self::new(kinds::HALL_TAKEN)

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::StreamExt;
-use marquee_config::{ArchiveSettings, SecretSource};
+use marquee_config::{ArchiveKey, ArchiveSettings, SecretSource};
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -45,12 +45,16 @@ impl ArchiveStore {
         session_token: Option<&SecretSource>,
     ) -> Result<Self, ArchiveError> {
         let invalid = |why: &dyn Display| ArchiveError::Settings(why.to_string());
-        let (Some(location), Some(key_file)) = (&settings.location, &settings.key_file) else {
+        let (Some(location), Some(key)) = (&settings.location, settings.key()) else {
             return Err(invalid(&"it needs a location and a key"));
         };
-        let key = Arc::new(match settings.key_source() {
-            Some(SecretSource::Text(digits)) => KeyFile::parse(key_file.clone(), digits.expose())?,
-            Some(_) | None => KeyFile::read(key_file.clone())?,
+        let key = Arc::new(match key {
+            ArchiveKey::File(path) => KeyFile::read(path)?,
+            // Errors name the setting, because there is no file.
+            ArchiveKey::Replicated(digits) => {
+                KeyFile::parse("cluster.archive.key_file".into(), digits.expose())?
+            }
+            _ => return Err(invalid(&"this kind of key is not supported")),
         });
         let location = if let Some((bucket, prefix)) = settings.bucket() {
             let prefix = Path::parse(prefix).map_err(|error| invalid(&error))?;

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, ConversationId, OrderId, OrganizationId, PerformanceId};
 use marquee_schema::{Level, Stored};
@@ -247,6 +248,12 @@ pub struct HeldTickets {
 }
 
 impl MessageSubject {
+    /// Returns the order if this subject stands for the dismissal of a discarded change.
+    #[must_use]
+    pub const fn dismissed_order(&self) -> Option<OrderId> {
+        if let Self::Order { order, notice: DISMISSAL_NOTICE } = self { Some(*order) } else { None }
+    }
+
     /// Returns the message's rate limit category, if it has one.
     #[must_use]
     pub const fn rate_limit_category(&self) -> Option<RateLimitCategory> {

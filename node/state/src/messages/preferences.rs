@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::change::{OrderNotice, TicketNotice};
-use marquee_ledger::discarded::DISMISSAL_NOTICE;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -108,7 +107,7 @@ impl NotificationKind {
     #[must_use]
     pub const fn from_subject(about: &MessageSubject) -> Option<Self> {
         match about {
-            MessageSubject::Order { notice: DISMISSAL_NOTICE, .. } => None,
+            MessageSubject::Order { .. } if about.dismissed_order().is_some() => None,
             MessageSubject::Order { notice, .. } => match notice {
                 OrderNotice::Booked
                 | OrderNotice::Refunded { .. }
