@@ -230,7 +230,7 @@ pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 
 /// Payments carry their booking number, and the directory stores how far each gateway account's events were read.
 pub const GATEWAY_TRACKING: Level = Level(20);
-/// Owners get separate notices about a changed host name and a connected payout account.
+/// Owners get a separate notice about a connected payout account.
 pub const SETUP_NOTICES: Level = Level(20);
 /// A host name records who claimed it, and stays in service until its replacement is verified.
 pub(crate) const HOST_REPLACEMENTS: Level = Level(20);

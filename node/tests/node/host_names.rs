@@ -13,7 +13,7 @@ use marquee_http::App;
 use marquee_http::web::tls::{Certificate, PublicCertificate, server_config_with_resolver};
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_node::accounts::Role;
-use marquee_services::organizations::host_checks::record_check;
+use marquee_services::organizations::host_checks::{record_check, report_failing_renewal};
 use marquee_services::organizations::host_names::{HostOwner, host_of_seller, owner_of_host};
 use marquee_services::outbox::run_wallet_registration;
 use marquee_state::organizations::{Edit, HostCheck, HostClaim, MemberRole, PayoutAccount};
@@ -169,7 +169,7 @@ async fn an_unverified_name_serves_no_page_over_plain_http() {
 }
 
 #[tokio::test]
-async fn owners_get_an_email_when_the_txt_record_disappears_or_the_name_changes() {
+async fn owners_get_an_email_when_their_name_fails_or_changes() {
     let (show, catcher) = start_with_mail().await;
     let bearer = show.sign_up("ann@example.com", "Ann").await;
     let account = show.get("/v1/accounts/me", &[("authorization", bearer.as_str())]).await.json();
@@ -182,17 +182,35 @@ async fn owners_get_an_email_when_the_txt_record_disappears_or_the_name_changes(
 
     let seller = OrganizationId::from_owner(ORGANIZER);
     let replica = &show.house.app.replica;
+    let expect_email = async |subject: &str, host: &str| {
+        let text = wait_for_email(&catcher, "ann@example.com", subject).await;
+        assert!(text.contains(host), "{text}");
+    };
+    expect_email("Your custom domain has stopped working", HOST).await;
+    report_failing_renewal(&show.house.app, HOST, jiff::Timestamp::now()).await;
+    expect_email("The certificate of your domain expires soon", HOST).await;
+
+    give_host(&show.house.app, seller, HOST).await;
     let setup = claim(&show, ORGANIZER, "new.test").await.json();
     assert_eq!(setup["replaces"], HOST);
     assert_eq!(host_of_seller(replica, seller).as_deref(), Some(HOST));
     zone.add_proof(&setup);
     assert_eq!(verify(&show, ORGANIZER).await["is_verified"], true);
     assert_eq!(owner_of_host(replica, HOST), HostOwner::Retired);
-    wait_for_email(&catcher, "ann@example.com", "Your custom domain changed").await;
+    expect_email("Your storefront has a new domain", "new.test").await;
     let path = format!("organizations/{seller}/credentials");
     let listed = call_ok(&show, &bearer, "GET", &path, Value::Null).await;
     assert_eq!(listed["items"][0]["name"], "new.test");
     assert_eq!(listed["items"][0]["created_by"]["id"], ORGANIZER.to_string());
+
+    zone.add_proof(&claim(&show, STRANGER, "new.test").await.json());
+    verify(&show, STRANGER).await;
+    expect_email("Another organization now uses your domain", "new.test").await;
+    give_host(&show.house.app, seller, HOST).await;
+    let removal =
+        call(&show, &bearer, "DELETE", &format!("organizations/{seller}/host-name"), Value::Null).await;
+    assert!(removal.status.is_success(), "{removal:?}");
+    expect_email("Your custom domain was removed", HOST).await;
     show.close().await;
 }
 

@@ -8,7 +8,7 @@ use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::organizations::owner_notices::OwnerNotice;
 use marquee_services::organizations::record_or_implicit;
 use marquee_state::accounts::UserAgent;
-use marquee_state::messages::{Message, MessageSubject};
+use marquee_state::messages::{HostNotice, Message, MessageSubject};
 use marquee_state::organizations::OrganizationStatus;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_texts::Texts;
@@ -141,18 +141,46 @@ impl MessageComposer {
         id: OrganizationId,
         at_ms: u64,
     ) -> EmailContent {
-        let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
         let (label, path) = notice.link();
-        let page = format!("{}{path}", self.0.shop_url());
+        let mut content = self.compose_owner_email(texts, id, notice.name(), label, path);
+        content.facts.push(texts.format_time(at_ms, &TimeZone::UTC, 0).text.into());
+        content
+    }
+
+    pub(crate) fn compose_host_notice(
+        &self,
+        texts: Texts,
+        id: OrganizationId,
+        host: &str,
+        notice: HostNotice,
+    ) -> EmailContent {
+        let mut content =
+            self.compose_owner_email(texts, id, notice.name(), "host-review", "/organizer/host-name");
+        content.facts.push(host.to_owned().into());
+        content
+    }
+
+    pub(crate) fn compose_payout_confirmation(&self, texts: Texts, id: OrganizationId) -> EmailContent {
+        let (label, path) = OwnerNotice::PayoutChanged.link();
+        self.compose_owner_email(texts, id, "payouts-connected", label, path)
+    }
+
+    /// `name` selects the texts, and `label` is the translation key of the button that opens `path`.
+    fn compose_owner_email(
+        &self,
+        texts: Texts,
+        id: OrganizationId,
+        name: &str,
+        label: &'static str,
+        path: &str,
+    ) -> EmailContent {
+        let record = record_or_implicit(&self.0.replica.catalog_cache().read(), id);
         EmailContent {
-            paragraphs: vec![texts.word("owner-notice-text", notice.name())],
-            facts: vec![
-                record.profile.name.clone().into(),
-                texts.format_time(at_ms, &TimeZone::UTC, 0).text.into(),
-            ],
-            action: Some((texts.t(label).into_owned(), page)),
+            paragraphs: vec![texts.word("owner-notice-text", name)],
+            facts: vec![record.profile.name.clone().into()],
+            action: Some((texts.t(label).into_owned(), format!("{}{path}", self.0.shop_url()))),
             foot: texts.t("owner-email-foot").into_owned(),
-            ..EmailContent::with_title(texts, texts.word("owner-notice-title", notice.name()))
+            ..EmailContent::with_title(texts, texts.word("owner-notice-title", name))
         }
     }
 

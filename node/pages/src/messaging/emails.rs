@@ -229,6 +229,10 @@ impl MessageComposer {
         let texts = Texts::for_language(Language::by_tag(&draft.language).unwrap_or(Language::English));
         let content = match &draft.about {
             ExtendedSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
+            ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
+            ExtendedSubject::HostName(id, host, notice) => {
+                Some(self.compose_host_notice(texts, *id, host, *notice))
+            }
             _ => return Err(Problem::unexpected(&draft.about)),
         };
         content.map(|content| self.render_email(draft.id, &draft.to, content, Vec::new())).transpose()

@@ -8,14 +8,14 @@ use http::Uri;
 use jiff::Timestamp;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_state::levels;
+use marquee_state::messages::{ExtendedSubject, HostNotice};
 use marquee_state::organizations::{ExtendedEdit, HostCheck, HostClaim};
 use serde::Serialize;
 use tokio::time::timeout;
 use utoipa::ToSchema;
 
 use super::host_names::{platform_hosts, seller_of_host};
-use super::owner_notices::OwnerNotice;
+use super::owner_notices::{OwnerNotice, notify_owners};
 use super::{Error, await_outcome};
 use crate::NodeServices;
 use crate::dns_resolver::{DnsResolver, LookupError};
@@ -101,42 +101,41 @@ pub async fn record_check(
         tracing::info!(organization = %id, host = claim.name.as_str(), ?check, "a seller's host name changed its state");
         await_outcome(node.replica(), &outcome).await;
         if updated.is_verified && !claim.is_verified {
-            report_change(node, id, claim, "verified").await;
+            report_change(node, id, &claim.name, HostNotice::Verified, claim.claimed_ms).await;
             if let Some(previous) = previous_owner.filter(|previous| *previous != id) {
-                report_change(node, previous, claim, "taken over").await;
+                report_change(node, previous, &claim.name, HostNotice::TakenOver, claim.claimed_ms).await;
             }
         } else if let (None, Some(expires_ms)) = (claim.expires_ms, updated.expires_ms) {
             // A record that comes and goes causes at most one e-mail a day.
             let cause = format!("{} {}", claim.name, expires_ms / DAY_MS);
             OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
         } else if claim.is_ready() && !updated.is_ready() {
-            let cause = format!("{} offline {}", claim.name, node.replica().clock_ms() / DAY_MS);
-            OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
+            let day = node.replica().clock_ms() / DAY_MS;
+            report_change(node, id, &claim.name, HostNotice::Offline, day).await;
         }
     }
     Ok(())
 }
 
-/// E-mails the owners that their storefront's host name has changed, once per claim and kind of `change`.
+/// E-mails the owners once per host name, notice and `cause`.
 pub(super) async fn report_change(
     node: &dyn NodeServices,
     id: OrganizationId,
-    claim: &HostClaim,
-    change: &str,
+    host: &str,
+    notice: HostNotice,
+    cause: u64,
 ) {
-    if node.replica().feature_level() >= levels::SETUP_NOTICES {
-        let cause = format!("{} {} {change}", claim.name, claim.claimed_ms);
-        OwnerNotice::HostNameChanged.send(node, id, cause.as_bytes()).await;
-    }
+    let about = ExtendedSubject::HostName(id, host.to_owned(), notice);
+    notify_owners(node, id, about, &format!("{host} {} {cause}", notice.name())).await;
 }
 
-/// E-mails the owners of `host` that its certificate cannot be renewed. Calls from several nodes about the same
+/// E-mails the owners of `host` that its certificate has not been renewed. Repeated calls about the same
 /// certificate cause one e-mail.
 #[compile_once]
 pub async fn report_failing_renewal(node: &dyn NodeServices, host: &str, expires_at: Timestamp) {
     if let Some(id) = seller_of_host(node.replica(), host) {
-        let cause = format!("{host} certificate {expires_at}");
-        OwnerNotice::HostRecordMissing.send(node, id, cause.as_bytes()).await;
+        report_change(node, id, host, HostNotice::RenewalOverdue, expires_at.as_second().unsigned_abs())
+            .await;
     }
 }
 

@@ -3,6 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_config::DomainName;
 use marquee_ledger::{OrganizationId, RequestKey};
+use marquee_state::messages::HostNotice;
 use marquee_state::organizations::{Capability, ExtendedEdit, HostClaim, HostNames, Permission};
 
 use super::host_checks::{DnsRecord, TXT_PREFIX, check_dns, cluster_hosts, report_change};
@@ -118,7 +119,7 @@ pub async fn remove(
         .apply_extended(key, context.account()?, id, ExtendedEdit::HostName(None), detail)
         .await?;
     if claim.is_verified {
-        report_change(context.node(), id, &claim, "removed").await;
+        report_change(context.node(), id, &claim.name, HostNotice::Removed, claim.claimed_ms).await;
     }
     Ok(())
 }

@@ -3,6 +3,8 @@
 //! [`MessageSubject`] is released and exhaustive. A notice is therefore stored as an `OrganizationDecision` without an
 //! account, and the last byte of its id holds the kind. A box office's notice names its venue in the partition of the
 //! message's performance.
+//!
+//! That list of kinds is closed. A new notice is an [`ExtendedSubject`], and is sent with `notify_owners`.
 
 use futures_util::future::join_all;
 use marquee_cluster::replica::{Failure, Replica};
@@ -10,7 +12,8 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId, PerformanceId};
 use marquee_state::levels;
 use marquee_state::messages::{
-    MessageDraft, MessageId, MessageSubject, NewNotification, NotificationContent,
+    ExtendedCommand, ExtendedDraft, ExtendedSubject, MessageDraft, MessageId, MessageSubject,
+    NewNotification, NotificationContent,
 };
 use marquee_state::organizations::{OrganizationStatus, Permission};
 
@@ -42,12 +45,8 @@ pub enum OwnerNotice {
     PaymentsRejected = 6,
     /// The account to which buyers transfer money was entered, changed or removed.
     BankAccountChanged = 7,
-    /// The storefront's host name has lost a DNS record or its certificate, or the certificate cannot be renewed.
+    /// The TXT record of the storefront's host name is gone, and the grace period has begun.
     HostRecordMissing = 8,
-    /// A payout account finished its setup, and now receives the payments.
-    PayoutConnected = 9,
-    /// The storefront's host name was verified, removed, or taken over by another organization.
-    HostNameChanged = 10,
 }
 
 impl OwnerNotice {
@@ -68,8 +67,6 @@ impl OwnerNotice {
             Self::PaymentsRejected,
             Self::BankAccountChanged,
             Self::HostRecordMissing,
-            Self::PayoutConnected,
-            Self::HostNameChanged,
         ]
         .into_iter();
         Some((kinds.find(|kind| *kind as u128 == draft.id.0 & KIND_MASK)?, *organization))
@@ -87,8 +84,6 @@ impl OwnerNotice {
             Self::PaymentsRejected => "payments-rejected",
             Self::BankAccountChanged => "bank-account",
             Self::HostRecordMissing => "host-record",
-            Self::HostNameChanged => "host-name",
-            Self::PayoutConnected => "payouts-connected",
         }
     }
 
@@ -100,12 +95,9 @@ impl OwnerNotice {
             Self::PaymentsRejected => ("payments-rejected-details", "/organizer/payouts"),
             Self::BankAccountChanged => ("bank-transfer-edit-iban", "/organizer/invoicing"),
             Self::HostRecordMissing => ("host-check", "/organizer/host-name"),
-            Self::HostNameChanged => ("host-title", "/organizer/host-name"),
-            Self::ApiKeyCreated
-            | Self::PayoutChanged
-            | Self::PayoutConnected
-            | Self::AccessReduced
-            | Self::OfficeMemberAdded => ("credentials-review", "/organizer/team?credentials#credentials"),
+            Self::ApiKeyCreated | Self::PayoutChanged | Self::AccessReduced | Self::OfficeMemberAdded => {
+                ("credentials-review", "/organizer/team?credentials#credentials")
+            }
         }
     }
 
@@ -143,6 +135,31 @@ impl OwnerNotice {
         queue_messages(replica, vec![MessageDraft { id, to, account: None, language, about, performance }])
             .await
     }
+}
+
+/// E-mails each owner once per `cause`. A failure is retried in the background, as is a notice during an upgrade.
+#[compile_once]
+pub(super) async fn notify_owners(
+    node: &dyn NodeServices,
+    organization: OrganizationId,
+    about: ExtendedSubject,
+    cause: &str,
+) {
+    if !node.settings().cluster.mail.is_enabled() {
+        return;
+    }
+    let mut sends = Vec::new();
+    for owner in recipients(node.replica(), organization, Permission::ManageTeam) {
+        let about = about.clone();
+        let cause = format!("owner notice {organization} {cause}");
+        let attempt = move |replica: Replica| async move {
+            let Some((to, language)) = account_contact(&replica, owner).await? else { return Ok(()) };
+            let draft = ExtendedDraft::new(to, &language, about, &[cause.as_bytes()]);
+            replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await.map(drop)
+        };
+        sends.push(queue_notice(node.replica().clone(), owner, "owner notice", attempt));
+    }
+    join_all(sends).await;
 }
 
 /// Sends each owner one e-mail and one in-app notification per `cause`, such as the start of a block.

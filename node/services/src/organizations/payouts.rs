@@ -8,12 +8,13 @@ use marquee_payments::{AccountOptions, GatewayError};
 use marquee_search::places::Country;
 use marquee_state::accounts::Role;
 use marquee_state::levels;
+use marquee_state::messages::ExtendedSubject;
 use marquee_state::organizations::{
     Capability, Edit, ExtendedEdit, Organization, PayoutAccount, PayoutOrigin, Permission,
 };
 
 use super::audit_detail::describe_edit;
-use super::owner_notices::OwnerNotice;
+use super::owner_notices::{OwnerNotice, notify_owners};
 use super::use_cases::{confirm, load};
 use crate::accounting::Books;
 use crate::outbox::{Onboarding, PayoutImportStatus, wallet_domains};
@@ -318,12 +319,12 @@ pub async fn activate_account(
 
 /// Notifies the owners of a ready account, and registers the domains for its payment wallets.
 async fn announce_account(node: &dyn NodeServices, organization: OrganizationId, payout: &PayoutAccount) {
-    let notice = if node.replica().feature_level() >= levels::SETUP_NOTICES {
-        OwnerNotice::PayoutConnected
+    if node.replica().feature_level() >= levels::SETUP_NOTICES {
+        notify_owners(node, organization, ExtendedSubject::PayoutConnected(organization), &payout.account)
+            .await;
     } else {
-        OwnerNotice::PayoutChanged
-    };
-    notice.send(node, organization, payout.account.as_bytes()).await;
+        OwnerNotice::PayoutChanged.send(node, organization, payout.account.as_bytes()).await;
+    }
     tracing::info!(%organization, account = %payout.account, "payout account is ready");
     let mut calls = Vec::new();
     for domain in wallet_domains(node) {

@@ -1,9 +1,9 @@
 //! The e-mails that the exhaustive [`MessageSubject`](super::MessageSubject) lacks, from feature level 20 on.
 //!
-//! They share the tables, the delivery queue, retention and erasure with other messages. Their recipients have asked
-//! for them, so they are sent despite opt-outs and earlier bounces. The sender must therefore count a quota.
+//! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
+//! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
-use marquee_ledger::HoldId;
+use marquee_ledger::{HoldId, OrganizationId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -19,6 +19,47 @@ pub enum ExtendedSubject {
     /// The payment link of this reservation.
     #[stored(since = 20)]
     PaymentLink(HoldId),
+    /// A notice to an owner that the organization's payout account has finished its setup.
+    #[stored(since = 20)]
+    PayoutConnected(OrganizationId),
+    /// A notice to an owner about a storefront's host name.
+    #[stored(since = 20, fields = 3)]
+    HostName(OrganizationId, String, HostNotice),
+}
+
+/// A change to a storefront's host name that the organization's owners must know about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum HostNotice {
+    /// The name was verified, and has replaced any earlier one.
+    #[stored(since = 20)]
+    Verified,
+    /// A member removed the verified name.
+    #[stored(since = 20)]
+    Removed,
+    /// Another organization proved ownership of the name.
+    #[stored(since = 20)]
+    TakenOver,
+    /// The name has lost a DNS record or its certificate, and no longer serves the storefront.
+    #[stored(since = 20)]
+    Offline,
+    /// The certificate should have been renewed by now.
+    #[stored(since = 20)]
+    RenewalOverdue,
+}
+
+impl HostNotice {
+    /// Returns the notice's name in translation keys.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Verified => "host-verified",
+            Self::Removed => "host-removed",
+            Self::TakenOver => "host-taken-over",
+            Self::Offline => "host-offline",
+            Self::RenewalOverdue => "host-renewal",
+        }
+    }
 }
 
 impl ExtendedSubject {
@@ -27,6 +68,7 @@ impl ExtendedSubject {
     pub const fn venue(&self) -> Option<u32> {
         match self {
             Self::PaymentLink(reservation) => Some(reservation.partition()),
+            Self::PayoutConnected(_) | Self::HostName(..) => None,
         }
     }
 }

@@ -192,6 +192,7 @@ async fn owners_are_notified_and_confirm_or_replace_a_former_members_payout_acco
     wait_for_email(&catcher, "ann@example.com", "Review your credentials after a team change").await;
     let kept = owner.get(&payouts).await;
     assert_eq!(json!([kept["status"], kept["needs_confirmation"]]), json!(["ready", true]));
+    wait_for_email(&catcher, "ann@example.com", "Your payout account is ready").await;
     let finance = OfficeClient { at: owner.at, bearer: show.bearer(STRANGER, &[Role::Organizer]) };
     join(&show.house.app, ORGANIZER, STRANGER, MemberRole::Finance).await;
     for action in ["payouts/confirmation", "payouts/replacement"] {

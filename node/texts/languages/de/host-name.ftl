@@ -23,6 +23,7 @@ host-record-name = Name des Eintrags
 host-record-name-hint = Falls Ihr Anbieter die Domain selbst anhängt, geben Sie nur den Teil davor ein.
 host-record-value = Wert
 host-check = Jetzt prüfen
+host-review = Domain prüfen
 host-checked = Wir haben Ihre Einträge geprüft. DNS-Änderungen werden manchmal erst nach einigen Stunden sichtbar.
 host-lookup-failed = Die DNS-Abfrage ist fehlgeschlagen. Versuchen Sie es in einigen Minuten erneut.
 host-change = Keine eigene Domain mehr verwenden

@@ -23,6 +23,7 @@ host-record-name = Record name
 host-record-name-hint = If your provider appends your domain, enter only the part before it.
 host-record-value = Value
 host-check = Check now
+host-review = Review your domain
 host-checked = We have checked your records. DNS changes can take a few hours to appear.
 host-lookup-failed = The DNS lookup failed. Try again in a few minutes.
 host-change = Stop using a custom domain

@@ -23,6 +23,7 @@ host-record-name = Nombre del registro
 host-record-name-hint = Si su proveedor añade el dominio, escriba solo la parte anterior.
 host-record-value = Valor
 host-check = Comprobar ahora
+host-review = Revisar el dominio
 host-checked = Hemos comprobado sus registros. Los cambios de DNS pueden tardar unas horas en aparecer.
 host-lookup-failed = La consulta DNS ha fallado. Inténtelo de nuevo en unos minutos.
 host-change = Dejar de usar un dominio propio
