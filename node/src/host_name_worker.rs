@@ -3,15 +3,20 @@
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use hyper::Uri;
+use jiff::Timestamp;
 use marquee_http::App;
+use marquee_http::web::tls::parse_validity;
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::Error;
-use marquee_services::organizations::host_checks::{check_dns, record_check, resolver, url_host};
+use marquee_services::organizations::host_checks::{
+    check_dns, record_check, report_failing_renewal, resolver, url_host,
+};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::organizations::{HostCheck, HostClaim};
 use rustls::pki_types::ServerName;
@@ -26,6 +31,8 @@ const CHECKS_PER_ROUND: usize = 32;
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
 const PAUSE_MIN: Duration = Duration::from_secs(60);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A long-lived certificate is usually renewed in its last month, so an earlier warning would be a false alarm.
+const RENEWAL_WARNING_SECONDS_MAX: i64 = 15 * 86_400;
 
 struct Schedule {
     claim: HostClaim,
@@ -60,6 +67,12 @@ pub(crate) async fn run(app: &App) {
         }
         join_all(checks).await;
     }
+}
+
+/// Returns whether a certificate is in the last sixth of its lifetime, and in its last 15 days.
+pub(crate) fn is_renewal_overdue(validity: &Range<Timestamp>, now: Timestamp) -> bool {
+    let end = validity.end.as_second();
+    now.as_second() >= end - RENEWAL_WARNING_SECONDS_MAX.min((end - validity.start.as_second()) / 6)
 }
 
 /// Updates the schedules from the catalog, and returns the claims to check now.
@@ -114,7 +127,7 @@ async fn has_certificate(app: &App, host: &str) -> Option<bool> {
 }
 
 /// Requests the certificate for `host` from the proxy or edge node at the shop's URL. The seller's DNS records have no
-/// influence on where the node connects.
+/// influence on where the node connects. Warns the owners if the certificate is about to expire.
 async fn probe_certificate(app: &App, host: &str) -> Option<bool> {
     let url = app.shop_url();
     let port = url.parse::<Uri>().ok()?.port_u16().unwrap_or(443);
@@ -124,8 +137,31 @@ async fn probe_certificate(app: &App, host: &str) -> Option<bool> {
     let config = marquee_outbound::trust::client_config_builder().with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).ok()?;
     match TlsConnector::from(Arc::new(config)).connect(name, stream).await {
-        Ok(_stream) => Some(true),
+        Ok(stream) => {
+            let certificate = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
+            if let Some(validity) = certificate.and_then(|certificate| parse_validity(certificate))
+                && is_renewal_overdue(&validity, Timestamp::now())
+            {
+                report_failing_renewal(app, host, validity.end).await;
+            }
+            Some(true)
+        }
         // TLS errors have this kind, unlike network errors.
         Err(error) => (error.kind() == ErrorKind::InvalidData).then_some(false),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_renewal_is_overdue_in_the_last_sixth_but_for_at_most_15_days() {
+        let day = |number: i64| Timestamp::from_second(number * 86_400).unwrap();
+        for (lifetime, first_warning) in [(6, 5), (90, 75), (365, 350)] {
+            let validity = day(0)..day(lifetime);
+            assert!(!is_renewal_overdue(&validity, day(first_warning - 1)), "{lifetime}");
+            assert!(is_renewal_overdue(&validity, day(first_warning)), "{lifetime}");
+        }
     }
 }

@@ -242,7 +242,9 @@ pub fn acme_certificate_file(data_dir: &Path, acme: &Acme) -> PathBuf {
     data_dir.join("acme").join(&server.as_str()[..16]).join("certificate.pem")
 }
 
-fn parse_validity(certificate: &[u8]) -> Option<Range<Timestamp>> {
+/// Returns the period in which clients accept a DER certificate, or `None` if it cannot be parsed.
+#[must_use]
+pub fn parse_validity(certificate: &[u8]) -> Option<Range<Timestamp>> {
     let (_rest, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let start = Timestamp::from_second(parsed.validity().not_before.timestamp()).ok()?;
     // A certificate that never expires ends on 9999-12-31, which is just beyond the range of `Timestamp`.

@@ -22,6 +22,7 @@ use tokio::time::Instant;
 use super::order::{OrderError, RetryAfter, order_certificate};
 use super::sharing::{Peer, Rank, Status, Step, WAIT_SECONDS_MAX, may_order, next_step};
 use super::{AcmeClient, Slot, write_private_file};
+use crate::host_name_worker::is_renewal_overdue;
 
 const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval while a seller's certificate is current. A node may have thousands of them.
@@ -115,7 +116,7 @@ impl<'a> Renewer<'a> {
         let Some(validity) = self.certificate.as_ref().and_then(Certificate::validity) else { return };
         if self.status.failures > 0
             && self.reported_expiry != Some(validity.end)
-            && is_in_last_sixth(&validity, Timestamp::now())
+            && is_renewal_overdue(&validity, Timestamp::now())
         {
             report_failing_renewal(&self.client.app, host, validity.end).await;
             self.reported_expiry = Some(validity.end);
@@ -347,11 +348,6 @@ fn is_in_last_third(validity: &Range<Timestamp>, now: Timestamp) -> bool {
     now.as_second() >= end - (end - start) / 3
 }
 
-fn is_in_last_sixth(validity: &Range<Timestamp>, now: Timestamp) -> bool {
-    let end = validity.end.as_second();
-    now.as_second() >= end - (end - validity.start.as_second()) / 6
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -361,7 +357,5 @@ mod tests {
         let day = |number: i64| Timestamp::from_second(number * 86_400).unwrap();
         let is_due = |today| is_in_last_third(&(day(100)..day(190)), day(today));
         assert_eq!([99, 100, 159, 160, 200].map(is_due), [false, false, false, true, true]);
-        let warns = |today| is_in_last_sixth(&(day(100)..day(190)), day(today));
-        assert_eq!([174, 175, 200].map(warns), [false, true, true]);
     }
 }
