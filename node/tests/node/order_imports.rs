@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use crate::email_verification::confirm_email;
 use crate::import_limits::{self, build_workbook};
+use crate::organization_status::Seller;
 use crate::pages::Browser;
 use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::test_cluster::with_timeout;
@@ -145,6 +146,11 @@ async fn file_is_previewed_imported_once_and_undone() {
     assert_eq!((&list["items"][0]["name"], &list["items"][0]["tickets"]), (&json!("spring.csv"), &json!(3)));
 
     assert_eq!(undo(&show, STRANGER, &import).await.status, 404);
+    let operator = Seller::of_fixture(&show).operator();
+    operator.ok("PUT", "~/controls", json!({"refunds_frozen": true})).await;
+    let refused = undo(&show, ORGANIZER, &import).await;
+    assert_eq!(refused.assert_problem(403, "forbidden")["restriction"], "refunds_frozen");
+    operator.ok("PUT", "~/controls", json!({})).await;
     assert_eq!(undo(&show, ORGANIZER, &import).await.json()["status"], "undone");
     assert_eq!(show.seat_statuses().await, unsold);
     assert_ne!(upload(&show, "", FILE).await["id"], import["id"]);

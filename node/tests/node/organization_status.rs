@@ -468,6 +468,8 @@ async fn a_freeze_stops_the_sellers_refunds_and_exports_but_not_the_buyers() {
     seller.call("PUT", "~/controls", json!({})).await.assert_problem(403, "forbidden");
     seller.operator().ok("POST", &format!("{booking}/refunds"), refund).await;
     seller.set_status("suspended").await;
+    let refused = show.post(&format!("/v1/{booking}/erasure"), &link, &json!({})).await;
+    assert_eq!(refused.assert_problem(403, "forbidden")["restriction"], "suspended");
     let transfer = format!("/v1/tickets/{}/transfer", id_of(&order["tickets"][0]));
     let refused = show.post(&transfer, &link, &json!({"email": "eve@example.com", "name": "Eve"})).await;
     assert_eq!(refused.assert_problem(403, "forbidden")["restriction"], "suspended");

@@ -1,7 +1,7 @@
 //! Authorization for an order, a ticket or a performance.
 
 use marquee_ledger::{Order, OrderId, PerformanceId, TicketId};
-use marquee_state::organizations::{Permission, Resource};
+use marquee_state::organizations::{Capability, Permission, Resource};
 
 use crate::selling::hall::SeatIdPrefix;
 use crate::selling::orders::OrderWithReceipt;
@@ -53,19 +53,25 @@ pub fn authorize_order(
         }
         return Ok((order, OrderRole::Seller));
     }
-    // A member's link acts as the buyer, but the organization's restrictions apply to it.
-    let is_member_link =
-        context.credentials().token.is_some_and(|token| context.selling().is_member_link(&order, token));
     for permission in permissions {
         context.authorize_seller(*permission, &order, role)?;
-        if is_member_link {
-            let catalog = context.replica().catalog_cache().read();
-            if let Some(restriction) = catalog.restriction(permission.capability(), Resource::sale(&order)) {
-                return Err(restriction.into());
-            }
-        }
+        restrict_member_link(context.node(), &order, &context.credentials(), permission.capability())?;
     }
     Ok((order, role))
+}
+
+/// A member's booking link acts as the buyer, but the organization's restrictions apply to it.
+pub(super) fn restrict_member_link(
+    node: &dyn NodeServices,
+    order: &Order,
+    credentials: &CallerCredentials,
+    capability: Capability,
+) -> Result<(), Problem> {
+    if !credentials.token.is_some_and(|token| node.selling().is_member_link(order, token)) {
+        return Ok(());
+    }
+    let restriction = node.replica().catalog_cache().read().restriction(capability, Resource::sale(order));
+    restriction.map_or(Ok(()), |restriction| Err(restriction.into()))
 }
 
 /// Loads an order and the caller's role in it, such as buyer or seller.

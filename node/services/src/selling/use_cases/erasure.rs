@@ -8,8 +8,10 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::erasure::{ErasureObstacle, ErasureScope, RetainedData};
 use marquee_ledger::{AccountId, Order, OrderId, TicketId};
 use marquee_state::accounts::Role;
+use marquee_state::organizations::Capability;
 use marquee_state::partition::Partition;
 
+use super::access::restrict_member_link;
 use super::waitlist::parse_guest_email;
 use super::{load_authorized_order, load_authorized_ticket};
 use crate::selling::erasure::GuestErasureReport;
@@ -97,6 +99,7 @@ pub fn authorize_booking_erasure(
     if role != OrderRole::Buyer && !is_support {
         return Err(Problem::forbidden("only the buyer and support can erase a booking's personal data"));
     }
+    restrict_member_link(node, &found.order, caller, Capability::Operate)?;
     if found.order.buyer.account.is_some() {
         return Err(Problem::forbidden(HAS_ACCOUNT));
     }

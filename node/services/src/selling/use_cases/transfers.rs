@@ -4,8 +4,9 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{RequestKey, TicketId};
-use marquee_state::organizations::{Capability, Resource};
+use marquee_state::organizations::Capability;
 
+use super::access::restrict_member_link;
 use super::{Contact, load_authorized_ticket};
 use crate::quotas::Quotas;
 use crate::selling::permissions::{CallerCredentials, transfer_token};
@@ -97,13 +98,7 @@ pub fn authorize_transfer(
     credentials: &CallerCredentials,
 ) -> Result<(), Problem> {
     let (order, _index, role) = load_authorized_ticket(node, id, credentials)?;
-    // A member's link acts as the buyer, but the organization's restrictions apply to it.
-    if credentials.token.is_some_and(|token| node.selling().is_member_link(&order, token)) {
-        let catalog = node.replica().catalog_cache().read();
-        if let Some(restriction) = catalog.restriction(Capability::Operate, Resource::sale(&order)) {
-            return Err(restriction.into());
-        }
-    }
+    restrict_member_link(node, &order, credentials, Capability::Operate)?;
     if role.may_transfer() {
         return Ok(());
     }
