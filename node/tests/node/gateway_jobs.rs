@@ -1,4 +1,4 @@
-//! Comparisons in the background, and the import of fees and payouts, against the sandbox gateway.
+//! Comparisons in the background, the import of fees and payouts, and polling for missed events, against the sandbox gateway.
 
 use std::time::Duration;
 
@@ -6,10 +6,13 @@ use marquee_ledger::{OrganizationId, VenueId};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, CreatedEntity};
 use marquee_node::payments::sandbox::DEFAULT_API_KEY;
-use marquee_services::outbox::run_gateway_jobs;
+use marquee_services::NodeServices;
+use marquee_services::cluster::ExtendedConditionKind;
+use marquee_services::outbox::{run_event_polling, run_gateway_jobs};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
+use crate::organization_status::{Seller, id_of};
 use crate::organizer::organizer_browser;
 use crate::pages::body_text;
 use crate::payments::{change_at_gateway, run_reconciliation};
@@ -237,5 +240,46 @@ async fn the_operators_payouts_are_imported_once_across_venues() {
     );
     // The seller's own entry does not lower the amount owed.
     assert_eq!(show.get("/v1/accounting/balances", &seller).await.json()["owed"][0]["owed"], 4_470);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn polling_records_missed_events_of_current_and_former_accounts_and_stores_its_cursor() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let seller = Seller::of_fixture(&show);
+    let refunded = show.book(&show.hold(&[0]).await, "card_ok").await.json();
+    seller.ok("POST", "~/payouts/onboarding", Value::Null).await;
+    let payouts = seller.ok("GET", "~/payouts", Value::Null).await;
+    let account = payouts["account"].as_str().unwrap();
+    let control = format!("/control/accounts/{account}");
+    call_gateway(show.gateway_address(), "POST", &control, None, &json!({"status": "ready"})).await;
+    assert_eq!(seller.ok("GET", "~/payouts", Value::Null).await["status"], "ready");
+    let disputed = show.book(&show.hold(&[1]).await, "card_ok").await.json();
+    seller.operator().ok("DELETE", "~/payouts", Value::Null).await;
+    change_at_gateway(&show, &refunded, "refund", &json!({"amount_minor": 700})).await;
+    change_at_gateway(&show, &disputed, "dispute", &json!({"status": "lost"})).await;
+
+    let node: &dyn NodeServices = &show.house.app;
+    // The second worker finds nothing new, so it can know of the missed webhooks only from the cursors.
+    for _leader in 0..2 {
+        node.health().report(ExtendedConditionKind::WebhooksMissed, Vec::new());
+        let app = show.house.app.clone();
+        let worker = tokio::spawn(async move { run_event_polling(&app).await });
+        let reported = async {
+            while node.health().condition_counts().get("webhooks-missed") != Some(&2) {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        with_timeout("a notice for each account", reported).await;
+        stop_worker(worker).await;
+    }
+    for (order, account) in [(&refunded, "operator"), (&disputed, account)] {
+        let stored = node.selling().order_with_receipt(id_of(order).parse().unwrap()).unwrap().unwrap();
+        assert_eq!(stored.order.refunds.len(), 1, "{account}: {:?}", stored.order.refunds);
+        let name = format!("gateway-events/{}/{account}", node.selling().gateway_name());
+        let record = node.replica().context().named_record(&name).await.unwrap();
+        let (since_ms, missed_ms): (u64, u64) = rmp_serde::from_slice(&record.value).unwrap();
+        assert!((1..missed_ms).contains(&since_ms), "the cursor must advance, but overlap the last poll");
+    }
     show.close().await;
 }

@@ -56,6 +56,53 @@ struct AccountState {
     due: Instant,
     failures: u32,
     missed_ms: Option<u64>,
+    /// See [`PollResult::unfinished`].
+    unfinished: BTreeSet<String>,
+}
+
+impl AccountState {
+    const fn new(due: Instant) -> Self {
+        Self { due, failures: 0, missed_ms: None, unfinished: BTreeSet::new() }
+    }
+
+    fn schedule(&mut self, is_complete: bool, now: Instant) {
+        self.failures = if is_complete { 0 } else { self.failures + 1 };
+        let delay = if is_complete { POLL_INTERVAL } else { POLL_INTERVAL.min(RETRY_STEP * self.failures) };
+        self.due = now + delay;
+    }
+
+    fn has_missed_webhooks(&self, now_ms: u64) -> bool {
+        self.missed_ms.is_some_and(|at_ms| now_ms < at_ms + NOTICE_MS)
+    }
+
+    const fn is_unread(&self) -> bool {
+        self.failures >= FAILURES_REPORTED
+    }
+}
+
+/// The connected accounts that sellers no longer use. Their payments can still be disputed for months.
+#[derive(Default)]
+struct FormerAccounts {
+    ids: Vec<String>,
+    listed_at: Option<Instant>,
+}
+
+impl FormerAccounts {
+    async fn refresh(&mut self, node: &dyn NodeServices) {
+        if self.listed_at.is_some_and(|at| at.elapsed() < POLL_INTERVAL) {
+            return;
+        }
+        self.listed_at = Some(Instant::now());
+        let gateway = node.selling().gateway_name();
+        match node.outbox().unlinked_accounts(gateway).await {
+            Ok(accounts) => self.ids = accounts.into_keys().collect(),
+            // Without connected accounts, the API key needs no permission to list them.
+            Err(_) if node.outbox().payout_accounts(gateway).is_empty() => {}
+            Err(error) => {
+                tracing::warn!(%error, "failed to list former accounts for their gateway events; will retry")
+            }
+        }
+    }
 }
 
 /// The states by connected account, with `None` for the operator's.
@@ -67,6 +114,9 @@ pub(super) struct PollResult {
     has_events: bool,
     pub(super) has_missed: bool,
     pub(super) is_incomplete: bool,
+    /// The ids of the events whose handler failed in this or an earlier poll. It runs again even if the ledger has the
+    /// event, because the seller's e-mail may be missing.
+    unfinished: BTreeSet<String>,
 }
 
 enum EventOutcome {
@@ -83,6 +133,7 @@ enum EventOutcome {
 pub async fn run_event_polling(node: &dyn NodeServices) {
     let context = node.replica().context();
     let mut accounts = Accounts::new();
+    let mut former = FormerAccounts::default();
     loop {
         let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| {
             directory.is_leader() && directory.feature_level() >= levels::GATEWAY_TRACKING
@@ -90,17 +141,19 @@ pub async fn run_event_polling(node: &dyn NodeServices) {
         if !is_responsible {
             accounts.clear();
         } else if !context.load.is_shedding(WorkClass::Background) && !context.rush.is_rush(Instant::now()) {
-            poll_due_accounts(node, &mut accounts).await;
+            former.refresh(node).await;
+            poll_due_accounts(node, &former.ids, &mut accounts).await;
         }
         report(node, &accounts);
         sleep(ROUND_INTERVAL).await;
     }
 }
 
-async fn poll_due_accounts(node: &dyn NodeServices, accounts: &mut Accounts) {
+async fn poll_due_accounts(node: &dyn NodeServices, former: &[String], accounts: &mut Accounts) {
     let gateway = node.selling().gateway_name();
     let now = Instant::now();
     let mut current = BTreeSet::from([None]);
+    current.extend(former.iter().cloned().map(Some));
     for (_seller, payout) in node.outbox().payout_accounts(gateway) {
         if payout.is_ready {
             current.insert(Some(payout.account));
@@ -108,7 +161,7 @@ async fn poll_due_accounts(node: &dyn NodeServices, accounts: &mut Accounts) {
     }
     accounts.retain(|account, _state| current.contains(account));
     for account in current {
-        accounts.entry(account).or_insert(AccountState { due: now, failures: 0, missed_ms: None });
+        accounts.entry(account).or_insert_with(|| AccountState::new(now));
     }
     let mut due: Vec<_> = accounts.iter_mut().filter(|(_account, state)| state.due <= now).collect();
     due.sort_by_key(|(_account, state)| state.due);
@@ -119,9 +172,7 @@ async fn poll_due_accounts(node: &dyn NodeServices, accounts: &mut Accounts) {
             tracing::warn!(?account, %failure, "failed to read or store the cursor of gateway events; will retry");
             false
         });
-        state.failures = if is_complete { 0 } else { state.failures + 1 };
-        let delay = if is_complete { POLL_INTERVAL } else { POLL_INTERVAL.min(RETRY_STEP * state.failures) };
-        state.due = Instant::now() + delay;
+        state.schedule(is_complete, Instant::now());
     }
 }
 
@@ -132,10 +183,10 @@ fn report(node: &dyn NodeServices, accounts: &Accounts) {
     for (account, state) in accounts {
         let subject = account.as_deref().unwrap_or("operator");
         let condition = |kind| ExtendedCondition::new(kind, now_ms).with_subject(subject);
-        if state.missed_ms.is_some_and(|at_ms| now_ms < at_ms + NOTICE_MS) {
+        if state.has_missed_webhooks(now_ms) {
             missed.push(condition(ExtendedConditionKind::WebhooksMissed));
         }
-        if state.failures >= FAILURES_REPORTED {
+        if state.is_unread() {
             unread.push(condition(ExtendedConditionKind::GatewayEventsUnread));
         }
     }
@@ -154,7 +205,8 @@ impl Outbox {
         // A cursor in the future comes from a wrong clock, and would hide events.
         let since_ms = if before.since_ms > started_ms { 0 } else { before.since_ms };
         let since = Timestamp::from_millisecond(since_ms as i64).unwrap_or(Timestamp::UNIX_EPOCH);
-        let mut result = PollResult::default();
+        let mut result =
+            PollResult { unfinished: std::mem::take(&mut state.unfinished), ..PollResult::default() };
         // A seller who has revoked the operator's access is reported by the payment checks.
         if let Err(error) = self.record_missed_events(merchant, since, &mut result).await
             && !error.is_account_unavailable()
@@ -168,6 +220,9 @@ impl Outbox {
         // An idle account costs no log entry.
         if result.has_events && !result.is_incomplete {
             cursor.value.since_ms = started_ms.saturating_sub(OVERLAP_MS);
+        }
+        if result.is_incomplete {
+            state.unfinished = result.unfinished;
         }
         state.missed_ms = cursor.value.missed_ms;
         if cursor.value != before {
@@ -207,10 +262,18 @@ impl Outbox {
                         continue;
                     }
                 };
-                match timeout(EVENT_TIMEOUT, Box::pin(self.record_if_missed(merchant, order, &event))).await {
+                let is_retry = result.unfinished.contains(event.id.as_str());
+                let recording = Box::pin(self.record_if_missed(merchant, order, &event, is_retry));
+                match timeout(EVENT_TIMEOUT, recording).await {
                     Ok(Ok(EventOutcome::Unchanged)) => {}
-                    Ok(Ok(EventOutcome::Recorded)) => result.has_missed = true,
-                    Ok(Ok(EventOutcome::Failed)) => result.is_incomplete = true,
+                    Ok(Ok(EventOutcome::Recorded)) => {
+                        result.unfinished.remove(event.id.as_str());
+                        result.has_missed = true;
+                    }
+                    Ok(Ok(EventOutcome::Failed)) => {
+                        result.unfinished.insert(event.id.to_string());
+                        result.is_incomplete = true;
+                    }
                     Ok(Ok(EventOutcome::VenuePaused) | Err(_)) | Err(_) => {
                         tracing::info!(%order, "gateway events are waiting for a paused or offline venue; will retry");
                         waiting_venues.insert(order.partition());
@@ -231,11 +294,12 @@ impl Outbox {
         merchant: Merchant<'_>,
         id: OrderId,
         event: &GatewayEvent,
+        is_retry: bool,
     ) -> Result<EventOutcome, Failure> {
         if is_venue_paused(&self.0.replica, id.partition()).await? {
             return Ok(EventOutcome::VenuePaused);
         }
-        if self.fetch_order(id).await?.is_none_or(|order| is_event_recorded(&order, event)) {
+        if self.fetch_order(id).await?.is_none_or(|order| !is_retry && is_event_recorded(&order, event)) {
             return Ok(EventOutcome::Unchanged);
         }
         if !self.handle_gateway_event(merchant, event.clone()).await {
@@ -255,5 +319,30 @@ fn depends_on_webhook(kind: &EventKind) -> bool {
         EventKind::Intent(_) => false,
         EventKind::Refund(refund) => changes_debts(refund),
         EventKind::Dispute(dispute) => to_dispute_state(dispute.status).is_some(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failing_polls_are_reported_after_45_minutes_until_one_succeeds() {
+        let start = Instant::now();
+        let mut state = AccountState::new(start);
+        while state.due <= start + Duration::from_secs(45 * 60) {
+            assert!(!state.is_unread());
+            state.schedule(false, state.due);
+        }
+        assert!(state.is_unread());
+        state.schedule(true, state.due);
+        assert!(!state.is_unread());
+    }
+
+    #[test]
+    fn a_missed_webhook_is_reported_for_a_day() {
+        let state = AccountState { missed_ms: Some(1), ..AccountState::new(Instant::now()) };
+        assert!(state.has_missed_webhooks(86_400_000));
+        assert!(!state.has_missed_webhooks(86_400_001));
     }
 }
