@@ -39,6 +39,12 @@ const SOLD_TICKETS = `Order,Event,Start,Row,Seat,Price,Status,Name,E-mail,Barcod
 4712,Uncle Vanya,${tonight},C,7,30,refunded,Ray Ross,ray@example.org,${REFUNDED_BARCODE}
 4713,The Seagull,${nextWeek},C,5,25,paid,Sam Stone,sam@example.org,004713000001
 `;
+/** A later export, with an unpaid order under another title, merchandise and a past date. */
+const LATER_TICKETS = `Order,Event,Start,Row,Seat,Status,Product,Barcode
+4714,The Seagull (schools),${nextWeek},D,1,pending,Entry,004714000001
+4714,The Seagull (schools),${nextWeek},,,pending,T-shirt,004714000002
+4600,Ivanov,2001-02-03T19:30,A,1,paid,Entry,004600000001
+`;
 
 let node, browser;
 
@@ -67,6 +73,7 @@ test("a theater signs up, imports its season, sells in its storefront and scans 
   assert.deepEqual([await isShown("event"), await isShown("consent")], [true, false]);
   await owner.page.getByRole("button", { name: "Show all fields" }).click();
   assert.ok(await isShown("consent"));
+  await importWithDecisions(owner.page);
 
   await owner.page.goto("/organizer/storefront");
   const storefront = await owner.page.getByTestId("storefront-url").getAttribute("href");
@@ -134,6 +141,31 @@ async function importFile(page, name, text) {
   }
   await result.getByRole("heading", { name: "Import complete" }).waitFor();
   return result.innerText();
+}
+
+/** @param {Page} page */
+async function importWithDecisions(page) {
+  const result = page.locator("#import-result");
+  const apply = page.getByTestId("import-apply");
+  const target = (/** @type {string} */ value) => page.locator("#import-values").getByRole("combobox", { name: value });
+  const preview = async (/** @type {string} */ expected) => {
+    await page.getByTestId("import-preview").click();
+    await result.getByText(expected).waitFor();
+  };
+  await page.locator("#import-file").setInputFiles({ name: "later.csv", mimeType: "text/csv", buffer: Buffer.from(LATER_TICKETS) });
+  await preview("Rows that need your decision: 2");
+  assert.equal(await apply.count(), 0);
+  assert.equal(await target("Ivanov").locator("option:checked").innerText(), "Leave out");
+
+  const seagull = await target("(schools)").getByRole("option", { name: "The Seagull" }).getAttribute("value");
+  await target("(schools)").selectOption(seagull);
+  await target("pending").selectOption({ label: "Import as valid tickets" });
+  await preview("Earlier tickets that this file no longer lists: 1");
+  await target("T-shirt").selectOption({ label: "Leave out" });
+  assert.equal(await apply.count(), 0, "a changed target needs a new preview");
+  await preview("Rows left out: 2");
+  await apply.click();
+  await result.getByText("Imported tickets: 1").waitFor();
 }
 
 /** @type {(page: Page, storefront: string) => Promise<{performance: string, code: string}>} */

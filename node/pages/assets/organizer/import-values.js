@@ -43,7 +43,8 @@ function valueField(item, position) {
   const current = make("option", { value: target, selected: true, disabled: isUndecided }, targetLabel(item));
   const select = make("select", { class: "input", "data-kind": kind, "aria-invalid": isUndecided && "true" }, current);
   const fill = () => {
-    if (select.length === 1) select.append(...options(item).filter((option) => option.value !== target));
+    // If the rows have several targets, the first one must remain a choice for all of them.
+    if (select.length === 1) select.append(...options(item).filter((option) => option.value !== target || item.labels.length > 1));
   };
   if (position < FILLED_SELECTS) fill();
   select.addEventListener("focus", fill);
