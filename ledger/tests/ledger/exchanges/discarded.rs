@@ -5,9 +5,12 @@ use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::discarded::{Difference, DiscardedChange, DiscardedCommand, DiscardedRefusal};
 use marquee_ledger::lost_payments::GatewayRefund;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, RefundId};
+use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, OrderId, Outcome, levels};
+use marquee_ledger::{
+    AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrderId, Outcome, levels,
+};
 
 use super::{LATER, Theater, exchange_rules, request, terms_with};
 use crate::fixture::{self, PERFORMANCE};
@@ -108,6 +111,27 @@ fn an_erasure_after_the_restore_reaches_the_discarded_version() {
     restored.apply(Command::Anonymise { orders: vec![known], account: None, erasure: None }).unwrap();
     restored.adopt_change(known).unwrap();
     assert_eq!([known, new].map(|id| restored.order(id).buyer.email), ["", ""]);
+}
+
+#[test]
+fn an_order_extension_is_adopted_and_erased() {
+    let (mut lost, mut restored, _known) = histories();
+    lost.0.level = levels::ORDER_EXTENSIONS;
+    restored.0.level = levels::ORDER_EXTENSIONS;
+    let seats = OrderSeats::New { request: Box::new(fixture::hold_seats("bob", &[5])), pass: None };
+    let mut placement = OrderPlacement::new(seats, fixture::guest_buyer("bob"), fixture::sandbox_payment());
+    let email = placement.buyer.email.clone();
+    placement.extension.taken_by = Some(email.clone());
+    let placed = lost.0.apply_extended(None, &ExtendedCommand::Order(Box::new(placement)));
+    let Ok(ExtendedOutcome::Base(Outcome::Ordered { order, .. })) = placed else { panic!("{placed:?}") };
+    lost.capture(order);
+    restored.record_changes_of(&lost);
+    restored.adopt_change(order).unwrap();
+    let taken_by =
+        |theater: &Theater| theater.0.read(|reader| reader.order_extension(order)).unwrap().taken_by;
+    assert_eq!(taken_by(&restored), Some(email));
+    restored.apply(Command::Anonymise { orders: vec![order], account: None, erasure: None }).unwrap();
+    assert_eq!(taken_by(&restored).as_deref(), Some(""));
 }
 
 #[test]
