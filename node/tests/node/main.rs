@@ -59,6 +59,7 @@ mod import_files;
 mod import_limits;
 mod import_notations;
 mod import_patches;
+mod interrupted_moves;
 mod invoices;
 mod key_rotation;
 mod languages;

@@ -181,7 +181,7 @@ impl BoxOfficeCluster {
         with_timeout(what, look).await
     }
 
-    async fn wait_for_finding(&self, node: u64, code: &str) {
+    pub(crate) async fn wait_for_finding(&self, node: u64, code: &str) {
         let found = async {
             while !self.finding_codes(node).await.iter().any(|found| found == code) {
                 tokio::time::sleep(Duration::from_millis(50)).await;

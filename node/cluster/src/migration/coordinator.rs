@@ -34,6 +34,9 @@ pub(super) const DELETE_BATCH_SIZE: u32 = 1_000;
 const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Pause before retrying to record a finished move in the directory.
 const DIRECTORY_RETRY_DELAY: Duration = Duration::from_millis(20);
+/// Added to the stamps of a venue that is taken back. The destination has published it with its own stamps, which
+/// earlier takeovers of other venues may have raised. This exceeds the gaps of 256 of them.
+const TAKE_BACK_STAMP_GAP: u64 = 1 << 40;
 
 /// Drives one attempt to move a venue from this group (the source) to another (the destination).
 pub(super) struct MoveCoordinator<'h> {
@@ -260,7 +263,8 @@ impl<'h> MoveCoordinator<'h> {
 
     /// Resumes the frozen venue as a takeover. This group must be the coordinator's destination.
     pub(super) async fn take_back(mut self) -> Result<(), MoveError> {
-        let state = batch::read_source_state(&self.origin, self.venue).await?;
+        let mut state = batch::read_source_state(&self.origin, self.venue).await?;
+        state.manifest.stamp += TAKE_BACK_STAMP_GAP;
         let lost_after = Some(state.departure.counter);
         self.transfer_ownership(with_takeover_gaps(state), Batch::default(), lost_after).await?;
         tracing::warn!(

@@ -43,7 +43,7 @@ impl OperatorContext<'_> {
             return self.end_move_as_takeover(placement, destination, handover).await;
         }
         if !query.plan {
-            decision.ok_or(PlanError::AlreadyMoving(destination))?;
+            decision.ok_or_else(|| too_late_to_cancel(destination))?;
             tracing::info!(account = %self.by.account, venue, "operator canceled a venue move");
         }
         let words = format!(
@@ -56,16 +56,17 @@ impl OperatorContext<'_> {
 
     /// Fails if the destination will finish the move by itself, or if the venue cannot be taken over.
     fn check_is_offline_office(&self, placement: Placement, destination: GroupId) -> Result<(), Problem> {
-        self.with_cluster_state(|cluster| {
+        let is_offline_office = self.with_cluster_state(|cluster| {
             let group = cluster.view.groups().get(&destination).ok_or(PlanError::UnknownGroup)?;
-            if group.kind != GroupKind::Solo || cluster.alive.contains(&group.preferred) {
-                return Err(PlanError::AlreadyMoving(destination));
-            }
-            if placement.seizure.is_some() {
-                return Err(PlanError::InConflict(placement.venue));
-            }
-            Ok(())
-        })
+            Ok(group.kind == GroupKind::Solo && !cluster.alive.contains(&group.preferred))
+        })?;
+        if !is_offline_office {
+            return Err(too_late_to_cancel(destination));
+        }
+        if placement.seizure.is_some() {
+            return Err(PlanError::InConflict(placement.venue).into());
+        }
+        Ok(())
     }
 
     /// Continues from a standby that has the cutover, because it may also have later sales. Otherwise, the source
@@ -105,6 +106,13 @@ impl OperatorContext<'_> {
         tracing::warn!(account = %self.by.account, venue, %destination, "operator ended a venue move as a takeover");
         Ok(takeover_body(placement, destination, true))
     }
+}
+
+fn too_late_to_cancel(destination: GroupId) -> Problem {
+    Problem::from(PlanError::AlreadyMoving(destination)).detail(format!(
+        "The move can no longer be canceled, because {destination} may already own the venue. It finishes once that \
+         group is available; see `marquee cluster status`."
+    ))
 }
 
 fn takeover_body(placement: Placement, destination: GroupId, decided: bool) -> ChangePlanBody {
