@@ -426,7 +426,7 @@ pub(super) struct ReconciliationResult {
 
 impl ReconciliationResult {
     /// Returns whether everything was compared, and the ledger now matches the gateway.
-    fn is_settled(&self) -> bool {
+    pub(super) fn is_settled(&self) -> bool {
         self.unread == 0
             && self.unreadable.is_empty()
             && self.covers_restore != Some(false)

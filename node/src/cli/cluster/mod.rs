@@ -290,11 +290,12 @@ pub(super) enum ClusterCommand {
     ///
     /// To cancel a move, move the venue to its current group.
     #[command(
-        after_help = "Examples:\n  marquee cluster move \"Globe Theatre\" --to london-1 --plan\n  marquee cluster move 7 --to n2"
+        after_help = "Examples:\n  marquee cluster move \"Globe Theatre\" --to london-1 --plan\n  marquee cluster move 7 8 --to n2"
     )]
     Move {
-        /// Venue number, id or unique name.
-        venue: String,
+        /// Venue number, id or unique name. Several venues move in turn, and --json prints one document for each.
+        #[arg(required = true, value_name = "VENUE")]
+        venues: Vec<String>,
         /// Id or name of the node whose group receives the venue.
         #[arg(long, value_name = "NODE")]
         to: String,
@@ -549,9 +550,9 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         ClusterCommand::ReopenSales { venue, asking } => with_client(&asking, async |client| {
             paused_sales::reopen(client, venue.as_deref(), asking.json).await
         }),
-        ClusterCommand::Move { venue, to, accept_loss, change: ChangeArgs { plan, asking } } => {
+        ClusterCommand::Move { venues, to, accept_loss, change: ChangeArgs { plan, asking } } => {
             with_client(&asking, async |client| {
-                venue_move::move_venue(client, &venue, &to, accept_loss, plan, asking.json).await
+                venue_move::move_venues(client, &venues, &to, accept_loss, plan, asking.json).await
             })
         }
         ClusterCommand::Promote { of, to, accept_loss, change: ChangeArgs { plan, asking } } => {

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::ConnectionArgs;
 use super::client::OperatorClient;
-use super::paused_sales::{REOPENING_STEPS, fetch_pauses, format_pauses};
+use super::paused_sales::{REMAINING_STEP, REOPENING_STEPS, fetch_pauses, format_pauses};
 use crate::cli::lost_payments::format_lost_payments;
 use crate::cli::payments::{ReconciliationResult, fetch_reconciliation, format_differences};
 use crate::cli::{CliError, output};
@@ -51,6 +51,20 @@ impl RollbackReport {
     }
 
     pub(super) fn to_text(&self) -> String {
+        self.format(REOPENING_STEPS)
+    }
+
+    /// Omits the reconciliation from the steps if it has nothing to do. A lost box office takes no further payments.
+    pub(super) fn to_text_after_removal(&self) -> String {
+        let is_match = |result: &ReconciliationResult| result.is_settled() && result.lost_payments.is_empty();
+        self.format(if self.reconciliation.as_ref().is_some_and(is_match) {
+            REMAINING_STEP
+        } else {
+            REOPENING_STEPS
+        })
+    }
+
+    fn format(&self, steps: &str) -> String {
         let mut text = "\nReconciliation report (`marquee payments reconcile --plan`):\n".to_owned();
         if let Some(result) = &self.reconciliation {
             text.push_str(&format_differences(result, true));
@@ -64,7 +78,7 @@ impl RollbackReport {
         if days_since_loss(&self.paused, Timestamp::now()).is_some_and(|days| days > DAYS_MAX) {
             text.push_str(&format!("Review payments that are older than {DAYS_MAX} days at the gateway.\n"));
         }
-        text + &format_pauses(&self.paused, REOPENING_STEPS)
+        text + &format_pauses(&self.paused, steps)
     }
 
     async fn fill(&mut self, client: &mut OperatorClient) -> Result<(), CliError> {

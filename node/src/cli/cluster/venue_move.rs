@@ -19,8 +19,31 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) const MOVE_ADVICE: &str = "The cluster keeps retrying the move. Run `marquee cluster status`, and resolve the findings of both groups";
 
+/// Moves the venues in turn, and stops at the first failure.
+pub(super) async fn move_venues(
+    client: &mut OperatorClient,
+    venues: &[String],
+    to: &str,
+    accept_loss: bool,
+    plan: bool,
+    json: bool,
+) -> Result<ExitCode, CliError> {
+    // A mistake in a later name must not leave the earlier venues moved.
+    for venue in venues.iter().skip(1) {
+        let path = format!("/v1/cluster/venues/{}/move?plan=true", encode_path_segment(venue));
+        client.send_ignoring_body("POST", &path, &json!({ "to": to })).await?;
+    }
+    for venue in venues {
+        let exit_code = move_venue(client, venue, to, accept_loss, plan, json).await?;
+        if exit_code != ExitCode::SUCCESS {
+            return Ok(exit_code);
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
 /// Starts a venue move and shows its progress until it ends, or prints the plan.
-pub(super) async fn move_venue(
+async fn move_venue(
     client: &mut OperatorClient,
     venue: &str,
     to: &str,

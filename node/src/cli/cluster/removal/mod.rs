@@ -131,6 +131,7 @@ async fn run_plan(
         }
     }
     change.warnings.dedup();
+    change.warnings.extend(plan.branch_warning());
     if args.change.plan {
         if is_json {
             output::json(&change);
@@ -158,7 +159,8 @@ async fn run_plan(
     } else {
         output::text(&format_change(&ChangePlanBody { warnings, ..ChangePlanBody::default() }));
         output::line(&format!("{} is removed. If its machine still runs, disable the service.", plan.node));
-        output::text(&report.map(|report| report.to_text()).unwrap_or_default());
+        output::text(&report.map(|report| report.to_text_after_removal()).unwrap_or_default());
+        output::text(&plan.replacement_advice().unwrap_or_default());
     }
     Ok(ExitCode::SUCCESS)
 }

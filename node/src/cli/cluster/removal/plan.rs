@@ -44,6 +44,9 @@ impl RemovalPlan {
         }
         let solo_groups = || cluster.groups.iter().filter(|group| is_solo_group_of(group, node));
         for group in solo_groups() {
+            if !plan.is_running && group.venues > 0 {
+                check_has_standby(cluster, group)?;
+            }
             plan.add_venue_steps(cluster, &group.id)?;
         }
         if member.is_some() {
@@ -86,6 +89,35 @@ impl RemovalPlan {
             ),
         };
         PlanStepBody { kind: kind.to_owned(), words, ..PlanStepBody::default() }
+    }
+
+    /// The status does not list branches, so every box office gets this warning.
+    pub(super) fn branch_warning(&self) -> Option<PlanStepBody> {
+        self.steps.iter().any(|step| matches!(step, Step::WriteOff { .. })).then(|| PlanStepBody {
+            kind: "branch-allotments".to_owned(),
+            words: format!(
+                "If {} hosts a branch, its allotted seats stay off sale until the venue recalls them.",
+                self.node
+            ),
+            ..PlanStepBody::default()
+        })
+    }
+
+    /// Returns the commands that give a box office's venues to a new machine.
+    pub(super) fn replacement_advice(&self) -> Option<String> {
+        let mut venues = Vec::new();
+        for step in &self.steps {
+            if let Step::Promote { venue } | Step::MoveVenue { venue, .. } = step {
+                venues.push(venue.as_str());
+            }
+        }
+        (!venues.is_empty()).then(|| {
+            format!(
+                "\nTo replace the box office, run `marquee cluster token --box-office`, join and start the new \
+                 machine, and run `marquee cluster move {} --to NODE`.\n",
+                venues.join(" ")
+            )
+        })
     }
 
     fn check_others_can_continue(&self, cluster: &ClusterStatusBody) -> Result<(), String> {
@@ -212,6 +244,26 @@ fn stopped_nodes<'c>(
     stopped.map(|node| node.id.as_str())
 }
 
+/// Fails unless a running node can take over the venues of a stopped box office's `group`.
+fn check_has_standby(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> Result<(), String> {
+    if cluster.nodes.iter().any(|node| is_running(node) && has_replica(group, &node.id)) {
+        return Ok(());
+    }
+    let stopped: Vec<&str> = stopped_nodes(cluster, group).collect();
+    let start = if stopped.is_empty() {
+        String::new()
+    } else {
+        format!(" If you can, start {}.", stopped.join(" or "))
+    };
+    Err(format!(
+        "no running node has a copy of the venues of {office}.{start} If only a backup has them, restore the cluster \
+         with `marquee restore`. To give up these venues and all their orders, run \
+         `marquee cluster write-off {id} --accept-loss`, and then `marquee cluster remove {office} --yes`",
+        office = group.preferred,
+        id = group.id
+    ))
+}
+
 fn check_quorums(cluster: &ClusterStatusBody) -> Result<(), String> {
     let Some(group) = cluster.groups.iter().find(|group| has_finding(cluster, "no-quorum", group)) else {
         return Ok(());
@@ -276,6 +328,10 @@ mod tests {
     fn a_refusal_names_the_next_command() {
         let stopped = cluster("n2", &json!([{"code": "no-quorum", "group": "g1"}]));
         assert!(RemovalPlan::new(&stopped, "n2").is_err_and(|advice| advice.contains("--lost n2`")));
+        let mut unreplicated = cluster("n3", &json!([]));
+        unreplicated.groups[2].replicas.pop();
+        unreplicated.groups[2].venues = 1;
+        assert!(RemovalPlan::new(&unreplicated, "n3").is_err_and(|advice| advice.contains("write-off g3")));
         let healthy = cluster("", &json!([]));
         assert!(
             RemovalPlan::new(&healthy, "n1").is_err_and(|advice| advice.contains("cannot remove itself"))

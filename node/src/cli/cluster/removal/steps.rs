@@ -113,7 +113,8 @@ impl StepRunner<'_> {
         let force = plan.is_running;
         let only_if_empty = force && !self.accept_loss;
         let path = format!("/v1/cluster/nodes/{node}/removal?force={force}&only_if_empty={only_if_empty}");
-        let advice = "To give up a box office's branches or pending work, add --accept-loss";
+        let advice = "If a box office hosts a branch, recall its allotments. Then add --accept-loss, which gives up \
+                      its branches and pending work";
         let mut deadline = Deadline::new(format!("the removal of {node}"), REMOVAL_TIMEOUT, advice);
         let temporary = ["cluster-refuses", "needed-for-quorum", "timed-out"];
         let removal: ChangePlanBody = loop {
