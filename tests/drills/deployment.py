@@ -93,6 +93,11 @@ servers = [{{ url = "{self.inbox.url}" }}]
         self._join(machine, self.token())
         return machine
 
+    def add_box_office(self) -> None:
+        """Replaces the box office, which must have been removed."""
+        self.box_office = self._add_machine(self.box_office.name)
+        self._join(self.box_office, self.token("--box-office"))
+
     def start_edge(self, credential_name: str) -> None:
         """Starts the edge node with a new credential."""
         credential = self.edge.space.directory / "credential"

@@ -27,6 +27,24 @@ def replace(shop: Shop) -> None:
         deployment.run("cluster rebalance --plan")
         deployment.run("cluster rebalance")
     require(all(each["id"] != group for each in deployment.status()["groups"]), f"{group} was not retired")
+    replace_box_office(shop)
+
+
+def replace_box_office(shop: Shop) -> None:
+    """docs/runbook.md, "Recovery": five commands replace a lost box office, here with two venues."""
+    deployment = shop.deployment
+    venues = [shop.office_venue, shop.regional_venues[0]]
+    shop.move(venues[1], deployment.box_office)
+    wait_for_standbys(shop)
+    deployment.box_office.kill()
+    wait_until_down(deployment, [deployment.box_office])
+    _promotion, removal = advised_commands(deployment, "solo-away")
+    output = deployment.run(removal, "--yes")
+    deployment.add_box_office()
+    deployment.run(commands_in(output)[-1].replace("NODE", deployment.box_office.name))
+    require(all(shop.is_at(venue, deployment.box_office) for venue in venues), f"a venue has not moved: {output}")
+    shop.require_paused(venues)
+    deployment.run("cluster reopen-sales")
 
 
 def upgrade(shop: Shop, marquee: Path) -> None:
@@ -65,11 +83,14 @@ def promote(shop: Shop) -> None:
     """docs/cluster.md, "Box office failover", "Paused sales" and "Resolving conflicts"."""
     deployment, venue = shop.deployment, shop.office_venue
     nodes, box_office = deployment.nodes, deployment.box_office
-    deployment.wait("the standby replicas", lambda: [each for each in shop.group_of(venue)["replicas"] if each["lag"]])
-    # Without the full nodes, the box office is offline and its sale is not replicated.
+    replicated = shop.sell_at_till()
+    wait_for_standbys(shop)
+    # Without the full nodes, the box office is offline, and its sales and scans are not replicated.
     for node in nodes:
         node.stop()
     shop.sell_at_till()
+    for order in (replicated, shop.sell_at_till()):
+        shop.scan(order, box_office)
     box_office.kill()
     start(*nodes)
     wait_until_down(deployment, [box_office])
@@ -80,8 +101,13 @@ def promote(shop: Shop) -> None:
     shop.require_paused([venue])
     reopen_as_advised(shop, [venue], has_lost_payments=False)
     start(box_office)
-    deployment.wait_until_healthy()
+    deployment.wait("the merge", lambda: [each for each in deployment.status()["takeovers"] if each["open"] != 0])
     shop.require_single_use()
+    # The till's receipts are not merged, so the takeover stays open until the operator has seen them.
+    [review] = advised_commands(deployment, "takeover")
+    [settlement] = commands_in(deployment.run(review, status=1))
+    deployment.run(settlement)
+    deployment.wait_until_healthy()
     shop.require_paused([])
     shop.move(venue, box_office)
 
@@ -213,7 +239,11 @@ def advised_commands(deployment: Deployment, code: str) -> list[str]:
     findings = json.loads(deployment.run("cluster status --json", status=1))["findings"]
     advice = [f"{finding['words']} {finding['action']}" for finding in findings if finding["code"] == code]
     require(bool(advice), f"the status lacks {code}: {findings}")
-    return re.findall(r"`marquee ([^`]+)`", advice[0])
+    return commands_in(advice[0])
+
+
+def commands_in(text: str) -> list[str]:
+    return re.findall(r"`marquee ([^`]+)`", text)
 
 
 def reopen_as_advised(shop: Shop, venues: list[Venue], *, has_lost_payments: bool) -> None:
@@ -234,6 +264,12 @@ def finish_recovery(shop: Shop, affected: list[Venue], lost: list[Machine]) -> N
     for node in lost:
         deployment.add_node(node.name)
     deployment.run("cluster rebalance")
+
+
+def wait_for_standbys(shop: Shop) -> None:
+    shop.deployment.wait(
+        "the standby replicas", lambda: [each for each in shop.group_of(shop.office_venue)["replicas"] if each["lag"]]
+    )
 
 
 def wait_until_down(deployment: Deployment, machines: list[Machine]) -> None:

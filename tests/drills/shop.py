@@ -104,6 +104,14 @@ class Shop:
         ticket["code"] = booking["tickets"][0]["code"]
         return self._record(Order(self.office_venue, booking["id"], ticket=ticket))
 
+    def scan(self, order: Order, server: Machine | None = None) -> None:
+        door = self._staff(server or self.deployment.edge)
+        scans = [door.post("/v1/checkins", {"code": order.ticket["code"], "gate": gate}) for gate in ("East", "West")]
+        admissions = [scan["result"] == "admitted" for scan in scans]
+        expected = [not order.is_scanned, False]
+        require(admissions == expected, f"the ticket of {order.id} must admit exactly once: {scans}")
+        order.is_scanned = True
+
     def require_paused(self, venues: list[Venue]) -> None:
         """Checks that these venues reject online buyers, and that all others sell."""
         for venue in self.venues:
@@ -124,7 +132,7 @@ class Shop:
             [seat] = [each["id"] for each in seats if seat_of(each) == seat_of(order.ticket)]
             response = client.post(f"{path}/holds", {"seats": [seat]})
             require('"seats-taken"' in response.text(), f"the seat of {order.id} is not taken: {response.text()}")
-            self._scan(order)
+            self.scan(order)
 
     def check(self) -> None:
         """Ends a drill: purchases, e-mails, refunds, scans, an audit, a backup and a clean status."""
@@ -138,8 +146,8 @@ class Shop:
         report("buying, scanning and refunding through the edge node")
         self.sell_at_till()
         for order in self._first_orders:
-            self._scan(order)
-            self._scan(self.buy(order.venue, deployment.edge))
+            self.scan(order)
+            self.scan(self.buy(order.venue, deployment.edge))
             self.buy_in_browser(order.venue, deployment.edge)
         unwanted = [self.buy(venue, deployment.edge) for venue in self.venues]
         self._wait_for_emails()
@@ -177,14 +185,6 @@ class Shop:
             return list(pending.values())
 
         self.deployment.wait("every buyer's confirmation e-mail", orders_without_email)
-
-    def _scan(self, order: Order) -> None:
-        door = self._staff(self.deployment.edge)
-        scans = [door.post("/v1/checkins", {"code": order.ticket["code"], "gate": gate}) for gate in ("East", "West")]
-        admissions = [scan["result"] == "admitted" for scan in scans]
-        expected = [not order.is_scanned, False]
-        require(admissions == expected, f"the ticket of {order.id} must admit exactly once: {scans}")
-        order.is_scanned = True
 
     def _refund(self, order: Order) -> None:
         gateway = self.deployment.gateway
