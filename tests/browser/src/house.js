@@ -9,8 +9,8 @@ const opened = {};
  * Opens them. `empty` is a node without the demo's catalog; `onSale` puts a performance in a small theatre on sale, whose ids
  * are the `stage`.
  */
-export async function openHouse({ empty = true, onSale = true } = {}) {
-  opened.node = await startMarquee({ empty });
+export async function openHouse({ empty = true, history = false, onSale = true } = {}) {
+  opened.node = await startMarquee({ empty, history });
   if (onSale) opened.stage = await putOnSale(await signedIn(opened.node, "organizer"));
   opened.browser = await openBrowser();
   return opened;

@@ -1,4 +1,4 @@
-/** The terms and the clerk that `marquee demo` adds to its catalog. */
+/** The terms, the clerk and the booking that `marquee demo` adds to its catalog. */
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -11,7 +11,7 @@ import { signInAs } from "../src/pages.js";
 let node, browser, organizer;
 
 before(async () => {
-  ({ node, browser } = await openHouse({ empty: false, onSale: false }));
+  ({ node, browser } = await openHouse({ empty: false, history: true, onSale: false }));
   organizer = await signedIn(node, "organizer");
 });
 
@@ -42,4 +42,17 @@ test("the box office login leads to the cinema's till", async () => {
   await signInAs(page, node, "box_office");
   await page.waitForURL(/\/till\?office=/);
   await page.getByText("Grand Lake Theatre").first().waitFor();
+});
+
+test("the customer has a booking that the gateway can refund, and support has her question", async () => {
+  const customer = await signedIn(node, "customer");
+  const path = `/v1/bookings/${(await customer("GET", "/v1/accounts/me/bookings")).items[0].id}`;
+  await eventually("the payment", async () => (await customer("GET", path)).status === "booked");
+  await customer("POST", `${path}/cancellation`, {});
+  await eventually("the refund", async () => (await customer("GET", path)).refunds[0].status === "settled");
+
+  const { page } = await newPerson(browser, node.url);
+  await signInAs(page, node, "support");
+  await page.goto("/support");
+  await page.getByText("Can I return one ticket?").waitFor();
 });
