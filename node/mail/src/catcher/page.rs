@@ -3,11 +3,12 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use axum::extract::State;
-use axum::http::header;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse};
 use axum::routing::get;
 use axum::{Json, Router};
+use data_encoding::HEXLOWER;
 use tokio::net::TcpListener;
 
 use super::{CaughtMessage, Inbox};
@@ -19,8 +20,11 @@ article{overflow-wrap:anywhere;border:1px solid #8886;border-radius:.5rem;paddin
 small{opacity:.7}</style><h1>Demo inbox</h1><p>These e-mails were not delivered.</p>";
 
 pub(super) async fn serve(listener: TcpListener, caught: Arc<Inbox>) {
-    let router =
-        Router::new().route("/", get(show_inbox)).route("/messages", get(list_messages)).with_state(caught);
+    let router = Router::new()
+        .route("/", get(show_inbox))
+        .route("/messages", get(list_messages))
+        .route("/html/{id}", get(show_html))
+        .with_state(caught);
     if let Err(error) = axum::serve(listener, router).await {
         tracing::error!(%error, "the mail catcher's web server stopped");
     }
@@ -30,22 +34,34 @@ async fn list_messages(State(caught): State<Arc<Inbox>>) -> Json<Vec<CaughtMessa
     Json(caught.newest_first())
 }
 
+/// Shows an e-mail as its recipient would see it. `id` is its message id in hexadecimal.
+async fn show_html(State(caught): State<Arc<Inbox>>, Path(id): Path<String>) -> impl IntoResponse {
+    let message =
+        caught.newest_first().into_iter().find(|message| HEXLOWER.encode(message.id.as_bytes()) == id);
+    let policy = "sandbox; default-src 'none'; img-src data: http: https:; style-src 'unsafe-inline'";
+    message
+        .map(|message| ([(header::CONTENT_SECURITY_POLICY, policy)], Html(message.html)))
+        .ok_or(StatusCode::NOT_FOUND)
+}
+
 async fn show_inbox(State(caught): State<Arc<Inbox>>) -> impl IntoResponse {
     let mut page = PAGE_HEAD.to_owned();
-    for CaughtMessage { from, to, subject, text, attachments, .. } in caught.newest_first() {
+    for CaughtMessage { id, from, to, subject, text, attachments, .. } in caught.newest_first() {
         let files: Vec<_> = attachments.iter().map(|file| escape_html(&file.name)).collect();
         // Writing to a `String` cannot fail.
         let _ = write!(
             page,
-            "<article><h2>{}</h2><small>From {}<br>To {}</small><pre>{}</pre><p><small>{}</small></article>",
+            "<article><h2>{}</h2><small>From {}<br>To {}<br><a href=\"/html/{}\">View as HTML</a></small>\
+             <pre>{}</pre><p><small>{}</small></article>",
             escape_html(&subject),
             escape_html(&from),
             escape_html(&to.join(", ")),
+            HEXLOWER.encode(id.as_bytes()),
             linkify(&text),
             files.join(", "),
         );
     }
-    let policy = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
+    let policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
     ([(header::CONTENT_SECURITY_POLICY, policy)], Html(page))
 }
 
