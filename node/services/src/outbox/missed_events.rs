@@ -12,6 +12,7 @@ use marquee_cluster::load::WorkClass;
 use marquee_cluster::paused_sales::is_venue_paused;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_config::{GatewayKind, Payments};
 use marquee_ledger::OrderId;
 use marquee_payments::{EventKind, GatewayError, GatewayEvent};
 use marquee_state::directory::DIRECTORY_GROUP;
@@ -138,7 +139,7 @@ pub async fn run_event_polling(node: &dyn NodeServices) {
         let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| {
             directory.is_leader() && directory.feature_level() >= levels::GATEWAY_TRACKING
         });
-        if !is_responsible {
+        if !is_responsible || !is_configured(&node.settings().cluster.payments) {
             accounts.clear();
         } else if !context.load.is_shedding(WorkClass::Background) && !context.rush.is_rush(Instant::now()) {
             former.refresh(node).await;
@@ -147,6 +148,11 @@ pub async fn run_event_polling(node: &dyn NodeServices) {
         report(node, &accounts);
         sleep(ROUND_INTERVAL).await;
     }
+}
+
+/// The default settings name a sandbox that need not be running, for example if all tickets are free.
+fn is_configured(payments: &Payments) -> bool {
+    payments.gateway != GatewayKind::Sandbox || payments.url.is_some()
 }
 
 async fn poll_due_accounts(node: &dyn NodeServices, former: &[String], accounts: &mut Accounts) {
@@ -325,6 +331,12 @@ fn depends_on_webhook(kind: &EventKind) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_configured_gateway_is_polled() {
+        assert!(!is_configured(&Payments::default()));
+        assert!(is_configured(&Payments { gateway: GatewayKind::Stripe, ..Payments::default() }));
+    }
 
     #[test]
     fn failing_polls_are_reported_after_45_minutes_until_one_succeeds() {
