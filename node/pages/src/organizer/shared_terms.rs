@@ -16,6 +16,7 @@ use marquee_services::catalog::terms::{
     preview_exceptions, read_layer, resolve_layer, save_change,
 };
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::terms::country_currency;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
@@ -26,7 +27,6 @@ use super::form::{Field, FieldGroup, FormValues};
 use super::form_state::FormState;
 use super::list_conditions;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, digest, replace_fields};
-use super::terms_form::country_currency;
 use super::terms_report::{ReportView, current_prices, outdated_notice, report_page, saved_url};
 use super::view_models::Breadcrumb;
 
@@ -215,7 +215,7 @@ impl LayerForm {
         let suggested_currency = self.venues.iter().find_map(|id| {
             let next = catalog.upcoming_at_venue(*id, context.now_ms()).next();
             next.map(|performance| performance.sale.currency)
-                .or_else(|| country_currency(&catalog.venue(*id)?.facts.country).parse().ok())
+                .or_else(|| country_currency(&catalog.venue(*id)?.facts.country))
         });
         TermsEditor {
             localizer: self.organizer.localizer,

@@ -16,6 +16,7 @@ use marquee_services::catalog::terms::{
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::country_currency;
 use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults};
 
 use super::access::OrganizerContext;
@@ -41,9 +42,6 @@ pub(super) const TEXT_FIELDS: [(&str, TermsField); 7] = [
     ("extension_minutes", TermsField::Extension),
     ("payment_minutes", TermsField::Payment),
 ];
-/// Countries that use the euro.
-const EURO_COUNTRIES: &str =
-    "AD AT BE BG CY DE EE ES FI FR GR HR IE IT LT LU LV MC ME MT NL PT SI SK SM VA XK";
 
 /// A form's terms, which may be invalid. They are boxed to keep the handlers' futures small.
 pub(super) struct EnteredTerms {
@@ -102,7 +100,7 @@ impl EnteredTerms {
             &inherited,
             country,
         )
-        .or_else(|| country_currency(country).parse().ok());
+        .or_else(|| country_currency(country));
         form.currency = fields.get_non_empty("currency");
         if form.currency.is_none() && default != inherited.terms.currency {
             match default {
@@ -396,19 +394,4 @@ fn reshape_price_grid(
 fn price_grid_id(request: &TermsRequest, columns: &[String]) -> String {
     let hall = request.hall.zip(request.seat_map_version).map(|(hall, version)| format!("{hall}@{version}"));
     format!("{}/{}", hall.unwrap_or_default(), join_keys(columns))
-}
-
-/// Returns an empty string if the currency is unknown.
-pub(super) fn country_currency(country: &str) -> &'static str {
-    match country {
-        "US" => "USD",
-        "GB" => "GBP",
-        "CA" => "CAD",
-        "AU" => "AUD",
-        "CH" | "LI" => "CHF",
-        "JP" => "JPY",
-        "MX" => "MXN",
-        _other if EURO_COUNTRIES.split(' ').any(|euro| euro == country) => "EUR",
-        _other => "",
-    }
 }

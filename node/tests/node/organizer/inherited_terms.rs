@@ -97,6 +97,16 @@ impl Theater {
         preview
     }
 
+    async fn move_second_hall_to(&mut self, country: &str) {
+        let mut facts = venue_facts("Maple Hall");
+        country.clone_into(&mut facts.country);
+        let action = Action::CreateVenue { number: None, key: None, facts };
+        let venue = create_in_catalog(&self.show.house, action).await.venue().unwrap();
+        let seat_map = Box::new(seat_map_with_rows(1));
+        let action = Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map };
+        self.halls[1] = create_in_catalog(&self.show.house, action).await.hall().unwrap();
+    }
+
     fn performances(&self) -> Vec<Arc<Performance>> {
         self.show
             .house
@@ -279,13 +289,7 @@ async fn every_path_creates_a_performance_with_the_same_terms() {
 async fn performance_abroad_gets_the_local_currency() {
     let mut theater = Theater::open().await;
     theater.create_standalone("2099-05-01T19:00").await;
-    let mut facts = venue_facts("Maple Hall");
-    "CA".clone_into(&mut facts.country);
-    let action = Action::CreateVenue { number: None, key: None, facts };
-    let venue = create_in_catalog(&theater.show.house, action).await.venue().unwrap();
-    let seat_map = Box::new(seat_map_with_rows(1));
-    let action = Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map };
-    theater.halls[1] = create_in_catalog(&theater.show.house, action).await.hall().unwrap();
+    theater.move_second_hall_to("CA").await;
     let entered = [("starts_at", "2099-05-02T19:00"), ("price-0-0", "10")];
     expect_redirect(&theater.fill(&theater.url("performances/new", 1), &entered).await);
     assert_eq!(theater.performances()[1].sale.currency.code(), "CAD");
@@ -297,6 +301,37 @@ async fn performance_abroad_gets_the_local_currency() {
     let entered = [("starts_at", "2099-05-04T19:00"), ("price-0-0", "10")];
     expect_redirect(&theater.fill(&theater.url("performances/new", 1), &entered).await);
     assert_eq!(theater.buyer_prices().await[3], 1_000, "nor does the other country's tax");
+    theater.show.close().await;
+}
+
+#[tokio::test]
+async fn first_currency_and_tax_of_a_tour_stay_in_their_country() {
+    let mut theater = Theater::open().await;
+    let home = theater.url("performances/new", 0);
+    let taxed = [
+        ("starts_at", "2099-05-01T19:00"),
+        ("price-0-0", "10"),
+        ("tax-rate_percent", "10"),
+        ("tax-included", "false"),
+    ];
+    expect_redirect(&theater.fill(&home, &taxed).await);
+    theater.move_second_hall_to("CA").await;
+    let abroad = theater.url("performances/new", 1);
+    assert_eq!(theater.fill(&abroad, &[("starts_at", "2099-05-02T19:00")]).await.status, 422);
+    for (url, start, price) in [
+        (&abroad, "2099-05-02T19:00", "14"),
+        (&home, "2099-05-03T19:00", ""),
+        (&abroad, "2099-05-04T19:00", ""),
+    ] {
+        expect_redirect(&theater.fill(url, &[("starts_at", start), ("price-0-0", price)]).await);
+    }
+    assert_eq!(theater.buyer_prices().await, [1_100, 1_400, 1_100, 1_400]);
+    assert_eq!(theater.performances()[3].sale.currency.code(), "CAD");
+
+    theater.move_second_hall_to("SE").await;
+    let entered = [("starts_at", "2099-05-05T19:00"), ("price-0-0", "100")];
+    let unknown = theater.fill(&theater.url("performances/new", 1), &entered).await;
+    assert_eq!(super::invalid_fields(&unknown), ["currency"]);
     theater.show.close().await;
 }
 

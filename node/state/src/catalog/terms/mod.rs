@@ -12,6 +12,7 @@
 //! The layers are in different groups, so the [`Resolver`] runs on the catalog copy, and a command carries its result.
 //! A performance always stores complete terms. Selling never reads a layer.
 
+mod abroad;
 mod extension;
 mod field;
 mod layers;
@@ -20,6 +21,7 @@ mod request;
 mod resolved;
 mod resolver;
 
+pub use abroad::country_currency;
 pub use extension::{Inheritance, RecordExtension};
 pub use field::TermsField;
 pub use layers::{

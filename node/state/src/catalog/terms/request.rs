@@ -34,6 +34,8 @@ pub struct TermsRequest {
     pub accessibility: BTreeSet<Aid>,
     /// The chosen list and the stored overrides. Remove an override to inherit its field again.
     pub inheritance: Inheritance,
+    /// The country of a venue that has yet to be created.
+    pub country: Option<String>,
     pub(super) inherits: bool,
     pub(super) is_choice_new: bool,
     pub(super) uses_last_performance: bool,
@@ -67,6 +69,7 @@ impl TermsRequest {
             organization,
             event: None,
             venue: None,
+            country: None,
             hall: None,
             seat_map_version: None,
             categories,
@@ -142,7 +145,8 @@ impl TermsRequest {
     }
 
     /// Takes the event's last rules from any hall and its last prices in this hall, unless a price list or the event's
-    /// terms apply. For new performances from forms and imports.
+    /// terms apply. Abroad, it replaces the currency and tax of an event that uses no price lists.
+    /// For new performances from forms and imports.
     #[must_use]
     pub fn or_last_performance(self) -> Self {
         Self { uses_last_performance: true, ..self }

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use marquee_config::SalesDefaults;
 use marquee_ledger::{Currency, PriceListId};
 
+use super::abroad::local_terms;
 use super::resolved::Sources;
 use super::{
     ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsLayer, TermsPrice, TermsRequest, TermsScope,
@@ -122,9 +123,25 @@ impl<'c> Resolver<'c> {
         if request.uses_last_performance && request.inherits && list_id.is_none() && !has_event_terms {
             request.inheritance.copied = self.copy_last_performance(&request, &layers).unwrap_or_default();
         }
+        let mut lacks_currency = false;
+        if request.uses_last_performance
+            && list_id.is_none()
+            && let Some(event) = self.layer(&request, request.event.map(TermsScope::Event))
+            && event.price_list == ListChoice::NoList
+            && let Some(mut local) = local_terms(self.catalog, &request, &event.terms)
+        {
+            local.overlay(&request.inheritance.overrides);
+            local.keep_amounts_in(request.stated.currency);
+            lacks_currency = local.currency.or(request.stated.currency).is_none();
+            request.inheritance.overrides = local;
+        }
         layers.insert(TermsSource::LastPerformance, &request.inheritance.copied);
         let mut overrides = combine_overrides(&request, &layers, &mut faults);
-        let (terms, mut sources) = merge(&layers, &overrides, &request.categories);
+        let (mut terms, mut sources) = merge(&layers, &overrides, &request.categories);
+        if lacks_currency {
+            terms.currency = None;
+            faults.add("/currency", "is required");
+        }
         overrides.prune(terms.concession_keys(), &request.categories);
         if faults.is_empty() && terms.prices.is_empty() {
             faults.add("/prices", "there must be at least one price");
