@@ -23,9 +23,9 @@ use super::bulk_price_list::{ListChange, describe_offer};
 use super::cancellation::is_still_scheduled;
 use super::localizer::Localizer;
 use super::sales_rules::RulesCopy;
-use super::terms_form::HOUR_MS;
 use super::view_models::format_amounts;
 
+const HOUR_MS: u64 = 3_600_000;
 /// Number of seats that a preview names for each performance.
 const SEATS_NAMED_MAX: usize = 5;
 

@@ -18,10 +18,10 @@ use super::bulk_price_list::ListChange;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::localizer::Localizer;
-use super::price_table::{CellNames, PriceTable};
+use super::price_table::{NameScheme, PriceTable};
 use super::sales_rules::{RulesCopy, copied_rules_field};
 use super::terms_groups::price_list_field;
-use super::terms_policies::{number_field, parse_numbers};
+use super::terms_policies::{self, parse_numbers};
 
 /// Maximum number of killed seats that can be copied.
 const COPIED_SEATS_MAX: usize = 10_000;
@@ -103,7 +103,7 @@ fn with_price_table<T>(
         categories: &categories,
         ticket_types: &grid_side(fields, "concession"),
         currency: fields.get("currency").parse().ok(),
-        names: CellNames::ByPosition,
+        names: NameScheme::ByPosition,
     })
 }
 
@@ -136,11 +136,10 @@ pub(super) fn field_group(
         }
         ChangeKind::Policy => (
             format!("{} {}", localizer.t("bulk-blank-hint"), localizer.t("org-note-refunds")),
-            vec![
-                number_field(localizer, "refund_hours", TermsField::RefundDeadline),
-                number_field(localizer, "fee_percent", TermsField::RefundShare),
-                number_field(localizer, "ticket_limit", TermsField::TicketLimit),
-            ],
+            [TermsField::RefundDeadline, TermsField::RefundShare, TermsField::TicketLimit]
+                .into_iter()
+                .filter_map(|field| terms_policies::input(localizer, NameScheme::ByPosition, field))
+                .collect(),
         ),
         ChangeKind::Rules => {
             let source =

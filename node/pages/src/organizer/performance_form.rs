@@ -93,7 +93,7 @@ pub(super) async fn create_performance(
             Action::CreatePerformance { key, event: id, event_owner: None, hall: hall.hall.id, offer };
         let result = organizer
             .writer
-            .write_with_terms(posted.idempotency_key(), action, terms.resolved.extension())
+            .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.extension())
             .await;
         if let Some(outcome) = state.record_result(result, field_for_pointer)? {
             move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
@@ -161,7 +161,7 @@ pub(super) async fn update_performance(
             let action = Action::UpdatePerformance { performance: id, version, offer };
             organizer
                 .writer
-                .write_with_terms(posted.idempotency_key(), action, terms.resolved.extension())
+                .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.extension())
                 .await
                 .map_err(Problem::from)
         };

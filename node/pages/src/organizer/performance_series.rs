@@ -212,7 +212,7 @@ fn resolve_series(
     schedules: Vec<Schedule>,
     state: &mut FormState,
 ) -> Option<Series> {
-    terms.to_offer(&terms.resolved, &mut state.faulty)?;
+    terms.to_offer(&terms.editor.resolved, &mut state.faulty)?;
     let (localizer, app) = (&organizer.localizer, &organizer.page_context.app);
     let (catalog, settings) = (app.replica.catalog_cache().read(), app.settings());
     let (resolver, mut request) = (Resolver::new(&catalog, &settings.cluster.selling), terms.request.clone());
@@ -240,7 +240,7 @@ fn resolve_series(
             warnings.extend(terms_form::new_warnings(
                 localizer,
                 &resolved.terms,
-                &terms.inherited.terms,
+                &terms.editor.inherited.terms,
                 schedule,
             ));
             if let Some(event) = request.event {

@@ -7,6 +7,7 @@ use marquee_formats::forms::amount::{format_for_input, parse_amount};
 use marquee_ledger::Currency;
 use marquee_services::catalog::terms::{ResolvedTerms, TermsPrice, TermsSource};
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
 use super::form::{Field, FieldErrors, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow};
 use super::localizer::Localizer;
@@ -28,15 +29,15 @@ pub(super) struct PriceTable<'t> {
     /// Keys of the ticket types. A column with an empty key is not parsed.
     pub(super) ticket_types: &'t [String],
     pub(super) currency: Option<Currency>,
-    pub(super) names: CellNames,
+    pub(super) names: NameScheme,
 }
 
-/// The field names of the cells. Both schemes are released.
-#[derive(Clone, Copy)]
-pub(super) enum CellNames {
-    /// See [`name_by_position`].
+/// The names of the editor's fields. Both schemes are released.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NameScheme {
+    /// In the forms that create or edit performances. See [`name_by_position`].
     ByPosition,
-    /// See [`name_by_category`].
+    /// On the pages for prices and sales rules. See [`name_by_category`].
     ByCategory,
 }
 
@@ -95,10 +96,35 @@ impl PriceTable<'_> {
         prices
     }
 
+    /// Moves the entered prices from the `displayed` columns to this table's, and returns each column's old position.
+    /// With `may_rename`, a new ticket type takes over the prices of the one that it replaces.
+    pub(super) fn move_columns(
+        &self,
+        values: &mut FormValues,
+        displayed: &[String],
+        may_rename: bool,
+    ) -> Vec<Option<usize>> {
+        let before = values.clone();
+        values.remove_matching(|name| name.starts_with("price-"));
+        let mut positions = Vec::new();
+        for (column, key) in self.ticket_types.iter().enumerate() {
+            let is_renamed =
+                may_rename && displayed.get(column).is_none_or(|old| !self.ticket_types.contains(old));
+            let old = displayed.iter().position(|old| old == key).or(is_renamed.then_some(column));
+            for row in 0..self.categories.len() {
+                if let Some(text) = old.and_then(|old| before.get_non_empty(&self.cell_name(row, old))) {
+                    values.push(self.cell_name(row, column), text);
+                }
+            }
+            positions.push(old);
+        }
+        positions
+    }
+
     fn cell_name(&self, row: usize, column: usize) -> String {
         match self.names {
-            CellNames::ByPosition => name_by_position(row, column),
-            CellNames::ByCategory => name_by_category(column, &self.categories[row].key),
+            NameScheme::ByPosition => name_by_position(row, column),
+            NameScheme::ByCategory => name_by_category(column, &self.categories[row].key),
         }
     }
 
@@ -177,15 +203,11 @@ pub(super) fn name_by_category(column: usize, category: &str) -> String {
 
 /// Encodes the displayed ticket types for a hidden field.
 pub(super) fn join_keys(keys: &[String]) -> String {
-    keys.iter().map(|key| escape_key(key)).collect::<Vec<_>>().join(",")
+    keys.iter().map(|key| key.replace('%', "%25").replace(',', "%2C")).collect::<Vec<_>>().join(",")
 }
 
-/// Finds a ticket type in the result of [`join_keys`].
-pub(super) fn position_of(key: &str, joined: &str) -> Option<usize> {
-    let key = escape_key(key);
-    joined.split(',').position(|listed| listed == key)
-}
-
-fn escape_key(key: &str) -> String {
-    key.replace('%', "%25").replace(',', "%2C")
+/// Reverses [`join_keys`].
+pub(super) fn split_keys(joined: &str) -> Vec<String> {
+    let keys = joined.split_terminator(',').take(CONCESSIONS_MAX + 1);
+    keys.map(|key| key.replace("%2C", ",").replace("%25", "%")).collect()
 }

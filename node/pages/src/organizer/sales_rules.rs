@@ -22,6 +22,7 @@ use super::form::{Field, FieldGroup, FieldOption, FormValues};
 use super::form_state::FormState;
 use super::list_conditions::{choice_field, parse_choice};
 use super::localizer::Localizer;
+use super::price_table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, replace_fields};
 use super::terms_form::new_warnings;
 use super::view_models::Breadcrumb;
@@ -282,6 +283,7 @@ impl RulesForm {
             zone: request.zone.clone(),
             categories: request.categories.clone(),
             starts_at_ms: Some(request.starts_at_ms),
+            names: NameScheme::ByCategory,
             has_tax: true,
             suggested_currency: self.current.currency,
             inherited: writer.resolve_terms(&request),

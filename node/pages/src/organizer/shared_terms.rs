@@ -26,6 +26,7 @@ use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FormValues};
 use super::form_state::FormState;
 use super::list_conditions;
+use super::price_table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, digest, replace_fields};
 use super::terms_report::{ReportView, current_prices, outdated_notice, report_page, saved_url};
 use super::view_models::Breadcrumb;
@@ -223,6 +224,7 @@ impl LayerForm {
             zone: layer_zone(context, organization, self.scope),
             categories,
             starts_at_ms: None,
+            names: NameScheme::ByCategory,
             has_tax: matches!(self.scope, TermsScope::Event(_) | TermsScope::List(_)),
             suggested_currency,
             own: layer.terms.clone(),

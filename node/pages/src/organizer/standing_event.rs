@@ -167,7 +167,7 @@ impl StandingForm {
             (None, Some(venue)) => StandingPlace::NewHall(venue, category),
             (None, None) => {
                 // Later nights inherit the tax from the venue.
-                let tax = terms.resolved.overrides().sales_rules(None).tax.map(TaxSetting::Set);
+                let tax = terms.editor.resolved.overrides().sales_rules(None).tax.map(TaxSetting::Set);
                 StandingPlace::NewVenue(Box::new(VenueDetails { tax, ..details }), category)
             }
         };
@@ -186,13 +186,13 @@ impl StandingForm {
         if let Some(Err(detail)) = capacity.map(check_capacity) {
             state.faulty.add("capacity", detail);
         }
-        let offer = terms.confirmed_offer(localizer, &terms.inherited.terms, state)?;
+        let offer = terms.confirmed_offer(localizer, &terms.editor.inherited.terms, state)?;
         Some(Box::new(StandingEvent::new(
             details?,
             self.place.clone(),
             capacity?,
             offer,
-            terms.resolved.extension(),
+            terms.editor.resolved.extension(),
         )))
     }
 

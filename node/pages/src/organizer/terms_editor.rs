@@ -25,6 +25,7 @@ use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FormValues, FormView};
 use super::form_state::FormState;
 use super::localizer::Localizer;
+use super::price_table::{NameScheme, join_keys};
 use super::rules_form::{self, SECTIONS};
 use super::terms_groups::{field_title, source_label};
 use super::terms_policies;
@@ -67,6 +68,7 @@ pub(super) struct TermsPage {
 pub(super) struct TermsEditor {
     pub(super) localizer: Localizer,
     pub(super) replica: Replica,
+    pub(super) names: NameScheme,
     pub(super) zone: TimeZone,
     pub(super) categories: Vec<PriceCategory>,
     /// `None` for terms that several performances share.
@@ -126,7 +128,7 @@ impl TermsEditor {
         }
         fields.push("currency", self.currency().map(|currency| currency.to_string()).unwrap_or_default());
         self.push_price_fields(&mut fields);
-        terms_policies::push_fields(&self.own, &mut fields);
+        terms_policies::set_fields(&self.own, self.names, &mut fields);
         fields
     }
 
@@ -203,7 +205,7 @@ impl TermsEditor {
 
     /// Builds the collapsed groups for everything except ticket types and prices.
     pub(super) fn rule_groups(&self, fields: &FormValues) -> Vec<FieldGroup> {
-        let (localizer, mut groups) = (&self.localizer, self.policy_groups());
+        let (localizer, mut groups) = (&self.localizer, Vec::from(self.policy_groups()));
         for section in SECTIONS.iter().filter(|section| self.has_tax || section.field != TermsField::Tax) {
             let source = self.source_note(&[section.field]);
             for (row, mut group) in section.field_groups(localizer, fields).into_iter().enumerate() {
@@ -240,7 +242,8 @@ impl TermsEditor {
     ) -> TermsPage {
         let localizer = &self.localizer;
         let mut form = FormView::new(localizer, action, groups, state);
-        let has_price_table = self.fill_ticket_types(&mut form, &state.fields);
+        let columns = self.columns(&state.fields);
+        let has_price_table = self.fill_ticket_types(&mut form, &columns, join_keys(&columns));
         for (name, value) in state.fields.iter() {
             if name == "version" || name.starts_with("shown-") {
                 form = form.with_hidden_field(name, value);

@@ -1,14 +1,13 @@
-//! Reads the terms in the performance, series and standing event forms; `terms_groups` displays them.
+//! Reads the editor's fields in the performance, series and standing event forms, where the hall and start can change.
 //!
 //! A text field holds only an override: an empty one is inherited, and shows that value as its placeholder. The
 //! ticket types and the "Needs a code" checkboxes cannot be empty, so hidden fields record what they inherited. A form
 //! of an older release lacks those fields, and its empty price means that the ticket is not sold.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use marquee_formats::forms::amount::normalize_currency_code;
 use marquee_formats::forms::{PartialTermsForm, TermsForm};
-use marquee_ledger::Currency;
 use marquee_services::catalog::terms::{
     ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource, WarningContext,
     inherited_currency, lost_charge_warnings, terms_warnings,
@@ -17,46 +16,32 @@ use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::terms::country_currency;
-use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults};
+use marquee_state::catalog::validation::FieldFaults;
 
 use super::access::OrganizerContext;
 use super::form::{FieldErrors, FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::price_table::{
-    COMMON_TYPES, CellNames, NOT_SOLD, PriceTable, join_keys, name_by_position, position_of, price_text,
+    NOT_SOLD, NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys,
 };
+use super::terms_editor::{FieldNames, TermsEditor};
 use super::{rules_form, terms_policies};
 
-pub(super) const HOUR_MS: u64 = 3_600_000;
 pub(super) const INHERITED_TYPES: &str = "inherited_types";
 pub(super) const INHERITED_CODES: &str = "inherited_codes";
 pub(super) const TAX_RATE: &str = "tax-rate_percent";
-/// The fields that hold one value of the terms.
-pub(super) const TEXT_FIELDS: [(&str, TermsField); 7] = [
-    ("currency", TermsField::Currency),
-    ("refund_hours", TermsField::RefundDeadline),
-    ("fee_percent", TermsField::RefundShare),
-    ("ticket_limit", TermsField::TicketLimit),
-    ("hold_minutes", TermsField::Hold),
-    ("extension_minutes", TermsField::Extension),
-    ("payment_minutes", TermsField::Payment),
-];
 
 /// A form's terms, which may be invalid. They are boxed to keep the handlers' futures small.
 pub(super) struct EnteredTerms {
     /// The request with the entered overrides.
     pub(super) request: TermsRequest,
-    /// The terms without those overrides.
-    pub(super) inherited: ResolvedTerms,
-    pub(super) resolved: ResolvedTerms,
+    pub(super) editor: TermsEditor,
     /// The ticket types of the price table.
     pub(super) columns: Vec<String>,
-    pub(super) currency: Option<Currency>,
     /// The schedule with the form's choice of sharing the hall.
     pub(super) schedule: Schedule,
-    /// The field of each entered price.
-    cells: Vec<String>,
+    cells: FieldNames,
 }
 
 impl EnteredTerms {
@@ -110,28 +95,32 @@ impl EnteredTerms {
         }
         let currency =
             form.currency.as_deref().map_or(default, |code| normalize_currency_code(code).parse().ok());
-        form.concessions = parse_own_types(fields);
-        let columns = form.concessions.clone().unwrap_or_else(|| inherited.terms.concession_keys().to_vec());
-        if reshape_price_grid(fields, &request, &columns, form.concessions.is_some()) {
-            errors.add("prices", "other prices are needed: fill in the table and save again");
-        }
-        form.hidden_concessions = Some(refresh_ticket_types(fields, &columns, &inherited.terms));
+        let mut editor = TermsEditor {
+            localizer: organizer.localizer,
+            replica: organizer.writer.replica().clone(),
+            names: NameScheme::ByPosition,
+            zone: request.zone.clone(),
+            categories: request.categories.clone(),
+            starts_at_ms: Some(request.starts_at_ms),
+            has_tax: true,
+            suggested_currency: None,
+            own: PartialTerms::default(),
+            resolved: inherited.clone(),
+            inherited,
+            stock: None,
+        };
+        editor.own.currency = currency;
+        let columns = read_columns(&editor, &request, &mut form, fields, errors);
+        form.hidden_concessions = Some(refresh_ticket_types(fields, &columns, &editor.inherited.terms));
         let mut overrides = form.to_terms(currency, &request.zone, &mut faults);
         errors.add_faults(faults, field_for_pointer);
 
-        let table = PriceTable {
-            localizer: &organizer.localizer,
-            replica: organizer.writer.replica(),
-            categories: &request.categories,
-            ticket_types: &columns,
-            currency,
-            names: CellNames::ByPosition,
-        };
+        let table = PriceTable { currency, ..editor.table(&editor.categories, &columns) };
         let (cells, prices): (Vec<_>, Vec<_>) = table.parse(fields, errors).into_iter().unzip();
         overrides.prices = prices;
         let request = request.with_overrides(overrides);
-        let resolved = organizer.writer.resolve_terms(&request);
-        Box::new(Self { request, inherited, resolved, columns, currency, schedule, cells })
+        editor.resolved = organizer.writer.resolve_terms(&request);
+        Box::new(Self { request, editor, columns, schedule, cells: FieldNames { prices: cells } })
     }
 
     /// Builds the offer for a resolution of the request. Returns `None` if the form has any error.
@@ -143,10 +132,11 @@ impl EnteredTerms {
         let mut faults = FieldFaults::default();
         let offer = resolved.to_offer(self.schedule, &mut faults);
         errors.add_faults(faults, |pointer| {
-            let nth = pointer
-                .strip_prefix("prices/")
-                .and_then(|rest| first_pointer_segment(rest).parse::<usize>().ok());
-            nth.and_then(|nth| self.cells.get(nth).cloned()).unwrap_or_else(|| field_for_pointer(pointer))
+            if pointer.starts_with("prices/") {
+                self.cells.for_pointer(pointer)
+            } else {
+                field_for_pointer(pointer)
+            }
         });
         offer.filter(|_offer| errors.is_empty())
     }
@@ -158,9 +148,9 @@ impl EnteredTerms {
         before: &PartialTerms,
         state: &mut FormState,
     ) -> Option<PerformanceOffer> {
-        let offer = self.to_offer(&self.resolved, &mut state.faulty)?;
+        let offer = self.to_offer(&self.editor.resolved, &mut state.faulty)?;
         state
-            .confirm_warnings(new_warnings(localizer, &self.resolved.terms, before, self.schedule))
+            .confirm_warnings(new_warnings(localizer, &self.editor.resolved.terms, before, self.schedule))
             .then_some(offer)
     }
 
@@ -170,12 +160,13 @@ impl EnteredTerms {
         organizer: &OrganizerContext,
         state: &mut FormState,
     ) -> Option<PerformanceOffer> {
-        let (localizer, offer) = (&organizer.localizer, self.to_offer(&self.resolved, &mut state.faulty)?);
+        let (localizer, offer) =
+            (&organizer.localizer, self.to_offer(&self.editor.resolved, &mut state.faulty)?);
         let mut warnings =
-            new_warnings(localizer, &self.resolved.terms, &self.inherited.terms, self.schedule);
+            new_warnings(localizer, &self.editor.resolved.terms, &self.editor.inherited.terms, self.schedule);
         if let Some(event) = self.request.event {
             let catalog = organizer.writer.replica().catalog_cache().read();
-            warnings.extend(lost_charge_warnings(&catalog, event, &self.resolved, localizer.texts()));
+            warnings.extend(lost_charge_warnings(&catalog, event, &self.editor.resolved, localizer.texts()));
         }
         state.confirm_warnings(warnings).then_some(offer)
     }
@@ -206,12 +197,16 @@ pub(super) fn blank_fields() -> FormValues {
 /// Returns the values for an existing performance's overrides, to be completed by [`EnteredTerms::read`].
 pub(super) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest) -> FormValues {
     let (resolved, own) = (organizer.writer.resolve_terms(request), &request.inheritance.overrides);
-    let (mut fields, columns) = (text_values(own), resolved.terms.concession_keys());
+    let columns = resolved.terms.concession_keys();
+    let mut fields = FormValues::default();
+    terms_policies::set_fields(own, NameScheme::ByPosition, &mut fields);
     // Every own amount stores its currency, which does not make that an override.
     let mut inheriting = request.clone();
     inheriting.inheritance.overrides = PartialTerms::default();
-    if own.currency == organizer.writer.resolve_terms(&inheriting).terms.currency {
-        fields.remove_matching(|name| name == "currency");
+    if let Some(currency) = own.currency
+        && own.currency != organizer.writer.resolve_terms(&inheriting).terms.currency
+    {
+        fields.push("currency", currency.to_string());
     }
     let own_prices = resolved
         .prices()
@@ -252,24 +247,6 @@ pub(super) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest
     fields
 }
 
-/// Returns the values of the [`TEXT_FIELDS`], rounded down to whole units.
-pub(super) fn text_values(terms: &PartialTerms) -> FormValues {
-    let form = PartialTermsForm::from_terms(terms);
-    let numbers = [
-        ("refund_hours", form.refund_until_hours_before),
-        ("fee_percent", form.refund_share_percent.map(|share| u32::from(100_u16.saturating_sub(share)))),
-        ("ticket_limit", form.ticket_limit.map(u32::from)),
-        ("hold_minutes", form.hold_minutes),
-        ("extension_minutes", form.extension_minutes),
-        ("payment_minutes", form.payment_minutes),
-    ];
-    let mut fields = FormValues::from_pairs(
-        numbers.into_iter().filter_map(|(name, number)| Some((name, number?.to_string()))),
-    );
-    fields.push("currency", form.currency.unwrap_or_default());
-    fields
-}
-
 /// Maps a JSON pointer into a performance to a field name.
 pub(super) fn field_for_pointer(pointer: &str) -> String {
     match first_pointer_segment(pointer).as_str() {
@@ -285,9 +262,9 @@ pub(super) fn field_for_pointer(pointer: &str) -> String {
 fn clear_overrides(fields: &mut FormValues) {
     fields.remove_matching(|name| {
         name.starts_with("price-")
-            || ["concessions[]", "needs_code", INHERITED_CODES].contains(&name)
-            || TEXT_FIELDS.iter().any(|(known, _field)| *known == name)
+            || ["concessions[]", "needs_code", "currency", INHERITED_CODES].contains(&name)
     });
+    terms_policies::set_fields(&PartialTerms::default(), NameScheme::ByPosition, fields);
     fields.map_values(TAX_RATE, |_rate| String::new());
     fields.map_values("price_list", |choice| if choice.is_empty() { "auto" } else { choice }.to_owned());
 }
@@ -297,9 +274,10 @@ fn drop_replaced_overrides(overrides: &mut PartialTerms, fields: &FormValues) {
     // An empty rate cannot express the override that prefers the venue's tax to a list's.
     let replaces_tax = fields.contains(TAX_RATE) && !overrides.rules.contains(&RuleChange::Tax(None));
     overrides.retain(&|field| {
-        !(matches!(field, TermsField::Concessions | TermsField::Prices | TermsField::Hidden)
+        !(field.is_price_table()
+            || field == TermsField::Currency
             || (field == TermsField::Tax && replaces_tax)
-            || TEXT_FIELDS.iter().any(|(_name, known)| *known == field))
+            || terms_policies::input_name(NameScheme::ByPosition, field).is_some())
     });
 }
 
@@ -313,23 +291,49 @@ fn parse_policy(fields: &FormValues, errors: &mut FieldErrors) -> PartialTermsFo
     form
 }
 
-/// Returns the ticket types, unless they are empty or untouched.
-fn parse_own_types(fields: &mut FormValues) -> Option<Vec<String>> {
+/// Returns the ticket types, adds them to `form` if they were edited, and moves the entered prices to their new
+/// columns. Records an error if the user must see the new table before saving.
+fn read_columns(
+    editor: &TermsEditor,
+    request: &TermsRequest,
+    form: &mut PartialTermsForm,
+    fields: &mut FormValues,
+    errors: &mut FieldErrors,
+) -> Vec<String> {
+    let before = fields.get("grid");
+    let displayed = split_keys(before.split_once('/').unwrap_or_default().1);
     if fields.contains("concessions") {
         fields.map_values("concessions", |text| text.replace(['，', '、'], ","));
     }
-    let (mut keys, mut seen) = (fields.get_list("concessions"), BTreeSet::new());
-    for key in COMMON_TYPES {
-        let label = fields.get(&format!("label-{key}"));
-        for typed in &mut keys {
-            if *typed == label {
-                key.clone_into(typed);
+    let keys = editor.entered_types(fields, &displayed);
+    let is_edited = !keys.is_empty() && join_keys(&keys) != fields.get(INHERITED_TYPES);
+    let columns = if is_edited { keys } else { editor.inherited.terms.concession_keys().to_vec() };
+    form.concessions = is_edited.then(|| columns.clone());
+
+    let is_same_hall = before.starts_with(&price_grid_id(request, &[]));
+    fields.remove_matching(|name| name == "grid" || (!is_same_hall && name.starts_with("price-")));
+    let count_prices = |fields: &FormValues| {
+        fields.iter().filter(|(name, text)| name.starts_with("price-") && !text.trim().is_empty()).count()
+    };
+    let entered = count_prices(fields);
+    let is_older_form = !fields.contains(INHERITED_TYPES);
+    let table = editor.table(&editor.categories, &columns);
+    let positions = table.move_columns(fields, &displayed, is_edited && !is_older_form);
+    if is_older_form && is_same_hall {
+        for column in (0..columns.len()).filter(|column| positions[*column].is_some()) {
+            for name in (0..editor.categories.len()).map(|row| name_by_position(row, column)) {
+                if !fields.contains(&name) {
+                    fields.push(name, NOT_SOLD);
+                }
             }
         }
     }
-    keys.retain(|key| seen.insert(key.clone()));
-    keys.truncate(CONCESSIONS_MAX + 1);
-    (!keys.is_empty() && join_keys(&keys) != fields.get(INHERITED_TYPES)).then_some(keys)
+    let grid = price_grid_id(request, &columns);
+    if before != grid && (!is_same_hall || is_edited || count_prices(fields) < entered) {
+        errors.add("prices", "other prices are needed: fill in the table and save again");
+    }
+    fields.push("grid", grid);
+    columns
 }
 
 /// Sets the ticket types and their checkboxes to the resulting values. Returns the checkboxes that the user changed.
@@ -338,7 +342,7 @@ fn refresh_ticket_types(
     columns: &[String],
     inherited: &PartialTerms,
 ) -> BTreeMap<String, bool> {
-    let (checked, displayed) = (fields.get_all("needs_code"), fields.get(INHERITED_CODES));
+    let (checked, displayed) = (fields.get_all("needs_code"), split_keys(&fields.get(INHERITED_CODES)));
     let is_older_form = !fields.contains(INHERITED_TYPES);
     fields.remove_matching(|name| ["needs_code", INHERITED_TYPES, INHERITED_CODES].contains(&name));
     let (mut changed, mut hidden) = (BTreeMap::new(), Vec::new());
@@ -346,8 +350,7 @@ fn refresh_ticket_types(
         // The default ticket type is always public.
         let is_checked = column > 0 && checked.contains(key);
         let is_hidden = inherited.is_hidden(key);
-        let was_checked =
-            if is_older_form || column == 0 { is_hidden } else { position_of(key, &displayed).is_some() };
+        let was_checked = if is_older_form || column == 0 { is_hidden } else { displayed.contains(key) };
         if is_checked != was_checked {
             changed.insert(key.clone(), is_checked);
         }
@@ -360,34 +363,6 @@ fn refresh_ticket_types(
     fields.push(INHERITED_TYPES, join_keys(inherited.concession_keys()));
     fields.push(INHERITED_CODES, join_keys(&hidden));
     changed
-}
-
-/// Moves the entered prices to their new columns. Returns whether the user must see the new table before saving.
-fn reshape_price_grid(
-    fields: &mut FormValues,
-    request: &TermsRequest,
-    columns: &[String],
-    has_own_types: bool,
-) -> bool {
-    let (grid, before) = (price_grid_id(request, columns), fields.get("grid"));
-    let (hall_before, columns_before) = before.split_once('/').unwrap_or_default();
-    let is_same_hall = grid.split_once('/').is_some_and(|(hall, _columns)| hall == hall_before);
-    let blank = (!fields.contains(INHERITED_TYPES)).then(|| NOT_SOLD.to_owned());
-    let entered =
-        fields.iter().filter(|(name, text)| name.starts_with("price-") && !text.trim().is_empty()).count();
-    let mut kept = Vec::new();
-    for (column, key) in columns.iter().enumerate().filter(|_column| is_same_hall) {
-        let Some(old) = position_of(key, columns_before) else { continue };
-        for row in 0..request.categories.len() {
-            let text = fields.get_non_empty(&name_by_position(row, old)).or_else(|| blank.clone());
-            kept.extend(text.map(|text| (name_by_position(row, column), text)));
-        }
-    }
-    let needs_review = before != grid && (!is_same_hall || has_own_types || kept.len() < entered);
-    fields.remove_matching(|name| name == "grid" || name.starts_with("price-"));
-    kept.into_iter().for_each(|(name, text)| fields.push(name, text));
-    fields.push("grid", grid);
-    needs_review
 }
 
 /// Identifies the shape of a price table by hall, seat map version and ticket types.

@@ -10,14 +10,11 @@ use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
 use super::list_conditions::suits_event;
 use super::localizer::Localizer;
-use super::price_table::{COMMON_TYPES, CellNames, PriceTable, ticket_types_field};
+use super::price_table::ticket_types_field;
 use super::rules_form;
-use super::terms_form::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE, TEXT_FIELDS, text_values};
-use super::terms_policies::number_field;
+use super::terms_form::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE};
+use super::terms_policies;
 
-/// Suggested currencies. Any ISO 4217 code can be entered.
-const SUGGESTED_CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MAD MXN MYR NOK \
-NZD PEN PHP PLN RON SAR SEK SGD THB TRY TWD UAH USD VND ZAR";
 /// The sales rules that these forms name but do not edit.
 const OTHER_RULES: [(TermsField, &str); 8] = [
     (TermsField::Fees, "rules-fees"),
@@ -41,7 +38,7 @@ impl EnteredTerms {
     ) -> FieldGroup {
         let localizer = &organizer.localizer;
         let mut list = price_list_field(organizer, self.request.organization)
-            .with_source(describe_list(localizer, &self.resolved));
+            .with_source(describe_list(localizer, &self.editor.resolved));
         if is_standalone {
             list.options.insert(0, FieldOption::new("", localizer.t("form-list-standalone")));
             list.hint = localizer.t("form-list-standalone-hint");
@@ -51,17 +48,10 @@ impl EnteredTerms {
         fields.push(
             ticket_types_field(localizer).with_source(self.source_of(localizer, TermsField::Concessions)),
         );
-        let table = PriceTable {
-            localizer,
-            replica: organizer.writer.replica(),
-            categories: &self.request.categories,
-            ticket_types: &self.columns,
-            currency: self.currency,
-            names: CellNames::ByPosition,
-        };
-        let prices = table.field(localizer.t("form-ticket-prices"), values, Some(&self.resolved));
+        let table = self.editor.table(&self.editor.categories, &self.columns);
+        let prices = table.field(localizer.t("form-ticket-prices"), values, Some(&self.editor.resolved));
         fields.push(prices.with_hint(localizer.t("org-prices-hint")));
-        let tax = self.inherited.terms.sales_rules(self.inherited.venue_tax).tax;
+        let tax = self.editor.inherited.terms.sales_rules(self.editor.inherited.venue_tax).tax;
         for mut field in
             rules_form::tax_group(localizer).fields.into_iter().filter(|field| field.name != "tax-rounding")
         {
@@ -78,21 +68,7 @@ impl EnteredTerms {
 
     /// Builds the collapsed groups that end each form.
     pub(super) fn collapsed_groups(&self, localizer: &Localizer) -> [FieldGroup; 3] {
-        let inherited = text_values(&self.inherited.terms);
-        let number = |(name, policy): (&str, TermsField)| Field {
-            placeholder: inherited.get(name),
-            source: self.source_of(localizer, policy),
-            ..number_field(localizer, name, policy)
-        };
-        let [_currency, deadline, fee, limits @ ..] = TEXT_FIELDS;
-        let refund = vec![number(deadline), number(fee)];
-        let limits = Vec::from(limits.map(number));
-        let currencies = SUGGESTED_CURRENCIES.split(' ').map(|code| FieldOption::new(code, ""));
-        let currency =
-            Field::text("currency", localizer.t("org-currency")).with_hint(localizer.t("org-currency-hint"));
-        let placeholder = self.currency.map(|currency| currency.to_string()).unwrap_or_default();
-        let mut more =
-            vec![Field { placeholder, ..currency.with_suggestions(currencies.collect()).with_max_chars(3) }];
+        let mut more = vec![self.editor.currency_field()];
         more.extend(
             rules_form::tax_group(localizer).fields.into_iter().filter(|field| field.name == "tax-rounding"),
         );
@@ -102,38 +78,22 @@ impl EnteredTerms {
             checks("accessibility", localizer.t("org-accessibility"), aids.collect())
                 .with_hint(localizer.t("org-accessibility-hint")),
         );
-        if self.columns.len() > 1 {
-            let types = self.columns[1..]
-                .iter()
-                .map(|key| FieldOption::new(key.as_str(), localizer.concession_label(key)));
-            let field = checks("needs_code", localizer.t("rules-needs-code"), types.collect());
-            more.push(
-                field
-                    .with_hint(localizer.t("rules-needs-code-hint"))
-                    .with_source(self.source_of(localizer, TermsField::Hidden)),
-            );
-        }
+        more.extend(self.editor.needs_code_field(&self.columns));
         let yes = vec![FieldOption::new("yes", localizer.t("org-shares-hall-yes"))];
         more.push(
             checks("shares_hall", localizer.t("org-shares-hall"), yes)
                 .with_hint(localizer.t("org-shares-hall-hint")),
         );
-        let values = text_values(&self.resolved.terms);
-        let policy = localizer.with2(
-            "form-refund-summary",
-            "hours",
-            &values.get("refund_hours"),
-            "fee",
-            &values.get("fee_percent"),
-        );
+        let [cancellation, limits] = self.editor.policy_groups();
+        let cancellation = FieldGroup { legend: localizer.t("org-refund-policy"), ..cancellation }
+            .with_hint(localizer.t("org-refund-policy-hint"))
+            .with_source(terms_policies::describe_cancellation(localizer, &self.editor.resolved.terms));
+        // The script that refreshes the form matches summaries by position, so none may appear later.
         [
-            FieldGroup::new(localizer.t("org-refund-policy"), refund)
-                .with_hint(localizer.t("org-refund-policy-hint"))
-                .with_source(policy),
-            FieldGroup::new(localizer.t("org-limits"), limits),
-            FieldGroup::new(localizer.t("form-more-terms"), more),
+            cancellation,
+            limits.with_source(String::new()),
+            FieldGroup::new(localizer.t("form-more-terms"), more).collapsed(),
         ]
-        .map(FieldGroup::collapsed)
     }
 
     /// Builds the checkboxes for the formats that suit the kind of event or are already set, if there are any.
@@ -160,32 +120,19 @@ impl EnteredTerms {
     ) -> FormView {
         let mut form = FormView::new(localizer, action, groups, state)
             .with_input_previews(localizer, &self.request.zone);
-        for name in ["grid", INHERITED_TYPES, INHERITED_CODES] {
+        for name in [INHERITED_TYPES, INHERITED_CODES] {
             form = form.with_hidden_field(name, state.fields.get(name));
         }
-        // The inputs show labels, which hidden fields map back to keys. A label that is itself a key stays one.
-        for key in COMMON_TYPES {
-            let label = localizer.concession_label(key);
-            if self.columns.contains(&label) || self.inherited.terms.concession_keys().contains(&label) {
-                continue;
-            }
-            let fields = form.groups.iter_mut().flat_map(|group| &mut group.fields);
-            for field in fields.filter(|field| field.name == "concessions") {
-                for item in field.items.iter_mut().flatten().filter(|item| item.as_str() == key) {
-                    item.clone_from(&label);
-                }
-            }
-            form = form.with_hidden_field(&format!("label-{key}"), label);
-        }
+        self.editor.fill_ticket_types(&mut form, &self.columns, state.fields.get("grid"));
         form
     }
 
     fn source_of(&self, localizer: &Localizer, field: TermsField) -> String {
-        source_label(localizer, &self.resolved, self.resolved.source(field))
+        source_label(localizer, &self.editor.resolved, self.editor.resolved.source(field))
     }
 
     fn describe_tax(&self, localizer: &Localizer) -> String {
-        let Some(tax) = self.resolved.terms.sales_rules(self.resolved.venue_tax).tax else {
+        let Some(tax) = self.editor.resolved.terms.sales_rules(self.editor.resolved.venue_tax).tax else {
             return localizer.t("form-tax-none");
         };
         let key = if tax.is_included { "form-tax-included" } else { "form-tax-added" };
@@ -198,12 +145,12 @@ impl EnteredTerms {
 
     /// Names the currency, explains inherited prices, and names the other rules that apply or are left out.
     fn describe_rules(&self, localizer: &Localizer) -> String {
-        let currency = match self.currency {
+        let currency = match self.editor.currency() {
             Some(currency) => localizer.with("form-currency", "currency", &currency.to_string()),
             None => localizer.t("form-currency-local"),
         };
-        let (resolved, mut sentences) = (&self.resolved, vec![currency]);
-        if !self.inherited.terms.prices.is_empty() {
+        let (resolved, mut sentences) = (&self.editor.resolved, vec![currency]);
+        if !self.editor.inherited.terms.prices.is_empty() {
             sentences.push(localizer.t("form-inherit-hint"));
         }
         let mut by_source: Vec<(String, Vec<String>)> = Vec::new();
@@ -283,18 +230,9 @@ pub(super) fn source_label(localizer: &Localizer, resolved: &ResolvedTerms, sour
 
 /// Returns the name of a field of the terms, except for those of the price table.
 pub(super) fn field_title(localizer: &Localizer, field: TermsField) -> Option<String> {
-    let titles = [
-        (TermsField::Hidden, "rules-needs-code"),
-        (TermsField::RefundDeadline, "org-refund-hours"),
-        (TermsField::RefundShare, "org-fee"),
-        (TermsField::TicketLimit, "org-ticket-limit"),
-        (TermsField::Hold, "org-hold-minutes"),
-        (TermsField::Extension, "org-extension-minutes"),
-        (TermsField::Payment, "org-payment-minutes"),
-        (TermsField::Tax, "rules-tax"),
-    ];
-    titles
+    [(TermsField::Hidden, "rules-needs-code"), (TermsField::Tax, "rules-tax")]
         .into_iter()
+        .chain(terms_policies::titles())
         .chain(OTHER_RULES)
         .find(|(known, _title)| *known == field)
         .map(|(_field, title)| localizer.t(title))

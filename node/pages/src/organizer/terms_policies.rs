@@ -5,27 +5,38 @@ use marquee_services::catalog::terms::{PartialTerms, TermsField};
 
 use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
 use super::localizer::Localizer;
+use super::price_table::NameScheme;
 use super::terms_editor::TermsEditor;
-use super::terms_groups::field_title;
 
-/// Each policy with its field name and the message key of its label.
-const POLICIES: [(TermsField, &str, &str); 7] = [
-    (TermsField::RefundDeadline, "refund_until_hours_before", "org-refund-hours"),
-    (TermsField::RefundShare, "fee_percent", "org-fee"),
-    (TermsField::AllowsExchange, "allows_exchange", "rules-exchanges"),
-    (TermsField::TicketLimit, "ticket_limit", "org-ticket-limit"),
-    (TermsField::Hold, "hold_minutes", "org-hold-minutes"),
-    (TermsField::Extension, "extension_minutes", "org-extension-minutes"),
-    (TermsField::Payment, "payment_minutes", "org-payment-minutes"),
+/// Each policy with its field name and the message keys of its label and hint.
+const POLICIES: [(TermsField, &str, &str, Option<&str>); 7] = [
+    (
+        TermsField::RefundDeadline,
+        "refund_until_hours_before",
+        "org-refund-hours",
+        Some("org-refund-hours-hint"),
+    ),
+    (TermsField::RefundShare, "fee_percent", "org-fee", Some("org-fee-hint")),
+    (TermsField::AllowsExchange, "allows_exchange", "rules-exchanges", Some("rules-exchanges-hint")),
+    (TermsField::TicketLimit, "ticket_limit", "org-ticket-limit", Some("org-ticket-limit-hint")),
+    (TermsField::Hold, "hold_minutes", "org-hold-minutes", Some("org-hold-minutes-hint")),
+    (TermsField::Extension, "extension_minutes", "org-extension-minutes", None),
+    (TermsField::Payment, "payment_minutes", "org-payment-minutes", None),
 ];
-const HINTS: [(TermsField, &str); 4] = [
-    (TermsField::RefundDeadline, "org-refund-hours-hint"),
-    (TermsField::RefundShare, "org-fee-hint"),
-    (TermsField::TicketLimit, "org-ticket-limit-hint"),
-    (TermsField::Hold, "org-hold-minutes-hint"),
-];
-/// The index of the first limit in [`POLICIES`].
-const FIRST_LIMIT: usize = 3;
+
+/// Returns the name of a policy's input, if the form has one.
+pub(super) fn input_name(names: NameScheme, field: TermsField) -> Option<&'static str> {
+    match (names, field) {
+        (NameScheme::ByPosition, TermsField::RefundDeadline) => Some("refund_hours"),
+        (NameScheme::ByPosition, TermsField::AllowsExchange) => None,
+        _ => POLICIES.iter().find(|policy| policy.0 == field).map(|policy| policy.1),
+    }
+}
+
+/// Returns each policy with the message key of its label.
+pub(super) fn titles() -> [(TermsField, &'static str); 7] {
+    POLICIES.map(|(field, _name, label, _hint)| (field, label))
+}
 
 /// Returns the field values in the order of [`POLICIES`].
 fn field_values(terms: &PartialTerms) -> [String; 7] {
@@ -51,11 +62,18 @@ fn describe_value(localizer: &Localizer, value: &str) -> String {
     }
 }
 
-/// Builds the input for a numeric policy.
-pub(super) fn number_field(localizer: &Localizer, name: &str, policy: TermsField) -> Field {
-    let hint = HINTS.iter().find(|(field, _key)| *field == policy).map(|(_field, key)| localizer.t(key));
-    Field::number(name, field_title(localizer, policy).unwrap_or_default())
-        .with_hint(hint.unwrap_or_default())
+/// Builds a policy's input, if the form has one.
+pub(super) fn input(localizer: &Localizer, names: NameScheme, field: TermsField) -> Option<Field> {
+    let (_field, _name, label, hint) = POLICIES.into_iter().find(|policy| policy.0 == field)?;
+    let name = input_name(names, field)?;
+    let input = if field == TermsField::AllowsExchange {
+        let options =
+            ["", "yes", "no"].map(|value| FieldOption::new(value, describe_value(localizer, value)));
+        Field::select(name, localizer.t(label), Vec::from(options))
+    } else {
+        Field::number(name, localizer.t(label))
+    };
+    Some(input.with_hint(hint.map(|key| localizer.t(key)).unwrap_or_default()))
 }
 
 /// Reads the numeric policies into `form`. The released forms differ in the name of the cancellation deadline.
@@ -77,10 +95,20 @@ pub(super) fn parse_numbers(
     form.payment_minutes = fields.parse_number("payment_minutes", errors);
 }
 
-pub(super) fn push_fields(terms: &PartialTerms, fields: &mut FormValues) {
-    for ((_field, name, _label), value) in POLICIES.into_iter().zip(field_values(terms)) {
-        fields.push(name, value);
+/// Replaces the values of the policies' inputs. They are rounded down to whole units.
+pub(super) fn set_fields(terms: &PartialTerms, names: NameScheme, fields: &mut FormValues) {
+    for ((field, ..), value) in POLICIES.into_iter().zip(field_values(terms)) {
+        if let Some(name) = input_name(names, field) {
+            fields.remove_matching(|known| known == name);
+            fields.push(name, value);
+        }
     }
+}
+
+/// Summarizes the cancellation deadline and fee.
+pub(super) fn describe_cancellation(localizer: &Localizer, terms: &PartialTerms) -> String {
+    let [hours, fee, ..] = field_values(terms);
+    localizer.with2("form-refund-summary", "hours", &hours, "fee", &fee)
 }
 
 /// Returns a line with the old and new value of each policy that differs.
@@ -100,31 +128,26 @@ pub(super) fn describe_changes(
 }
 
 impl TermsEditor {
-    pub(super) fn policy_groups(&self) -> Vec<FieldGroup> {
-        let (localizer, mut inputs) = (&self.localizer, Vec::new());
-        for ((field, name, label), inherited) in POLICIES.into_iter().zip(field_values(&self.inherited.terms))
-        {
-            let input = if field == TermsField::AllowsExchange {
-                let options =
-                    ["", "yes", "no"].map(|value| FieldOption::new(value, describe_value(localizer, value)));
-                Field::select(name, localizer.t(label), Vec::from(options))
-                    .with_hint(localizer.t("rules-exchanges-hint"))
-            } else {
-                number_field(localizer, name, field)
-            };
-            let source = self.source_name(self.inherited.source(field));
-            inputs.push(input.with_source(format!("{source}: {}", describe_value(localizer, &inherited))));
-        }
-        let group = |legend: &str, inputs: Vec<Field>, fields: &[TermsField]| {
-            let group =
-                FieldGroup::new(localizer.t(legend), inputs).with_hint(localizer.t("rules-blank-inherits"));
-            group.with_source(self.source_note(fields)).collapsed()
-        };
-        let (limits, fields) = (inputs.split_off(FIRST_LIMIT), POLICIES.map(|policy| policy.0));
-        vec![
-            group("rules-cancellation", inputs, &fields[..FIRST_LIMIT]),
-            group("org-limits", limits, &fields[FIRST_LIMIT..]),
-        ]
+    /// Builds the collapsed groups for cancellation and for limits.
+    pub(super) fn policy_groups(&self) -> [FieldGroup; 2] {
+        let localizer = &self.localizer;
+        let fields = POLICIES.map(|policy| policy.0);
+        let inherited = field_values(&self.inherited.terms);
+        [("rules-cancellation", 0..3), ("org-limits", 3..POLICIES.len())].map(|(legend, range)| {
+            let inputs = range.clone().filter_map(|nth: usize| {
+                let source = self.source_name(self.inherited.source(fields[nth]));
+                let source = format!("{source}: {}", describe_value(localizer, &inherited[nth]));
+                Some(Field {
+                    placeholder: inherited[nth].clone(),
+                    source,
+                    ..input(localizer, self.names, fields[nth])?
+                })
+            });
+            FieldGroup::new(localizer.t(legend), inputs.collect())
+                .with_hint(localizer.t("rules-blank-inherits"))
+                .with_source(self.source_note(&fields[range]))
+                .collapsed()
+        })
     }
 
     /// Adds the edited policies to `form`, and returns the others as stored, because their fields are rounded.
@@ -136,7 +159,7 @@ impl TermsEditor {
     ) -> PartialTerms {
         let (mut edited, mut unchanged) = (FormValues::default(), Vec::new());
         let allows_exchange = self.resolved.terms.sales_rules(None).allows_exchange;
-        for ((field, name, _label), stored) in POLICIES.into_iter().zip(field_values(&self.own)) {
+        for ((field, name, ..), stored) in POLICIES.into_iter().zip(field_values(&self.own)) {
             if fields.contains(name) && fields.get(name) != stored {
                 edited.push(name, fields.get(name));
             } else if !fields.contains(name) && field == TermsField::AllowsExchange && allows_exchange {

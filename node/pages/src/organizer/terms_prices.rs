@@ -15,10 +15,13 @@ use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormV
 use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::price_table::{
-    COMMON_TYPES, CellNames, PriceTable, join_keys, name_by_category, position_of, price_text,
-    ticket_types_field,
+    COMMON_TYPES, NameScheme, PriceTable, name_by_category, price_text, split_keys, ticket_types_field,
 };
 use super::terms_editor::{FieldNames, TermsEditor, is_rejected};
+
+/// Suggested currencies. Any ISO 4217 code can be entered.
+const SUGGESTED_CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MAD MXN MYR NOK \
+NZD PEN PHP PLN RON SAR SEK SGD THB TRY TWD UAH USD VND ZAR";
 
 /// Names a price's category, if it has one, and its ticket type.
 pub(super) fn ticket_name(localizer: &Localizer, categories: &[PriceCategory], price: &TermsPrice) -> String {
@@ -61,7 +64,7 @@ impl TermsEditor {
     }
 
     /// Returns the key in each field `type-N`, up to the last one that is filled in.
-    fn columns(&self, fields: &FormValues) -> Vec<String> {
+    pub(super) fn columns(&self, fields: &FormValues) -> Vec<String> {
         let known = self.ticket_types();
         let mut keys: Vec<String> = (0..CONCESSIONS_MAX)
             .map(|column| self.ticket_key(&known, fields.get(&format!("type-{column}"))))
@@ -80,15 +83,38 @@ impl TermsEditor {
         std::iter::once(all).chain(self.categories.iter().cloned()).collect()
     }
 
-    fn table<'t>(&'t self, categories: &'t [PriceCategory], ticket_types: &'t [String]) -> PriceTable<'t> {
+    pub(super) fn table<'t>(
+        &'t self,
+        categories: &'t [PriceCategory],
+        ticket_types: &'t [String],
+    ) -> PriceTable<'t> {
         PriceTable {
             localizer: &self.localizer,
             replica: &self.replica,
             categories,
             ticket_types,
             currency: self.currency(),
-            names: CellNames::ByCategory,
+            names: self.names,
         }
+    }
+
+    /// Returns the distinct keys in the submitted list of ticket types, up to one more than the maximum.
+    pub(super) fn entered_types(&self, fields: &FormValues, displayed: &[String]) -> Vec<String> {
+        let known = [displayed.to_vec(), self.ticket_types()].concat();
+        let mut keys = Vec::new();
+        for typed in fields.get_list("concessions").into_iter().take(CONCESSIONS_MAX + 1) {
+            // Forms of earlier releases state their labels, or submit keys in a single field.
+            let key = match COMMON_TYPES.into_iter().find(|key| fields.get(&format!("label-{key}")) == typed)
+            {
+                Some(key) => key.to_owned(),
+                None if fields.contains("concessions") => typed,
+                None => self.ticket_key(&known, typed),
+            };
+            if !keys.contains(&key) {
+                keys.push(key);
+            }
+        }
+        keys
     }
 
     /// Turns a submitted list of ticket types into the fields `type-N`.
@@ -96,38 +122,19 @@ impl TermsEditor {
         if !fields.contains("concessions[]") {
             return;
         }
-        let known = self.ticket_types();
-        let typed = fields.get_list("concessions");
-        if typed.len() > CONCESSIONS_MAX {
+        let displayed = split_keys(&fields.get("grid"));
+        let mut keys = self.entered_types(fields, &displayed);
+        if keys.len() > CONCESSIONS_MAX {
             errors.add("concessions", format!("must be at most {CONCESSIONS_MAX}"));
-        }
-        let mut keys: Vec<String> =
-            typed.into_iter().take(CONCESSIONS_MAX).map(|name| self.ticket_key(&known, name)).collect();
-        if keys.is_empty() {
+        } else if keys.is_empty() {
             keys.extend_from_slice(self.inherited.terms.concession_keys());
         }
-        if fields.get("grid") != join_keys(&keys) {
-            self.move_columns(fields, &keys);
-        }
-        fields.set_list("concessions", Vec::new());
-        for (column, key) in keys.into_iter().enumerate() {
+        let positions = self.table(&self.rows(), &keys).move_columns(fields, &displayed, true);
+        let restricted = fields.get_all("needs_code");
+        fields.remove_matching(|name| ["needs_code", "concessions[]"].contains(&name));
+        for (column, (key, old)) in keys.into_iter().zip(positions).enumerate() {
             fields.push(format!("type-{column}"), key);
-        }
-    }
-
-    /// Moves the entered values to the new columns of their ticket types. A renamed type keeps its column.
-    fn move_columns(&self, fields: &mut FormValues, keys: &[String]) {
-        let before = fields.clone();
-        let displayed = before.get("grid");
-        let positions: Vec<_> = keys.iter().map(|key| position_of(key, &displayed)).collect();
-        fields.remove_matching(|name| name.starts_with("price-") || name == "needs_code");
-        for (column, position) in positions.iter().enumerate() {
-            let is_vacated = !positions.contains(&Some(column));
-            let Some(old) = position.or(is_vacated.then_some(column)) else { continue };
-            for row in self.rows() {
-                fields.push(name_by_category(column, &row.key), before.get(&name_by_category(old, &row.key)));
-            }
-            if column > 0 && before.get_all("needs_code").contains(&old.to_string()) {
+            if column > 0 && old.is_some_and(|old| restricted.contains(&old.to_string())) {
                 fields.push("needs_code", column.to_string());
             }
         }
@@ -198,17 +205,16 @@ impl TermsEditor {
     }
 
     /// Fills in the list of ticket types, with labels where they map back to the same key. Returns whether the form has it.
-    pub(super) fn fill_ticket_types(&self, form: &mut FormView, fields: &FormValues) -> bool {
+    pub(super) fn fill_ticket_types(&self, form: &mut FormView, columns: &[String], grid: String) -> bool {
         let mut inputs = form.groups.iter_mut().flat_map(|group| &mut group.fields);
         let Some(input) = inputs.find(|field| field.name == "concessions") else { return false };
         let known = self.ticket_types();
-        let columns = self.columns(fields);
         let labels = columns.iter().map(|key| {
             let label = self.localizer.concession_label(key);
             if self.ticket_key(&known, label.clone()) == *key { label } else { key.clone() }
         });
         input.items = Some(labels.collect());
-        form.hidden.push(("grid".to_owned(), join_keys(&columns)));
+        form.hidden.push(("grid".to_owned(), grid));
         true
     }
 
@@ -249,29 +255,39 @@ impl TermsEditor {
         }
         let mut more = self.currency_group();
         more.legend = localizer.t("rules-currency-and-codes");
-        let options: Vec<_> = columns
-            .iter()
-            .enumerate()
-            .skip(1)
-            .map(|(column, key)| FieldOption::new(column.to_string(), localizer.concession_label(key)))
-            .collect();
-        if !options.is_empty() {
-            let input = Field {
-                options,
-                ..Field::with_kind("checks", "needs_code", localizer.t("rules-needs-code"))
-            };
-            let source = self.source_note(&[TermsField::Hidden]);
-            more.fields.push(input.with_hint(localizer.t("rules-needs-code-hint")).with_source(source));
-        }
+        more.fields.extend(self.needs_code_field(&columns));
         groups.push(more);
         groups
     }
 
+    /// Builds a checkbox for each ticket type except the default one, which is always public.
+    pub(super) fn needs_code_field(&self, columns: &[String]) -> Option<Field> {
+        let localizer = &self.localizer;
+        let mut field = Field::with_kind("checks", "needs_code", localizer.t("rules-needs-code"))
+            .with_hint(localizer.t("rules-needs-code-hint"))
+            .with_source(self.source_note(&[TermsField::Hidden]));
+        for (column, key) in columns.iter().enumerate().skip(1) {
+            let value = if self.names == NameScheme::ByPosition { key.clone() } else { column.to_string() };
+            field.options.push(FieldOption::new(value, localizer.concession_label(key)));
+        }
+        (columns.len() > 1).then_some(field)
+    }
+
+    pub(super) fn currency_field(&self) -> Field {
+        let suggestions = SUGGESTED_CURRENCIES.split(' ').map(|code| FieldOption::new(code, ""));
+        let field = Field::text("currency", self.localizer.t("org-currency"))
+            .with_hint(self.localizer.t("org-currency-hint"))
+            .with_suggestions(suggestions.collect())
+            .with_max_chars(3);
+        Field {
+            placeholder: self.currency().map(|currency| currency.to_string()).unwrap_or_default(),
+            ..field
+        }
+    }
+
     /// Builds the group with the currency, which is collapsed if there is one to suggest.
     pub(super) fn currency_group(&self) -> FieldGroup {
-        let label = self.localizer.t("org-currency");
-        let input = Field::text("currency", label.clone()).with_max_chars(3).required();
-        let group = FieldGroup::new(label, vec![input.with_hint(self.localizer.t("org-currency-hint"))]);
+        let group = FieldGroup::new(self.localizer.t("org-currency"), vec![self.currency_field().required()]);
         match self.currency() {
             Some(currency) => group.with_source(currency.to_string()).collapsed(),
             None => group,
