@@ -195,6 +195,15 @@ impl TermsPatch {
                     .inheritance
                     .copied
                     .retain(&|field| !matches!(field, TermsField::Prices | TermsField::Currency));
+                request.inheritance.overrides.prices.clear();
+            }
+            // Abroad, the local currency may be unknown, and the event's must not take its place.
+            if with_fallback.terms.currency.or(self.terms.currency).is_none()
+                && resolver.resolve(&request).terms.currency.is_some()
+            {
+                let mut faults = FieldFaults::default();
+                faults.add("/currency", "is required");
+                faults.finish()?;
             }
         }
         let stated = self.stated_terms(&resolver.resolve(&request).terms, target)?;

@@ -208,6 +208,7 @@ impl ImportBuilder<'_> {
                 TermsRequest::unsaved(seller, hall.map.categories.clone(), venue.zone.clone(), at_ms);
             (request.event, request.venue, request.hall) =
                 (self.checked.events[parsed.event].known, venue.known, hall.known);
+            request.country = Some(venue.facts.country.clone());
             request
         });
         PatchTarget { catalog, selling: self.reader.selling, stored, request }

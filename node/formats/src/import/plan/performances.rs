@@ -39,6 +39,7 @@ impl CatalogLookup<'_> {
             let mut request = TermsRequest::unsaved(seller, categories, zone.clone(), schedule.starts_at_ms);
             (request.event, request.venue, request.hall) =
                 (event, plan.venues[hall.venue].id(), plan.halls[performance.hall].id());
+            request.country = Some(plan.checked.venues[hall.venue].facts.country.clone());
             request
         });
         let target = PatchTarget { catalog: &catalog, selling: self.selling, stored, request };
