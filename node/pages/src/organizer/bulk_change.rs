@@ -11,6 +11,7 @@ use marquee_cluster::reports::revenue::RevenueTotals;
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{Currency, HallId, PerformanceId, RequestKey};
+use marquee_services::catalog::terms::PartialTerms;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::use_cases::kill_seats;
@@ -19,35 +20,25 @@ use marquee_state::catalog::entity::{Performance, PriceCategory};
 use marquee_state::levels;
 
 use super::access::OrganizerContext;
-use super::bulk_price_list::{ListChange, describe_offer};
+use super::bulk_price_list::{ListChange, describe_overrides};
 use super::cancellation::is_still_scheduled;
 use super::localizer::Localizer;
 use super::sales_rules::RulesCopy;
 use super::view_models::format_amounts;
 
-const HOUR_MS: u64 = 3_600_000;
 /// Number of seats that a preview names for each performance.
 const SEATS_NAMED_MAX: usize = 5;
 
 /// A validated change.
 pub(super) enum Change {
     List(ListChange),
-    Terms(TermsChange),
+    /// New prices or policies. All other terms stay as they are.
+    Terms(Box<PartialTerms>),
     Rules(RulesCopy),
     Kills(KillCopy),
-    Cancel { reason: String },
-}
-
-/// New values for some terms of sale. All other terms stay as they are.
-#[derive(Default)]
-pub(super) struct TermsChange {
-    /// The currency of `prices`.
-    pub(super) currency: Option<Currency>,
-    pub(super) prices: Vec<OfferedPrice>,
-    pub(super) refund_hours: Option<u32>,
-    /// At most 100.
-    pub(super) fee_percent: Option<u16>,
-    pub(super) ticket_limit: Option<u16>,
+    Cancel {
+        reason: String,
+    },
 }
 
 /// The kills of one performance, to be added to others.
@@ -118,13 +109,12 @@ impl Change {
         let lines = match self {
             Self::List(change) => change.describe(organizer, details)?,
             Self::Terms(terms) => {
-                let (offer, mut lines) = terms.to_offer(localizer, details)?;
-                lines.extend(describe_offer(organizer, details, &offer)?);
-                lines
+                changed_offer(localizer, details, terms)?;
+                describe_overrides(organizer, details, terms)?
             }
             Self::Rules(copy) => {
                 seats = copy.source_version();
-                copy.to_offer(organizer, details)?.1
+                describe_overrides(organizer, details, &copy.to_terms(organizer, details)?)?
             }
             Self::Kills(copy) => {
                 let (wanted, found) = copy.read_target(organizer, performance).await?;
@@ -176,14 +166,14 @@ impl Change {
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Terms(terms) => {
-                let (offer, _lines) = terms.to_offer(localizer, details)?;
+                let offer = changed_offer(localizer, details, terms)?;
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Rules(copy) => {
                 if copy.source_version() != reviewed.seats {
                     return Err(changed());
                 }
-                let (offer, _lines) = copy.to_offer(organizer, details)?;
+                let offer = changed_offer(localizer, details, &copy.to_terms(organizer, details)?)?;
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Cancel { reason } => {
@@ -248,74 +238,40 @@ pub(super) fn price_categories(details: &PerformanceDetails) -> &[PriceCategory]
     details.hall.map_summary(details.performance.seat_map_version).map_or(&[], |map| &map.categories)
 }
 
-impl TermsChange {
-    /// Returns the performance's offer with this change, and one line for each value that differs.
-    fn to_offer(
-        &self,
-        localizer: &Localizer,
-        details: &PerformanceDetails,
-    ) -> Result<(PerformanceOffer, Vec<String>), NotChanged> {
-        let (mut offer, mut lines) = (current_offer(details), Vec::new());
-        let currency = offer.currency;
-        if self.currency.is_some_and(|entered| entered != currency) {
-            return Err(NotChanged::Skipped(localizer.with(
-                "bulk-skip-currency",
-                "currency",
-                currency.code(),
-            )));
-        }
-        let mut describe = |label: String, before: String, after: String| {
-            if before != after {
-                lines.push(format!("{label}: {before} → {after}"));
-            }
-        };
-        for price in &self.prices {
-            let concession = localizer.concession_label(&price.concession);
-            let category = price_categories(details).iter().find(|known| known.key == price.category);
-            let Some(category) = category else {
-                return Err(NotChanged::Skipped(localizer.with(
-                    "bulk-skip-category",
-                    "name",
-                    &price.category,
-                )));
-            };
-            if !offer.concessions.contains(&price.concession) {
-                return Err(NotChanged::Skipped(localizer.with("bulk-skip-concession", "name", &concession)));
-            }
-            let is_same =
-                |old: &OfferedPrice| old.category == price.category && old.concession == price.concession;
-            let before = match offer.prices.iter().position(is_same) {
-                Some(index) => {
-                    let amount = std::mem::replace(&mut offer.prices[index].amount, price.amount);
-                    localizer.format_money(amount, currency)
-                }
-                None => {
-                    offer.prices.push(price.clone());
-                    localizer.t("bulk-not-sold")
-                }
-            };
-            describe(
-                format!("{}, {concession}", category.name),
-                before,
-                localizer.format_money(price.amount, currency),
-            );
-        }
-        if let Some(hours) = self.refund_hours {
-            let before = offer.refund.until_ms_before as f64 / HOUR_MS as f64;
-            describe(localizer.t("org-refund-hours"), before.to_string(), hours.to_string());
-            offer.refund.until_ms_before = u64::from(hours) * HOUR_MS;
-        }
-        if let Some(fee) = self.fee_percent {
-            let before = f64::from(10_000_u16.saturating_sub(offer.refund.share_basis_points)) / 100.0;
-            describe(localizer.t("org-fee"), before.to_string(), fee.to_string());
-            offer.refund.share_basis_points = (100 - fee) * 100;
-        }
-        if let Some(limit) = self.ticket_limit {
-            describe(localizer.t("org-ticket-limit"), offer.ticket_limit.to_string(), limit.to_string());
-            offer.ticket_limit = limit;
-        }
-        Ok((offer, lines))
+/// Returns a performance's offer with the prices, policies and rules of a bulk edit.
+fn changed_offer(
+    localizer: &Localizer,
+    details: &PerformanceDetails,
+    change: &PartialTerms,
+) -> Result<PerformanceOffer, NotChanged> {
+    let mut offer = PerformanceOffer { rules: change.rules.clone(), ..current_offer(details) };
+    if change.currency.is_some_and(|entered| entered != offer.currency) {
+        let code = offer.currency.code();
+        return Err(NotChanged::Skipped(localizer.with("bulk-skip-currency", "currency", code)));
     }
+    for price in change.prices.iter().cloned() {
+        let (Some(category), Some(concession), Some(amount)) =
+            (price.category, price.concession, price.amount)
+        else {
+            continue;
+        };
+        if price_categories(details).iter().all(|known| known.key != category) {
+            return Err(NotChanged::Skipped(localizer.with("bulk-skip-category", "name", &category)));
+        }
+        if !offer.concessions.contains(&concession) {
+            let label = localizer.concession_label(&concession);
+            return Err(NotChanged::Skipped(localizer.with("bulk-skip-concession", "name", &label)));
+        }
+        match offer.prices.iter().position(|old| old.category == category && old.concession == concession) {
+            Some(index) => offer.prices[index].amount = amount,
+            None => offer.prices.push(OfferedPrice { category, concession, amount }),
+        }
+    }
+    let refund = &mut offer.refund;
+    refund.until_ms_before = change.refund_until_ms_before.unwrap_or(refund.until_ms_before);
+    refund.share_basis_points = change.refund_share_basis_points.unwrap_or(refund.share_basis_points);
+    offer.ticket_limit = change.ticket_limit.unwrap_or(offer.ticket_limit);
+    Ok(offer)
 }
 
 /// Returns the offer that leaves a performance as it is. `TermsForm` would round durations and percentages.

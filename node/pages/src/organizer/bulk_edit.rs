@@ -24,6 +24,7 @@ use super::form::{FieldOption, FormValues, FormView};
 use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::performance_table::parse_day_start;
+use super::terms_bulk::add_price_grid;
 use super::view_models::{Badge, Breadcrumb};
 
 /// Maximum number of performances in one edit. Their requests run concurrently, so that an unreachable venue
@@ -123,7 +124,7 @@ pub(super) async fn show_form(
     };
     fields.remove_matching(|name| ![SELECTED, "change", "source", "rule"].contains(&name));
     if ChangeKind::from_fields(&fields) == ChangeKind::Prices {
-        bulk_form::add_price_grid(&organizer.localizer, &selection.editable, &mut fields);
+        add_price_grid(&organizer.localizer, &selection.editable, &mut fields);
     }
     page.add_form(&organizer, id, &selection, &FormState::from_fields(fields));
     organizer.page_context.render(&page)

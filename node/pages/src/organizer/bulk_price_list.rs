@@ -12,8 +12,10 @@ use marquee_state::catalog::validation::FieldFaults;
 
 use super::access::OrganizerContext;
 use super::bulk_change::NotChanged;
+use super::localizer::Localizer;
 use super::terms_form::new_warnings;
-use super::terms_groups::{describe_buyer_prices, describe_list, field_title, source_label};
+use super::terms_groups::{describe_buyer_prices, describe_list, source_label};
+use super::terms_report::describe_changes;
 
 /// The price list for the selected performances.
 pub(super) struct ListChange {
@@ -54,36 +56,27 @@ impl ListChange {
         details: &PerformanceDetails,
     ) -> Result<Vec<String>, NotChanged> {
         let (localizer, (request, current)) = (&organizer.localizer, stored_terms(organizer, details)?);
-        let (mut before, after) =
-            (organizer.writer.resolve_terms(&request), self.resolve(organizer, details)?.1);
+        let (before, after) = (organizer.writer.resolve_terms(&request), self.resolve(organizer, details)?.1);
         if before.extension() == after.extension() && !after.differs_from(&current) {
             return Ok(Vec::new());
         }
-        before.terms = current;
-        let prices = [&before, &after].map(|terms| describe_buyer_prices(localizer, terms));
-        let mut lines = vec![describe_list(localizer, &after), prices.join(" → ")];
-        for field in after.terms.changes_from(&before.terms).fields() {
-            let source = source_label(localizer, &after, after.source(field));
-            lines.extend(
-                field_title(localizer, field)
-                    .map(|title| localizer.with2("form-bulk-changes", "name", &title, "source", &source)),
-            );
-        }
-        lines.extend(new_warnings(localizer, &after.terms, &before.terms, details.performance.schedule));
+        let mut lines = vec![describe_list(localizer, &after)];
+        lines.extend(describe_effect(localizer, details, &current, &after));
         Ok(lines)
     }
 }
 
-/// Describes a changed offer: the sources that it overrides, the buyer's prices, and any warnings.
-pub(super) fn describe_offer(
+/// Describes the effect of new overrides, and names the sources that they replace.
+pub(super) fn describe_overrides(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
-    offer: &PerformanceOffer,
+    overrides: &PartialTerms,
 ) -> Result<Vec<String>, NotChanged> {
-    let (localizer, (request, current)) = (&organizer.localizer, stored_terms(organizer, details)?);
+    let localizer = &organizer.localizer;
+    let (request, current) = stored_terms(organizer, details)?;
     let mut resolved = organizer.writer.resolve_terms(&request);
     resolved.terms.clone_from(&current);
-    resolved.terms.overlay(&PartialTerms::from_offer(offer));
+    resolved.terms.overlay(overrides);
     let changed = resolved.terms.changes_from(&current).fields();
     let mut sources: BTreeSet<_> = changed
         .iter()
@@ -91,15 +84,34 @@ pub(super) fn describe_offer(
         .map(|field| resolved.source(*field))
         .collect();
     sources.remove(&TermsSource::Own);
-    let mut lines: Vec<_> = sources
-        .into_iter()
-        .map(|source| {
-            localizer.with("form-bulk-overrides", "source", &source_label(localizer, &resolved, source))
-        })
-        .collect();
-    lines.extend(changed.contains(&TermsField::Prices).then(|| describe_buyer_prices(localizer, &resolved)));
-    lines.extend(new_warnings(localizer, &resolved.terms, &current, offer.schedule));
+    let mut lines = describe_effect(localizer, details, &current, &resolved);
+    for source in sources {
+        lines.push(localizer.with(
+            "form-bulk-overrides",
+            "source",
+            &source_label(localizer, &resolved, source),
+        ));
+    }
     Ok(lines)
+}
+
+/// Lists the changed values, the buyer's prices if they change, and any warnings.
+fn describe_effect(
+    localizer: &Localizer,
+    details: &PerformanceDetails,
+    current: &PartialTerms,
+    after: &ResolvedTerms,
+) -> Vec<String> {
+    let replaced = current.changes_from(&after.terms);
+    let mut lines = describe_changes(localizer, details, &replaced, &after.terms.changes_from(current));
+    let mut before = after.clone();
+    before.terms.clone_from(current);
+    let [old, new] = [&before, after].map(|terms| describe_buyer_prices(localizer, terms));
+    if old != new {
+        lines.push(format!("{old} → {new}"));
+    }
+    lines.extend(new_warnings(localizer, &after.terms, current, details.performance.schedule));
+    lines
 }
 
 fn stored_terms(

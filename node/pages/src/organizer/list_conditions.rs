@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::tz::TimeZone;
 use marquee_formats::datetime::parse_time;
 use marquee_formats::forms::series::WEEKDAYS;
-use marquee_ledger::VenueId;
+use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::catalog::planner::DAY_MINUTES;
 use marquee_services::catalog::terms::{ListChoice, TermsLayer, price_lists};
 use marquee_state::catalog::EventKind;
@@ -19,15 +19,17 @@ use super::localizer::Localizer;
 const UNLISTED: &str = "must be one of the listed values";
 
 /// Builds the drop-down of the lists that can be chosen at `venue`, or at any venue.
-pub(super) fn choice_field(organizer: &OrganizerContext, venue: Option<VenueId>) -> Field {
+pub(super) fn choice_field(
+    organizer: &OrganizerContext,
+    seller: OrganizationId,
+    venue: Option<VenueId>,
+) -> Field {
     let localizer = &organizer.localizer;
     let mut options = vec![
         FieldOption::new("auto", localizer.t("form-list-automatic")),
         FieldOption::new("none", localizer.t("form-list-none")),
     ];
-    for (id, list) in
-        price_lists(&organizer.page_context.context(), organizer.grant.organization).unwrap_or_default()
-    {
+    for (id, list) in price_lists(&organizer.page_context.context(), seller).unwrap_or_default() {
         if venue.is_none() || list.conditions.allows_venue(venue) {
             options.push(FieldOption::new(id.to_string(), list.name.as_str()));
         }

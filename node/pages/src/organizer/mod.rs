@@ -136,6 +136,7 @@ mod standing_event;
 mod statements;
 mod storefront;
 mod team;
+mod terms_bulk;
 mod terms_editor;
 mod terms_form;
 mod terms_groups;

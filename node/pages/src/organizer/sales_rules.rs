@@ -5,19 +5,17 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind};
+use marquee_ledger::pricing::QuantityLimits;
 use marquee_ledger::stock::Stock;
-use marquee_ledger::terms::Price;
 use marquee_services::catalog::terms::{ListChoice, PartialTerms, TermsField, TermsRequest};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
-use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::super::web::visit::{PageContext, PostedForm, redirect_to};
 use super::access::OrganizerContext;
-use super::bulk_change::{NotChanged, current_offer, price_categories};
+use super::bulk_change::NotChanged;
 use super::form::{Field, FieldGroup, FieldOption, FormValues};
 use super::form_state::FormState;
 use super::list_conditions::{choice_field, parse_choice};
@@ -125,7 +123,7 @@ pub(super) fn copied_rules_field(localizer: &Localizer) -> Field {
     Field { options, ..Field::with_kind("checks", "rule", localizer.t("rules-copy-which")) }
 }
 
-/// The field value and the title's message key of each rule, in the order of [`TermsOfSale::all_rules`].
+/// The field value and the title's message key of each rule, in the order of `TermsOfSale::all_rules`.
 const RULE_TITLES: [(&str, &str); 9] = [
     ("tax", "rules-tax"),
     ("fees", "rules-fees"),
@@ -164,14 +162,14 @@ impl RulesCopy {
             .clone()
     }
 
-    /// Returns the target's offer with the copied rules, and one line for each rule and price that changes.
-    pub(super) fn to_offer(
+    /// Returns the copied rules with their quantities. Skips a target whose currency does not match their amounts.
+    pub(super) fn to_terms(
         &self,
         organizer: &OrganizerContext,
         target: &PerformanceDetails,
-    ) -> Result<(PerformanceOffer, Vec<String>), NotChanged> {
-        let before: &TermsOfSale = &target.performance.sale;
-        let (localizer, currency) = (&organizer.localizer, before.currency);
+    ) -> Result<PartialTerms, NotChanged> {
+        let localizer = &organizer.localizer;
+        let currency = target.performance.sale.currency;
         if currency != self.source.performance.sale.currency
             && self.rules.iter().any(|rule| rule.field_with_amounts().is_some())
         {
@@ -181,42 +179,10 @@ impl RulesCopy {
                 currency.code(),
             )));
         }
-        let after = with_rules(target, &self.rules);
-        let current =
-            organizer.page_context.app.replica.catalog_cache().read().current_terms(&target.performance);
-        let (mut copied, mut terms) = (PartialTerms::default(), current.clone());
-        copied.rules.clone_from(&self.rules);
-        copied.limits = self.limits(organizer);
-        terms.overlay(&copied);
-        let changed = terms.changes_from(&current).rules;
-        let mut lines = Vec::new();
-        for (((_name, title), old), new) in
-            RULE_TITLES.into_iter().zip(before.all_rules()).zip(after.all_rules())
-        {
-            let key = match (old.is_removal(), new.is_removal()) {
-                _same if !changed.contains(&new) => continue,
-                (true, _) => "rules-copy-added",
-                (false, true) => "rules-copy-removed",
-                (false, false) => "rules-copy-replaced",
-            };
-            lines.push(localizer.with(key, "rule", &localizer.t(title)));
-        }
-        for price in &before.prices {
-            let [old, new] = [before, &after].map(|sale| {
-                price_list(target, sale).ticket_price(price.amount, localizer.now_ms(), SaleKind::Online)
-            });
-            if old != new {
-                lines.push(describe_change(
-                    localizer,
-                    &ticket_name(localizer, target, price),
-                    old,
-                    new,
-                    before,
-                ));
-            }
-        }
-        lines.extend(new_warnings(localizer, &terms, &current, target.performance.schedule));
-        Ok((PerformanceOffer { rules: self.rules.clone(), ..current_offer(target) }, lines))
+        let mut terms = PartialTerms::default();
+        terms.rules.clone_from(&self.rules);
+        terms.limits = self.limits(organizer);
+        Ok(terms)
     }
 }
 
@@ -276,20 +242,14 @@ impl RulesForm {
     }
 
     fn editor(&self, basis: Basis, own: PartialTerms) -> Box<TermsEditor> {
-        let (request, writer) = (self.base_request(basis), &self.organizer.writer);
+        let request = self.base_request(basis);
+        let editor = TermsEditor::for_performance(&self.organizer, &request, NameScheme::ByCategory);
         Box::new(TermsEditor {
-            localizer: self.organizer.localizer,
-            replica: writer.replica().clone(),
-            zone: request.zone.clone(),
-            categories: request.categories.clone(),
-            starts_at_ms: Some(request.starts_at_ms),
-            names: NameScheme::ByCategory,
-            has_tax: true,
             suggested_currency: self.current.currency,
-            inherited: writer.resolve_terms(&request),
-            resolved: writer.resolve_terms(&request.with_overrides(own.clone())),
+            resolved: self.organizer.writer.resolve_terms(&request.with_overrides(own.clone())),
             own,
             stock: self.stock.clone(),
+            ..editor
         })
     }
 
@@ -347,7 +307,8 @@ impl RulesForm {
     fn page(&self, editor: &TermsEditor, state: &FormState) -> TermsPage {
         let (organizer, details) = (&self.organizer, &self.details);
         let (localizer, performance) = (&organizer.localizer, &details.performance);
-        let mut choice = choice_field(organizer, Some(performance.venue)).full_width();
+        let mut choice =
+            choice_field(organizer, organizer.grant.organization, Some(performance.venue)).full_width();
         if self.shown_basis(state).list.is_none() {
             choice.options.insert(0, FieldOption::new("", localizer.t("form-list-standalone")));
         }
@@ -399,31 +360,4 @@ fn has_other_upcoming(organizer: &OrganizerContext, details: &PerformanceDetails
     let mut upcoming =
         catalog.run_schedule(details.event.id, details.venue.id, organizer.localizer.now_ms()..u64::MAX);
     upcoming.any(|other| other.id != details.performance.id)
-}
-
-/// Returns the terms that the performance would have with these validated rules.
-fn with_rules(details: &PerformanceDetails, rules: &[RuleChange]) -> TermsOfSale {
-    let mut sale = TermsOfSale::clone(&details.performance.sale);
-    sale.change_rules(rules, details.venue.facts.tax());
-    sale
-}
-
-fn price_list<'s>(details: &PerformanceDetails, sale: &'s TermsOfSale) -> PriceList<'s> {
-    let starts_at_ms = details.performance.schedule.starts_at_ms;
-    PriceList { rules: sale.rules(), currency: sale.currency, starts_at_ms }
-}
-
-fn ticket_name(localizer: &Localizer, details: &PerformanceDetails, price: &Price) -> String {
-    let category = price_categories(details).get(usize::from(price.category));
-    let concession = details.performance.sale.concessions.get(usize::from(price.concession));
-    let concession = localizer.concession_label(concession.map_or("", String::as_str));
-    format!("{}, {concession}", category.map_or("", |category| category.name.as_str()))
-}
-
-fn describe_change(localizer: &Localizer, name: &str, from: i64, to: i64, sale: &TermsOfSale) -> String {
-    format!(
-        "{name} {} → {}",
-        localizer.format_money(from, sale.currency),
-        localizer.format_money(to, sale.currency)
-    )
 }

@@ -303,8 +303,9 @@ impl LayerForm {
             || !editor.own.prices.is_empty();
         let mut groups = if has_prices { editor.price_groups(state) } else { vec![editor.currency_group()] };
         let (parent, lead) = if let TermsScope::Event(id) = self.scope {
-            let mut choice = list_conditions::choice_field(&self.organizer, None)
-                .with_hint(localizer.t("lists-event-hint"));
+            let mut choice =
+                list_conditions::choice_field(&self.organizer, self.organizer.grant.organization, None)
+                    .with_hint(localizer.t("lists-event-hint"));
             for option in choice.options.iter_mut().filter(|option| option.value == "none") {
                 option.label = localizer.t("lists-own-prices");
             }

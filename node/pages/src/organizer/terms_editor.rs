@@ -13,7 +13,7 @@ use marquee_formats::forms::amount::normalize_currency_code;
 use marquee_ledger::Currency;
 use marquee_ledger::iban::contains_mistyped_iban;
 use marquee_ledger::stock::Stock;
-use marquee_services::catalog::terms::{PartialTerms, ResolvedTerms, TermsField, TermsSource};
+use marquee_services::catalog::terms::{PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource};
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Permission;
@@ -27,7 +27,7 @@ use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::price_table::{NameScheme, join_keys};
 use super::rules_form::{self, SECTIONS};
-use super::terms_groups::{field_title, source_label};
+use super::terms_groups::{OTHER_RULES, source_label};
 use super::terms_policies;
 use super::terms_report::ReportView;
 use super::view_models::Breadcrumb;
@@ -106,6 +106,29 @@ impl FieldNames {
 }
 
 impl TermsEditor {
+    /// Creates an editor without own terms, which inherits those of the request.
+    pub(super) fn for_performance(
+        organizer: &OrganizerContext,
+        request: &TermsRequest,
+        names: NameScheme,
+    ) -> Self {
+        let inherited = organizer.writer.resolve_terms(request);
+        Self {
+            localizer: organizer.localizer,
+            replica: organizer.writer.replica().clone(),
+            names,
+            zone: request.zone.clone(),
+            categories: request.categories.clone(),
+            starts_at_ms: Some(request.starts_at_ms),
+            has_tax: true,
+            suggested_currency: None,
+            own: PartialTerms::default(),
+            resolved: inherited.clone(),
+            inherited,
+            stock: None,
+        }
+    }
+
     pub(super) fn currency(&self) -> Option<Currency> {
         self.own.currency.or(self.resolved.terms.currency).or(self.suggested_currency)
     }
@@ -250,7 +273,8 @@ impl TermsEditor {
             }
         }
         let skipped = self.resolved.skipped().iter().map(|(field, _source)| {
-            let title = field_title(localizer, *field).unwrap_or_else(|| localizer.t("org-prices"));
+            let rule = OTHER_RULES.iter().find(|rule| rule.0 == *field);
+            let title = localizer.t(rule.map_or("org-prices", |rule| rule.1));
             localizer.with("form-rule-skipped", "rule", &title)
         });
         TermsPage {

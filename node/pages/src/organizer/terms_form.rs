@@ -75,19 +75,19 @@ impl EnteredTerms {
             schedule.unwrap_or(Schedule { starts_at_ms: request.starts_at_ms, ..Schedule::PLACEHOLDER });
         let schedule = description.describe_performance(&mut request, schedule, &mut faults);
         drop_replaced_overrides(&mut request.inheritance.overrides, fields);
-        let inherited = organizer.writer.resolve_terms(&request);
+        let mut editor = TermsEditor::for_performance(organizer, &request, NameScheme::ByPosition);
 
         let mut form = parse_policy(fields, errors);
         form.tax = rules_form::parse_tax(fields, errors).filter(Option::is_some);
         let default = inherited_currency(
             &organizer.writer.replica().catalog_cache().read(),
             &request,
-            &inherited,
+            &editor.inherited,
             country,
         )
         .or_else(|| country_currency(country));
         form.currency = fields.get_non_empty("currency");
-        if form.currency.is_none() && default != inherited.terms.currency {
+        if form.currency.is_none() && default != editor.inherited.terms.currency {
             match default {
                 Some(local) => form.currency = Some(local.to_string()),
                 None => errors.add("currency", "must not be empty"),
@@ -95,20 +95,6 @@ impl EnteredTerms {
         }
         let currency =
             form.currency.as_deref().map_or(default, |code| normalize_currency_code(code).parse().ok());
-        let mut editor = TermsEditor {
-            localizer: organizer.localizer,
-            replica: organizer.writer.replica().clone(),
-            names: NameScheme::ByPosition,
-            zone: request.zone.clone(),
-            categories: request.categories.clone(),
-            starts_at_ms: Some(request.starts_at_ms),
-            has_tax: true,
-            suggested_currency: None,
-            own: PartialTerms::default(),
-            resolved: inherited.clone(),
-            inherited,
-            stock: None,
-        };
         editor.own.currency = currency;
         let columns = read_columns(&editor, &request, &mut form, fields, errors);
         form.hidden_concessions = Some(refresh_ticket_types(fields, &columns, &editor.inherited.terms));

@@ -1,14 +1,13 @@
 //! The fields for a performance's terms, each with its inherited value and that value's source.
 
-use marquee_ledger::OrganizationId;
-use marquee_services::catalog::terms::{ResolvedTerms, TermsField, TermsSource, price_lists};
+use marquee_services::catalog::terms::{ResolvedTerms, TermsField, TermsSource};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::{Aid, Format};
 
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use super::form_state::FormState;
-use super::list_conditions::suits_event;
+use super::list_conditions::{choice_field, suits_event};
 use super::localizer::Localizer;
 use super::price_table::ticket_types_field;
 use super::rules_form;
@@ -16,7 +15,7 @@ use super::terms_form::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE
 use super::terms_policies;
 
 /// The sales rules that these forms name but do not edit.
-const OTHER_RULES: [(TermsField, &str); 8] = [
+pub(super) const OTHER_RULES: [(TermsField, &str); 8] = [
     (TermsField::Fees, "rules-fees"),
     (TermsField::Tiers, "rules-tiers"),
     (TermsField::GroupDiscounts, "rules-groups"),
@@ -37,7 +36,8 @@ impl EnteredTerms {
         is_standalone: bool,
     ) -> FieldGroup {
         let localizer = &organizer.localizer;
-        let mut list = price_list_field(organizer, self.request.organization)
+        let mut list = choice_field(organizer, self.request.organization, None)
+            .full_width()
             .with_source(describe_list(localizer, &self.editor.resolved));
         if is_standalone {
             list.options.insert(0, FieldOption::new("", localizer.t("form-list-standalone")));
@@ -177,19 +177,6 @@ impl EnteredTerms {
     }
 }
 
-/// Builds the choice among an organization's price lists.
-pub(super) fn price_list_field(organizer: &OrganizerContext, organization: OrganizationId) -> Field {
-    let localizer = &organizer.localizer;
-    let mut options = vec![
-        FieldOption::new("auto", localizer.t("form-list-automatic")),
-        FieldOption::new("none", localizer.t("form-list-none")),
-    ];
-    // A caller who may not view the lists is offered none.
-    let lists = price_lists(&organizer.page_context.context(), organization).unwrap_or_default();
-    options.extend(lists.iter().map(|(id, list)| FieldOption::new(id.to_string(), list.name.as_str())));
-    Field::select("price_list", localizer.t("form-list"), options).required().full_width()
-}
-
 /// Names the price list that applies.
 pub(super) fn describe_list(localizer: &Localizer, resolved: &ResolvedTerms) -> String {
     match &resolved.price_list {
@@ -226,16 +213,6 @@ pub(super) fn source_label(localizer: &Localizer, resolved: &ResolvedTerms, sour
         TermsSource::Own => "form-source-own",
         TermsSource::Default | _ => "form-source-default",
     })
-}
-
-/// Returns the name of a field of the terms, except for those of the price table.
-pub(super) fn field_title(localizer: &Localizer, field: TermsField) -> Option<String> {
-    [(TermsField::Hidden, "rules-needs-code"), (TermsField::Tax, "rules-tax")]
-        .into_iter()
-        .chain(terms_policies::titles())
-        .chain(OTHER_RULES)
-        .find(|(known, _title)| *known == field)
-        .map(|(_field, title)| localizer.t(title))
 }
 
 fn checks(name: &str, label: String, options: Vec<FieldOption>) -> Field {

@@ -33,11 +33,6 @@ pub(super) fn input_name(names: NameScheme, field: TermsField) -> Option<&'stati
     }
 }
 
-/// Returns each policy with the message key of its label.
-pub(super) fn titles() -> [(TermsField, &'static str); 7] {
-    POLICIES.map(|(field, _name, label, _hint)| (field, label))
-}
-
 /// Returns the field values in the order of [`POLICIES`].
 fn field_values(terms: &PartialTerms) -> [String; 7] {
     let form = PartialTermsForm::from_terms(terms);

@@ -6,7 +6,7 @@ use marquee_http::Problem;
 use marquee_ledger::EventId;
 use marquee_ledger::pricing::{PriceList, SaleKind};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_services::catalog::terms::{AffectedPerformance, PartialTerms, ReportPage, TermsReport};
+use marquee_services::catalog::terms::{PartialTerms, ReportPage, TermsReport};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::rules::RuleChange;
 
@@ -46,7 +46,7 @@ impl ReportView {
                 format!("/organizer/performances/{id}/rules"),
                 format!("{} · {when} · {}", details.event.facts.title, details.venue.facts.name),
             );
-            let lines = describe_changes(localizer, &details, affected);
+            let lines = describe_changes(localizer, &details, &affected.before, &affected.after);
             let blocked_because = affected.problem.as_ref().map(|problem| explain(localizer, problem));
             match groups
                 .iter()
@@ -146,12 +146,14 @@ fn explain(localizer: &Localizer, problem: &Problem) -> String {
     if reason == localizer.t("org-fault-no-price") { localizer.t("lists-no-price-left") } else { reason }
 }
 
-fn describe_changes(
+/// Returns a line for each changed value. `before` and `after` hold only the values that differ.
+pub(super) fn describe_changes(
     localizer: &Localizer,
     details: &PerformanceDetails,
-    affected: &AffectedPerformance,
+    before: &PartialTerms,
+    after: &PartialTerms,
 ) -> Vec<String> {
-    let (before, after, mut lines) = (&affected.before, &affected.after, Vec::new());
+    let mut lines = Vec::new();
     for price in &after.prices {
         let amount_in = |terms: &PartialTerms| {
             let amount = terms.price(price.category.as_deref()?, price.concession.as_deref()?)?;

@@ -30,7 +30,6 @@ bulk-changed = { $count ->
 }
 bulk-details = Einzelheiten
 bulk-total = Insgesamt
-bulk-not-sold = nicht im Verkauf
 bulk-kills-seats = { $count ->
     [one] { $count } Platz wird gesperrt: { $seats }
    *[other] { $count } Plätze werden gesperrt: { $seats }

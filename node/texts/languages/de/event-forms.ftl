@@ -37,7 +37,6 @@ form-fault-type = Dieser Tarif wird nicht angeboten.
 form-bulk-list = Preisliste oder Preise der Veranstaltung verwenden
 form-bulk-keep = Eigene Werte der Termine behalten
 form-bulk-keep-hint = Sonst entfallen ihre Ausnahmen bei Preisen, Steuer, Gebühren und Höchstwerten.
-form-bulk-changes = Geändert: { $name } · { $source }
 form-bulk-overrides = Wird zur Ausnahme. Bisher: { $source }
 form-event-details = Genres, Altersfreigabe und Trailer
 form-event-languages = Sprache und Untertitel

@@ -30,7 +30,6 @@ bulk-changed = { $count ->
 }
 bulk-details = Details
 bulk-total = Total
-bulk-not-sold = not sold
 bulk-kills-seats = { $count ->
     [one] { $count } seat goes off sale: { $seats }
    *[other] { $count } seats go off sale: { $seats }

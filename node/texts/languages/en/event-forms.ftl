@@ -37,7 +37,6 @@ form-fault-type = This ticket type is not offered.
 form-bulk-list = Use a price list or the event’s prices
 form-bulk-keep = Keep each performance’s own values
 form-bulk-keep-hint = Otherwise, their exceptions for prices, tax, fees and limits are removed.
-form-bulk-changes = Changed: { $name } · { $source }
 form-bulk-overrides = Becomes an exception. Until now: { $source }
 form-event-details = Genres, age rating and trailer
 form-event-languages = Language and subtitles

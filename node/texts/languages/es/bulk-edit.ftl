@@ -30,7 +30,6 @@ bulk-changed = { $count ->
 }
 bulk-details = Detalles
 bulk-total = Total
-bulk-not-sold = no se vende
 bulk-kills-seats = { $count ->
     [one] Se retira de la venta { $count } butaca: { $seats }
    *[other] Se retiran de la venta { $count } butacas: { $seats }

@@ -37,7 +37,6 @@ form-fault-type = Esta tarifa no se ofrece.
 form-bulk-list = Usar una lista de precios o los precios del evento
 form-bulk-keep = Conservar los valores propios de cada función
 form-bulk-keep-hint = Si no, se quitan sus excepciones de precios, impuestos, cargos y límites.
-form-bulk-changes = Cambia: { $name } · { $source }
 form-bulk-overrides = Pasa a ser una excepción. Hasta ahora: { $source }
 form-event-details = Géneros, clasificación por edad y tráiler
 form-event-languages = Idioma y subtítulos
