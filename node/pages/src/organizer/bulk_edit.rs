@@ -19,12 +19,12 @@ use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
 use super::access::OrganizerContext;
 use super::bulk_change::{Change, NotChanged, Reviewed, describe_refunds};
-use super::bulk_form::{self, ChangeKind};
+use super::bulk_kinds::{self, ChangeKind};
 use super::form::{FieldOption, FormValues, FormView};
 use super::form_state::FormState;
 use super::localizer::Localizer;
 use super::performance_table::parse_day_start;
-use super::terms_bulk::add_price_grid;
+use super::terms_editor::bulk::add_price_grid;
 use super::view_models::{Badge, Breadcrumb};
 
 /// Maximum number of performances in one edit. Their requests run concurrently, so that an unreachable venue
@@ -147,7 +147,7 @@ pub(super) async fn submit_form(
         page.add_form(&organizer, id, &selection, &filled);
         return organizer.page_context.render(&page);
     }
-    let Some(change) = bulk_form::parse_change(&organizer, &selection.editable, &mut filled).await? else {
+    let Some(change) = bulk_kinds::parse_change(&organizer, &selection.editable, &mut filled).await? else {
         page.add_form(&organizer, id, &selection, &filled);
         return organizer.show_rejected_form(&filled, &page);
     };
@@ -276,7 +276,7 @@ impl BulkEditPage {
     ) {
         let localizer = &organizer.localizer;
         let sources = source_options(organizer, event, selection, filled.fields.get("source").parse().ok());
-        let group = bulk_form::field_group(organizer, &selection.editable, sources, &filled.fields);
+        let group = bulk_kinds::field_group(organizer, &selection.editable, sources, &filled.fields);
         let mut form = FormView::new(localizer, self.action(), vec![group], filled);
         for (name, value) in filled.fields.iter() {
             if [SELECTED, "change", "currency", "category", "concession"].contains(&name) {

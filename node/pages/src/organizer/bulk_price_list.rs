@@ -13,8 +13,8 @@ use marquee_state::catalog::validation::FieldFaults;
 use super::access::OrganizerContext;
 use super::bulk_change::NotChanged;
 use super::localizer::Localizer;
-use super::terms_form::new_warnings;
-use super::terms_groups::{describe_buyer_prices, describe_list, source_label};
+use super::terms_editor::performance_groups::{describe_buyer_prices, describe_list, source_label};
+use super::terms_editor::performance_input::new_warnings;
 use super::terms_report::describe_changes;
 
 /// The price list for the selected performances.

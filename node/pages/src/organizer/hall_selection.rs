@@ -12,7 +12,7 @@ use serde::Deserialize;
 use super::access::OrganizerContext;
 use super::form::{Field, FieldOption, FormValues};
 use super::form_state::FormState;
-use super::terms_form;
+use super::terms_editor::performance_input;
 
 /// Query parameter that preselects a hall.
 #[derive(Debug, Deserialize)]
@@ -84,7 +84,7 @@ impl SelectedHall {
 
     /// Returns the state of a new form for this hall.
     pub(super) fn blank_form(&self) -> FormState {
-        let mut fields = terms_form::blank_fields();
+        let mut fields = performance_input::blank_fields();
         fields.push("hall", self.hall.id.to_string());
         FormState::from_fields(fields)
     }

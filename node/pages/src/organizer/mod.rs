@@ -21,10 +21,10 @@
 //! | [`publishing`] | drafts and their publication; promoted events |
 //! | [`promo_codes`] | an event's promo and presale codes |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
-//! | [`terms_editor`], [`price_table`], [`terms_prices`], [`terms_policies`], [`rules_form`] | the editor for prices and sales rules |
+//! | [`terms_editor`], [`rules_form`] | the editor for prices and sales rules |
 //! | [`sales_rules`], [`shared_terms`] | its pages for a performance, and for an organization, venue, event or price list |
 //! | [`price_lists`], [`list_conditions`], [`terms_report`] | price lists, and the performances that a change affects |
-//! | [`bulk_edit`], [`bulk_form`], [`bulk_change`] | one change to many performances, with a preview |
+//! | [`bulk_edit`], [`bulk_kinds`], [`bulk_change`] | one change to many performances, with a preview |
 //! | [`calendar`] | the week planner |
 //! | [`import`] | importing performances from a file |
 //! | [`live_sales`] | live sales of a performance |
@@ -68,7 +68,7 @@ mod box_office;
 mod bulk_actions;
 mod bulk_change;
 mod bulk_edit;
-mod bulk_form;
+mod bulk_kinds;
 mod bulk_price_list;
 mod calendar;
 mod cancellation;
@@ -116,7 +116,6 @@ mod performance_form;
 mod performance_series;
 mod performance_table;
 mod price_lists;
-mod price_table;
 mod promo_codes;
 mod publishing;
 mod refunds;
@@ -136,12 +135,7 @@ mod standing_event;
 mod statements;
 mod storefront;
 mod team;
-mod terms_bulk;
 mod terms_editor;
-mod terms_form;
-mod terms_groups;
-mod terms_policies;
-mod terms_prices;
 mod terms_report;
 mod today;
 mod validation_messages;

@@ -24,7 +24,7 @@ use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_po
 use super::form_state::FormState;
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::localizer::Localizer;
-use super::terms_form::{self, EnteredTerms, field_for_pointer};
+use super::terms_editor::performance_input::{self, EnteredTerms, field_for_pointer};
 use super::view_models::Breadcrumb;
 
 #[derive(Template)]
@@ -79,7 +79,7 @@ pub(super) async fn create_performance(
     let hall = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut state = FormState::from_submission(&posted);
     let terms = read_form(&organizer, &hall, hall.new_request(&organizer, id)?, None, &mut state);
-    if terms_form::is_refresh(&state.fields) {
+    if performance_input::is_refresh(&state.fields) {
         return organizer.page_context.render(&build_new_page(
             &organizer,
             &event,
@@ -139,7 +139,7 @@ pub(super) async fn update_performance(
     let capacity = state.fields.parse_number::<u32>("capacity", &mut state.faulty);
     let (hall, request) = existing_request(&organizer, &details, map_version)?;
     let terms = read_form(&organizer, &hall, request, Some(performance.schedule), &mut state);
-    if terms_form::is_refresh(&state.fields) {
+    if performance_input::is_refresh(&state.fields) {
         return organizer.page_context.render(&build_edit_page(
             &organizer,
             &details,
@@ -302,7 +302,7 @@ fn stored_form(
 ) -> Result<(Box<EnteredTerms>, FormState), Problem> {
     let (performance, schedule) = (&details.performance, details.performance.schedule);
     let (hall, request) = existing_request(organizer, details, None)?;
-    let mut fields = terms_form::stored_fields(organizer, &request);
+    let mut fields = performance_input::stored_fields(organizer, &request);
     let times = [
         ("starts_at", Some(schedule.starts_at_ms)),
         ("doors_at", schedule.doors_at_ms),

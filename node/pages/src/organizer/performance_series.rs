@@ -26,8 +26,8 @@ use super::form_state::FormState;
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::localizer::Localizer;
 use super::performance_form::{time_field, time_zone_hint};
-use super::terms_form::{self, EnteredTerms, INHERITED_CODES, INHERITED_TYPES};
-use super::terms_groups::{describe_buyer_prices, describe_list};
+use super::terms_editor::performance_groups::{describe_buyer_prices, describe_list};
+use super::terms_editor::performance_input::{self, EnteredTerms, INHERITED_CODES, INHERITED_TYPES};
 use super::view_models::Breadcrumb;
 
 const MINUTE_MS: u64 = 60_000;
@@ -115,7 +115,7 @@ pub(super) async fn preview_or_create_series(
         &mut state,
     );
     let page = |state: &FormState| build_page(&organizer, &event, Some(&*terms), state);
-    if terms_form::is_refresh(&state.fields) {
+    if performance_input::is_refresh(&state.fields) {
         return organizer.page_context.render(&page(&state.without_errors()));
     }
     let Some(series) = resolve_series(&organizer, &terms, schedules, &mut state) else {
@@ -139,7 +139,7 @@ pub(super) async fn preview_or_create_series(
         move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
     }
     // Resubmitting the unchanged form resumes where it stopped.
-    match state.record_result(problem.map_or(Ok(count), Err), terms_form::field_for_pointer)? {
+    match state.record_result(problem.map_or(Ok(count), Err), performance_input::field_for_pointer)? {
         Some(count) => Ok(redirect_to(&format!("/organizer/events/{id}?made={count}"))),
         None => organizer.show_rejected_form(&state, &page(&state)),
     }
@@ -237,7 +237,7 @@ fn resolve_series(
                 );
                 return None;
             };
-            warnings.extend(terms_form::new_warnings(
+            warnings.extend(performance_input::new_warnings(
                 localizer,
                 &resolved.terms,
                 &terms.editor.inherited.terms,

@@ -20,9 +20,9 @@ use super::form::{Field, FieldGroup, FieldOption, FormValues};
 use super::form_state::FormState;
 use super::list_conditions::{choice_field, parse_choice};
 use super::localizer::Localizer;
-use super::price_table::NameScheme;
+use super::terms_editor::performance_input::new_warnings;
+use super::terms_editor::table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, replace_fields};
-use super::terms_form::new_warnings;
 use super::view_models::Breadcrumb;
 
 /// An authorized request about one performance's terms.

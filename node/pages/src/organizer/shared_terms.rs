@@ -26,7 +26,7 @@ use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FormValues};
 use super::form_state::FormState;
 use super::list_conditions;
-use super::price_table::NameScheme;
+use super::terms_editor::table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, digest, replace_fields};
 use super::terms_report::{ReportView, current_prices, outdated_notice, report_page, saved_url};
 use super::view_models::Breadcrumb;

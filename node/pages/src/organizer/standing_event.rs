@@ -21,7 +21,7 @@ use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
 use super::form_state::FormState;
 use super::performance_form::{parse_schedule, sale_group, time_field};
-use super::terms_form::{self, EnteredTerms};
+use super::terms_editor::performance_input::{self, EnteredTerms};
 use super::view_models::Breadcrumb;
 use super::{event_form, venues};
 use crate::web::error_pages::ProblemView;
@@ -59,7 +59,8 @@ struct StandingForm {
 /// Shows the form, with a notice if the organization may not publish.
 pub(super) async fn show_form(page_context: PageContext) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let (known, mut state) = (known_places(&organizer), FormState::from_fields(terms_form::blank_fields()));
+    let (known, mut state) =
+        (known_places(&organizer), FormState::from_fields(performance_input::blank_fields()));
     state.fields.push("kind", "concert");
     state.fields.push("place", known.first().map_or_else(|| NEW_VENUE.to_owned(), KnownPlace::id));
     let form = StandingForm::read(&organizer, known, &mut state)?;
@@ -74,12 +75,12 @@ pub(super) async fn submit_form(
     let organizer = OrganizerContext::authorize(page_context)?;
     let mut state = FormState::from_submission(&posted);
     let form = StandingForm::read(&organizer, known_places(&organizer), &mut state)?;
-    if terms_form::is_refresh(&state.fields) {
+    if performance_input::is_refresh(&state.fields) {
         return organizer.page_context.render(&form.build_page(&organizer, &state.without_errors()));
     }
     if let Some(event) = form.to_event(&organizer, &mut state) {
         let result = publish_standing_event(&organizer.writer, posted.idempotency_key(), event).await;
-        if let Some(id) = state.record_result(result, terms_form::field_for_pointer)? {
+        if let Some(id) = state.record_result(result, performance_input::field_for_pointer)? {
             move_first_terms_to_event(&organizer.page_context.context(), id, None).await;
             return Ok(redirect_to(&format!("/organizer/events/{id}?made=1")));
         }
@@ -225,7 +226,7 @@ impl StandingForm {
         }
         let mut tickets = terms.price_group(organizer, &state.fields, false);
         let types_and_tax =
-            take_fields(&mut tickets.fields, &["concessions", terms_form::TAX_RATE, "tax-included"]);
+            take_fields(&mut tickets.fields, &["concessions", performance_input::TAX_RATE, "tax-included"]);
         let placeholder = self.usual_capacity.map(|capacity| capacity.to_string()).unwrap_or_default();
         tickets.fields.insert(
             0,

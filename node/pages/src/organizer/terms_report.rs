@@ -14,9 +14,10 @@ use super::access::OrganizerContext;
 use super::bulk_change::price_categories;
 use super::form::FormValues;
 use super::localizer::Localizer;
-use super::terms_prices::ticket_name;
+use super::rules_form;
+use super::terms_editor::policies;
+use super::terms_editor::prices::ticket_name;
 use super::view_models::Breadcrumb;
-use super::{rules_form, terms_policies};
 
 /// One page of a [`TermsReport`].
 pub(super) struct ReportView {
@@ -169,7 +170,7 @@ pub(super) fn describe_changes(
             lines.push(localizer.with(key, "name", &localizer.concession_label(concession)));
         }
     }
-    lines.extend(terms_policies::describe_changes(localizer, before, after));
+    lines.extend(policies::describe_changes(localizer, before, after));
     let [old, new] =
         [before, after].map(|terms| rules_form::rules_to_fields(terms, terms.currency, &details.zone));
     lines.extend(rules_form::describe_changes(localizer, &old, &new));

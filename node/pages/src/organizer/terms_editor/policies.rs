@@ -3,10 +3,10 @@
 use marquee_formats::forms::PartialTermsForm;
 use marquee_services::catalog::terms::{PartialTerms, TermsField};
 
-use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
-use super::localizer::Localizer;
-use super::price_table::NameScheme;
-use super::terms_editor::TermsEditor;
+use super::TermsEditor;
+use super::table::NameScheme;
+use crate::organizer::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
+use crate::organizer::localizer::Localizer;
 
 /// Each policy with its field name and the message keys of its label and hint.
 const POLICIES: [(TermsField, &str, &str, Option<&str>); 7] = [
@@ -107,7 +107,7 @@ pub(super) fn describe_cancellation(localizer: &Localizer, terms: &PartialTerms)
 }
 
 /// Returns a line with the old and new value of each policy that differs.
-pub(super) fn describe_changes(
+pub(in crate::organizer) fn describe_changes(
     localizer: &Localizer,
     before: &PartialTerms,
     after: &PartialTerms,

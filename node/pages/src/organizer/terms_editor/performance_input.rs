@@ -18,36 +18,35 @@ use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::terms::country_currency;
 use marquee_state::catalog::validation::FieldFaults;
 
-use super::access::OrganizerContext;
-use super::form::{FieldErrors, FormValues, first_pointer_segment};
-use super::form_state::FormState;
-use super::localizer::Localizer;
-use super::price_table::{
-    NOT_SOLD, NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys,
-};
-use super::terms_editor::{FieldNames, TermsEditor};
-use super::{rules_form, terms_policies};
+use super::policies;
+use super::table::{NOT_SOLD, NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys};
+use super::{FieldNames, TermsEditor};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::form::{FieldErrors, FormValues, first_pointer_segment};
+use crate::organizer::form_state::FormState;
+use crate::organizer::localizer::Localizer;
+use crate::organizer::rules_form;
 
-pub(super) const INHERITED_TYPES: &str = "inherited_types";
-pub(super) const INHERITED_CODES: &str = "inherited_codes";
-pub(super) const TAX_RATE: &str = "tax-rate_percent";
+pub(in crate::organizer) const INHERITED_TYPES: &str = "inherited_types";
+pub(in crate::organizer) const INHERITED_CODES: &str = "inherited_codes";
+pub(in crate::organizer) const TAX_RATE: &str = "tax-rate_percent";
 
 /// A form's terms, which may be invalid. They are boxed to keep the handlers' futures small.
-pub(super) struct EnteredTerms {
+pub(in crate::organizer) struct EnteredTerms {
     /// The request with the entered overrides.
-    pub(super) request: TermsRequest,
-    pub(super) editor: TermsEditor,
+    pub(in crate::organizer) request: TermsRequest,
+    pub(in crate::organizer) editor: TermsEditor,
     /// The ticket types of the price table.
     pub(super) columns: Vec<String>,
     /// The schedule with the form's choice of sharing the hall.
-    pub(super) schedule: Schedule,
+    pub(in crate::organizer) schedule: Schedule,
     cells: FieldNames,
 }
 
 impl EnteredTerms {
     /// Resolves the form's terms, records errors at their fields, and adapts the fields to the resulting price table.
     /// `schedule` is `None` while the times are invalid. The venue's `country` gives the default currency.
-    pub(super) fn read(
+    pub(in crate::organizer) fn read(
         organizer: &OrganizerContext,
         mut request: TermsRequest,
         schedule: Option<Schedule>,
@@ -110,7 +109,7 @@ impl EnteredTerms {
     }
 
     /// Builds the offer for a resolution of the request. Returns `None` if the form has any error.
-    pub(super) fn to_offer(
+    pub(in crate::organizer) fn to_offer(
         &self,
         resolved: &ResolvedTerms,
         errors: &mut FieldErrors,
@@ -128,7 +127,7 @@ impl EnteredTerms {
     }
 
     /// Returns the offer if the form is valid, and the user has confirmed the warnings that `before` does not have.
-    pub(super) fn confirmed_offer(
+    pub(in crate::organizer) fn confirmed_offer(
         &self,
         localizer: &Localizer,
         before: &PartialTerms,
@@ -141,7 +140,7 @@ impl EnteredTerms {
     }
 
     /// Like [`Self::confirmed_offer`] for a new performance, which must not lose a fee or tax unnoticed.
-    pub(super) fn confirmed_new_offer(
+    pub(in crate::organizer) fn confirmed_new_offer(
         &self,
         organizer: &OrganizerContext,
         state: &mut FormState,
@@ -159,7 +158,7 @@ impl EnteredTerms {
 }
 
 /// Returns the warnings about a performance's `terms` that `before` does not have.
-pub(super) fn new_warnings(
+pub(in crate::organizer) fn new_warnings(
     localizer: &Localizer,
     terms: &PartialTerms,
     before: &PartialTerms,
@@ -171,21 +170,24 @@ pub(super) fn new_warnings(
 }
 
 /// Returns whether a submission only asks to see the form again.
-pub(super) fn is_refresh(fields: &FormValues) -> bool {
+pub(in crate::organizer) fn is_refresh(fields: &FormValues) -> bool {
     fields.contains("table") || fields.contains("inherit")
 }
 
 /// Returns the values of a form that inherits everything.
-pub(super) fn blank_fields() -> FormValues {
+pub(in crate::organizer) fn blank_fields() -> FormValues {
     FormValues::from_pairs([(INHERITED_TYPES, ""), ("price_list", "auto")])
 }
 
 /// Returns the values for an existing performance's overrides, to be completed by [`EnteredTerms::read`].
-pub(super) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest) -> FormValues {
+pub(in crate::organizer) fn stored_fields(
+    organizer: &OrganizerContext,
+    request: &TermsRequest,
+) -> FormValues {
     let (resolved, own) = (organizer.writer.resolve_terms(request), &request.inheritance.overrides);
     let columns = resolved.terms.concession_keys();
     let mut fields = FormValues::default();
-    terms_policies::set_fields(own, NameScheme::ByPosition, &mut fields);
+    policies::set_fields(own, NameScheme::ByPosition, &mut fields);
     // Every own amount stores its currency, which does not make that an override.
     let mut inheriting = request.clone();
     inheriting.inheritance.overrides = PartialTerms::default();
@@ -234,7 +236,7 @@ pub(super) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest
 }
 
 /// Maps a JSON pointer into a performance to a field name.
-pub(super) fn field_for_pointer(pointer: &str) -> String {
+pub(in crate::organizer) fn field_for_pointer(pointer: &str) -> String {
     match first_pointer_segment(pointer).as_str() {
         "refund_until_hours_before" => "refund_hours",
         "refund_share_percent" | "refund_policy" => "fee_percent",
@@ -250,7 +252,7 @@ fn clear_overrides(fields: &mut FormValues) {
         name.starts_with("price-")
             || ["concessions[]", "needs_code", "currency", INHERITED_CODES].contains(&name)
     });
-    terms_policies::set_fields(&PartialTerms::default(), NameScheme::ByPosition, fields);
+    policies::set_fields(&PartialTerms::default(), NameScheme::ByPosition, fields);
     fields.map_values(TAX_RATE, |_rate| String::new());
     fields.map_values("price_list", |choice| if choice.is_empty() { "auto" } else { choice }.to_owned());
 }
@@ -263,13 +265,13 @@ fn drop_replaced_overrides(overrides: &mut PartialTerms, fields: &FormValues) {
         !(field.is_price_table()
             || field == TermsField::Currency
             || (field == TermsField::Tax && replaces_tax)
-            || terms_policies::input_name(NameScheme::ByPosition, field).is_some())
+            || policies::input_name(NameScheme::ByPosition, field).is_some())
     });
 }
 
 fn parse_policy(fields: &FormValues, errors: &mut FieldErrors) -> PartialTermsForm {
     let mut form = PartialTermsForm::default();
-    terms_policies::parse_numbers(fields, "refund_hours", &mut form, errors);
+    policies::parse_numbers(fields, "refund_hours", &mut form, errors);
     if !fields.contains(INHERITED_TYPES) {
         form.refund_until_hours_before.get_or_insert(0);
         form.refund_share_percent.get_or_insert(100);

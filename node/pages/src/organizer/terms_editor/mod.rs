@@ -1,8 +1,16 @@
 //! The editor for the terms of an organization, venue, event, price list or performance.
+//! The forms that create or edit performances embed it through [`performance_input`], and bulk edits through [`bulk`].
 //!
 //! A blank price or number is inherited. A rule's fields show the inherited rule instead, and the rule becomes an
 //! override if it is edited or its `own-` box is checked. Hidden fields named `shown-` record what the page displayed,
 //! so that a concurrent change of a lower layer is not mistaken for an edit.
+
+pub(super) mod bulk;
+pub(super) mod performance_groups;
+pub(super) mod performance_input;
+pub(super) mod policies;
+pub(super) mod prices;
+pub(super) mod table;
 
 use std::collections::BTreeSet;
 
@@ -19,16 +27,15 @@ use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Permission;
 use marquee_texts::currency::is_known_currency;
 
+use self::performance_groups::{OTHER_RULES, source_label};
+use self::table::{NameScheme, join_keys};
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{NavItem, PageLayout};
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FormValues, FormView};
 use super::form_state::FormState;
 use super::localizer::Localizer;
-use super::price_table::{NameScheme, join_keys};
 use super::rules_form::{self, SECTIONS};
-use super::terms_groups::{OTHER_RULES, source_label};
-use super::terms_policies;
 use super::terms_report::ReportView;
 use super::view_models::Breadcrumb;
 
@@ -151,7 +158,7 @@ impl TermsEditor {
         }
         fields.push("currency", self.currency().map(|currency| currency.to_string()).unwrap_or_default());
         self.push_price_fields(&mut fields);
-        terms_policies::set_fields(&self.own, self.names, &mut fields);
+        policies::set_fields(&self.own, self.names, &mut fields);
         fields
     }
 

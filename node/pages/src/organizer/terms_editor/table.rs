@@ -9,9 +9,11 @@ use marquee_services::catalog::terms::{ResolvedTerms, TermsPrice, TermsSource};
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
-use super::form::{Field, FieldErrors, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow};
-use super::localizer::Localizer;
-use super::terms_groups::source_label;
+use super::performance_groups::source_label;
+use crate::organizer::form::{
+    Field, FieldErrors, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow,
+};
+use crate::organizer::localizer::Localizer;
 
 /// The ticket types that have a translated label.
 pub(super) const COMMON_TYPES: [&str; 5] = ["adult", "child", "student", "senior", "reduced"];
@@ -34,7 +36,7 @@ pub(super) struct PriceTable<'t> {
 
 /// The names of the editor's fields. Both schemes are released.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum NameScheme {
+pub(in crate::organizer) enum NameScheme {
     /// In the forms that create or edit performances. See [`name_by_position`].
     ByPosition,
     /// On the pages for prices and sales rules. See [`name_by_category`].

@@ -4,15 +4,15 @@ use marquee_services::catalog::terms::{ResolvedTerms, TermsField, TermsSource};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::{Aid, Format};
 
-use super::access::OrganizerContext;
-use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
-use super::form_state::FormState;
-use super::list_conditions::{choice_field, suits_event};
-use super::localizer::Localizer;
-use super::price_table::ticket_types_field;
-use super::rules_form;
-use super::terms_form::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE};
-use super::terms_policies;
+use super::performance_input::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE};
+use super::policies;
+use super::table::ticket_types_field;
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
+use crate::organizer::form_state::FormState;
+use crate::organizer::list_conditions::{choice_field, suits_event};
+use crate::organizer::localizer::Localizer;
+use crate::organizer::rules_form;
 
 /// The sales rules that these forms name but do not edit.
 pub(super) const OTHER_RULES: [(TermsField, &str); 8] = [
@@ -29,7 +29,7 @@ pub(super) const OTHER_RULES: [(TermsField, &str); 8] = [
 impl EnteredTerms {
     /// Builds the open group with the price list, ticket types, prices and tax. `is_standalone` is for an existing
     /// performance that inherits nothing.
-    pub(super) fn price_group(
+    pub(in crate::organizer) fn price_group(
         &self,
         organizer: &OrganizerContext,
         values: &FormValues,
@@ -67,7 +67,7 @@ impl EnteredTerms {
     }
 
     /// Builds the collapsed groups that end each form.
-    pub(super) fn collapsed_groups(&self, localizer: &Localizer) -> [FieldGroup; 3] {
+    pub(in crate::organizer) fn collapsed_groups(&self, localizer: &Localizer) -> [FieldGroup; 3] {
         let mut more = vec![self.editor.currency_field()];
         more.extend(
             rules_form::tax_group(localizer).fields.into_iter().filter(|field| field.name == "tax-rounding"),
@@ -87,7 +87,7 @@ impl EnteredTerms {
         let [cancellation, limits] = self.editor.policy_groups();
         let cancellation = FieldGroup { legend: localizer.t("org-refund-policy"), ..cancellation }
             .with_hint(localizer.t("org-refund-policy-hint"))
-            .with_source(terms_policies::describe_cancellation(localizer, &self.editor.resolved.terms));
+            .with_source(policies::describe_cancellation(localizer, &self.editor.resolved.terms));
         // The script that refreshes the form matches summaries by position, so none may appear later.
         [
             cancellation,
@@ -97,7 +97,11 @@ impl EnteredTerms {
     }
 
     /// Builds the checkboxes for the formats that suit the kind of event or are already set, if there are any.
-    pub(super) fn formats_field(&self, localizer: &Localizer, kind: EventKind) -> Option<Field> {
+    pub(in crate::organizer) fn formats_field(
+        &self,
+        localizer: &Localizer,
+        kind: EventKind,
+    ) -> Option<Field> {
         let formats = Format::ALL
             .iter()
             .copied()
@@ -111,7 +115,7 @@ impl EnteredTerms {
     }
 
     /// Builds the form, with the hidden fields that [`read`](Self::read) needs.
-    pub(super) fn form_view(
+    pub(in crate::organizer) fn form_view(
         &self,
         localizer: &Localizer,
         action: String,
@@ -178,7 +182,7 @@ impl EnteredTerms {
 }
 
 /// Names the price list that applies.
-pub(super) fn describe_list(localizer: &Localizer, resolved: &ResolvedTerms) -> String {
+pub(in crate::organizer) fn describe_list(localizer: &Localizer, resolved: &ResolvedTerms) -> String {
     match &resolved.price_list {
         Some((_id, name)) => localizer.with("form-source-list", "name", name),
         None => localizer.t("form-list-none"),
@@ -186,7 +190,7 @@ pub(super) fn describe_list(localizer: &Localizer, resolved: &ResolvedTerms) -> 
 }
 
 /// Lists what the buyer pays today for each ticket type.
-pub(super) fn describe_buyer_prices(localizer: &Localizer, resolved: &ResolvedTerms) -> String {
+pub(in crate::organizer) fn describe_buyer_prices(localizer: &Localizer, resolved: &ResolvedTerms) -> String {
     let describe = |key: &String| {
         let prices = resolved.terms.prices.iter().filter(|price| price.concession.as_ref() == Some(key));
         let amounts: Vec<i64> = prices
@@ -203,7 +207,11 @@ pub(super) fn describe_buyer_prices(localizer: &Localizer, resolved: &ResolvedTe
     localizer.with("form-buyer-pays", "price", &prices.join(", "))
 }
 
-pub(super) fn source_label(localizer: &Localizer, resolved: &ResolvedTerms, source: TermsSource) -> String {
+pub(in crate::organizer) fn source_label(
+    localizer: &Localizer,
+    resolved: &ResolvedTerms,
+    source: TermsSource,
+) -> String {
     localizer.t(match source {
         TermsSource::List => return describe_list(localizer, resolved),
         TermsSource::Organization => "form-source-organization",

@@ -1,4 +1,4 @@
-//! The [terms editor](super::terms_editor)'s ticket types and prices, and the amounts that buyers pay.
+//! The [terms editor](super)'s ticket types and prices, and the amounts that buyers pay.
 //!
 //! Column `N` has the fields `type-N`, `price-N` for all price categories, and `price-N-KEY` for one. The page submits
 //! the ticket types as a list instead, and the columns that it displayed as `grid`. The empty key stands for all
@@ -11,20 +11,24 @@ use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
-use super::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
-use super::form_state::FormState;
-use super::localizer::Localizer;
-use super::price_table::{
+use super::table::{
     COMMON_TYPES, NameScheme, PriceTable, name_by_category, price_text, split_keys, ticket_types_field,
 };
-use super::terms_editor::{FieldNames, TermsEditor, is_rejected};
+use super::{FieldNames, TermsEditor, is_rejected};
+use crate::organizer::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
+use crate::organizer::form_state::FormState;
+use crate::organizer::localizer::Localizer;
 
 /// Suggested currencies. Any ISO 4217 code can be entered.
 const SUGGESTED_CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MAD MXN MYR NOK \
 NZD PEN PHP PLN RON SAR SEK SGD THB TRY TWD UAH USD VND ZAR";
 
 /// Names a price's category, if it has one, and its ticket type.
-pub(super) fn ticket_name(localizer: &Localizer, categories: &[PriceCategory], price: &TermsPrice) -> String {
+pub(in crate::organizer) fn ticket_name(
+    localizer: &Localizer,
+    categories: &[PriceCategory],
+    price: &TermsPrice,
+) -> String {
     let ticket_type = localizer.concession_label(price.concession.as_deref().unwrap_or_default());
     match categories.iter().find(|category| price.category.as_ref() == Some(&category.key)) {
         Some(category) => format!("{}, {ticket_type}", category.name),
@@ -118,7 +122,7 @@ impl TermsEditor {
     }
 
     /// Turns a submitted list of ticket types into the fields `type-N`.
-    pub(super) fn read_ticket_types(&self, fields: &mut FormValues, errors: &mut FieldErrors) {
+    pub(in crate::organizer) fn read_ticket_types(&self, fields: &mut FormValues, errors: &mut FieldErrors) {
         if !fields.contains("concessions[]") {
             return;
         }
@@ -141,7 +145,7 @@ impl TermsEditor {
     }
 
     /// Adds the submitted ticket types and prices to `terms`. A submission without these fields keeps the own ones.
-    pub(super) fn parse_prices(
+    pub(in crate::organizer) fn parse_prices(
         &self,
         fields: &FormValues,
         currency: Currency,
@@ -219,7 +223,7 @@ impl TermsEditor {
     }
 
     /// Builds the ticket types with the prices for all categories and for each. An unused table is collapsed or left out.
-    pub(super) fn price_groups(&self, state: &FormState) -> Vec<FieldGroup> {
+    pub(in crate::organizer) fn price_groups(&self, state: &FormState) -> Vec<FieldGroup> {
         let localizer = &self.localizer;
         let is_shared = self.starts_at_ms.is_none();
         let columns = self.columns(&state.fields);
@@ -286,7 +290,7 @@ impl TermsEditor {
     }
 
     /// Builds the group with the currency, which is collapsed if there is one to suggest.
-    pub(super) fn currency_group(&self) -> FieldGroup {
+    pub(in crate::organizer) fn currency_group(&self) -> FieldGroup {
         let group = FieldGroup::new(self.localizer.t("org-currency"), vec![self.currency_field().required()]);
         match self.currency() {
             Some(currency) => group.with_source(currency.to_string()).collapsed(),

@@ -16,7 +16,7 @@ use super::form_state::FormState;
 use super::list_conditions::choice_field;
 use super::localizer::Localizer;
 use super::sales_rules::{RulesCopy, copied_rules_field};
-use super::terms_bulk::{parse_policy, parse_prices, policy_group, price_group};
+use super::terms_editor::bulk::{parse_policy, parse_prices, policy_group, price_group};
 
 /// Maximum number of killed seats that can be copied.
 const COPIED_SEATS_MAX: usize = 10_000;

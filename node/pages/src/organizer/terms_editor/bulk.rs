@@ -7,14 +7,14 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::validation::FieldFaults;
 
-use super::access::OrganizerContext;
-use super::bulk_change::{check_upcoming, price_categories};
-use super::form::{FieldGroup, FormValues};
-use super::form_state::FormState;
-use super::localizer::Localizer;
-use super::price_table::{NameScheme, PriceTable};
-use super::terms_form::field_for_pointer;
-use super::terms_policies::{input, parse_numbers};
+use super::performance_input::field_for_pointer;
+use super::policies::{input, parse_numbers};
+use super::table::{NameScheme, PriceTable};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::bulk_change::{check_upcoming, price_categories};
+use crate::organizer::form::{FieldGroup, FormValues};
+use crate::organizer::form_state::FormState;
+use crate::organizer::localizer::Localizer;
 
 /// Maximum number of rows, and of columns, that are read from a submitted price table.
 const GRID_SIDE_MAX: usize = 256;
@@ -23,7 +23,7 @@ const POLICIES: [TermsField; 3] =
 
 /// Stores the currency, rows and columns of the price table in the form, from the first performance that can
 /// be changed. The entered prices then keep their meaning if that performance is edited.
-pub(super) fn add_price_grid(
+pub(in crate::organizer) fn add_price_grid(
     localizer: &Localizer,
     selected: &[PerformanceDetails],
     fields: &mut FormValues,
@@ -65,7 +65,7 @@ fn with_price_table<T>(
     })
 }
 
-pub(super) fn price_group(
+pub(in crate::organizer) fn price_group(
     organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
     fields: &FormValues,
@@ -77,7 +77,7 @@ pub(super) fn price_group(
         .with_hint(localizer.t("org-note-prices"))
 }
 
-pub(super) fn policy_group(localizer: &Localizer) -> FieldGroup {
+pub(in crate::organizer) fn policy_group(localizer: &Localizer) -> FieldGroup {
     let inputs = POLICIES.into_iter().filter_map(|field| input(localizer, NameScheme::ByPosition, field));
     FieldGroup::new(String::new(), inputs.collect()).with_hint(format!(
         "{} {}",
@@ -86,7 +86,7 @@ pub(super) fn policy_group(localizer: &Localizer) -> FieldGroup {
     ))
 }
 
-pub(super) fn parse_prices(
+pub(in crate::organizer) fn parse_prices(
     organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
     state: &mut FormState,
@@ -106,7 +106,7 @@ pub(super) fn parse_prices(
     Box::new(terms)
 }
 
-pub(super) fn parse_policy(localizer: &Localizer, state: &mut FormState) -> Box<PartialTerms> {
+pub(in crate::organizer) fn parse_policy(localizer: &Localizer, state: &mut FormState) -> Box<PartialTerms> {
     let FormState { fields, faulty, .. } = state;
     let mut form = PartialTermsForm::default();
     parse_numbers(fields, "refund_hours", &mut form, faulty);
