@@ -198,6 +198,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::OrderSeller(_)
             | ExtendedQuery::RestorePoint(_)
             | ExtendedQuery::RetainedData(_)
+            | ExtendedQuery::ReservationSearch(_)
             | ExtendedQuery::SalesPauses(_) => false,
         }
     }

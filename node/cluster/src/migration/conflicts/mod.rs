@@ -22,7 +22,7 @@ use marquee_ledger::migration::{
 };
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::activity::Activity;
-use marquee_ledger::order::{Order, OrderStatus};
+use marquee_ledger::order::Order;
 use marquee_ledger::order_rows::OrderRows;
 use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
