@@ -156,8 +156,8 @@ impl PlanWarning {
                 )
             }
             Self::Loss { group, copy } => format!(
-                "The replica lacks all changes in {group} after ledger entry {} ({}). They appear as \
-                 conflicts when the group's leader returns, and are lost if it never does.",
+                "The replica lacks all changes in {group} after ledger entry {} ({}). They are merged \
+                 if the box office returns before it is removed, and are lost otherwise.",
                 copy.index,
                 format_timestamp(copy.at_ms)
             ),

@@ -313,7 +313,7 @@ fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
     let loss = |index: u64| {
         format!(
             "! The replica lacks all changes in g3 after ledger entry {index} (2025-11-24T16:00:00Z). \
-             They appear as conflicts when the group's leader returns, and are lost if it never does."
+             They are merged if the box office returns before it is removed, and are lost otherwise."
         )
     };
     let away = [1, 2, 4];

@@ -358,14 +358,13 @@ fn check_group(
     };
     check_commits(group, voters).into_iter().for_each(&mut add);
     let is_solo = group.kind == "solo";
-    if is_solo && group.venues > 0 && !is_alive(&group.preferred) {
-        let home = &group.preferred;
-        add(new_finding("solo-away", "finding-solo-away", &[named, ("node", home)]).with_node(home));
-    }
-    if is_solo && group.told_by != "home" && cluster.nodes.iter().all(|node| node.id != group.preferred) {
-        let node = &group.preferred;
-        add(new_finding("removal-unfinished", "finding-removal-unfinished", &[named, ("node", node)])
-            .with_node(node));
+    let office = &group.preferred;
+    let is_away = group.venues > 0 && !is_alive(office);
+    let is_removed = group.told_by != "home" && cluster.nodes.iter().all(|node| node.id != *office);
+    if is_solo && (is_away || is_removed) {
+        let code = if is_away { "solo-away" } else { "removal-unfinished" };
+        let key = if is_removed { "finding-removal-unfinished" } else { "finding-solo-away" };
+        add(new_finding(code, key, &[named, ("node", office)]).with_node(office));
     }
     let counted = |code: &str, key: &'static str, there: usize, all: usize| {
         new_finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])

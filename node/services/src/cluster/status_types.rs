@@ -120,7 +120,10 @@ impl HealthFinding {
     /// Returns the recommended action in the language of `texts`.
     #[must_use]
     pub fn localized_action(&self, texts: Texts) -> String {
-        let (_severity, key) = super::health_checks::classify(&self.code);
+        // `solo-away` also covers a removed box office, for which waiting does not help.
+        let is_removed = self.sentence.key == "finding-removal-unfinished";
+        let code = if is_removed { "removal-unfinished" } else { self.code.as_str() };
+        let (_severity, key) = super::health_checks::classify(code);
         let mut arguments = self.sentence.arguments.clone();
         arguments.retain(|(name, _value)| *name != "code");
         arguments.push(("code", self.code.clone()));

@@ -307,8 +307,8 @@ pub(super) enum ClusterCommand {
     },
     /// Take over one or all venues of a box office that is lost or offline.
     ///
-    /// Another node continues selling from its replica. Sales that had not reached that replica are listed as
-    /// conflicts when the box office returns, and are lost if it never does. If the box office is reachable,
+    /// Another node continues selling from its replica. Sales that had not reached that replica are merged
+    /// when the box office returns, and are lost if it never does. If the box office is reachable,
     /// move the venue instead.
     ///
     /// Prints a reconciliation report. Online sales stay paused until you run `marquee cluster reopen-sales`.

@@ -131,7 +131,11 @@ impl StepRunner<'_> {
                 && cluster.groups.iter().all(|group| group.kind == "solo" || !has_replica(group, node))
         })
         .await?;
-        Ok(removal.warnings.into_iter().filter(|warning| warning.kind != "solo-lost").collect())
+        let is_obsolete = |warning: &PlanStepBody| {
+            warning.kind == "solo-lost"
+                || warning.group.clone().is_some_and(|group| plan.steps.contains(&Step::Retire { group }))
+        };
+        Ok(removal.warnings.into_iter().filter(|warning| !is_obsolete(warning)).collect())
     }
 
     /// Ends an emptied solo group that the removal has left, with the takeovers that wait for it.
