@@ -339,7 +339,7 @@ pub(super) fn lay_out_roll_ticket<'t>(
 fn push_event_details<'t>(column: &mut Column<'t>, sheet: &'t PrintableBooking, size: f32, lines_max: usize) {
     let style = TextStyle::new(FontWeight::Bold, size, TEXT_COLOR);
     column.push(LayoutBlock::Text { role: TextRole::Heading, style, text: &sheet.event, lines_max });
-    column.push(LayoutBlock::Gap(6.0)).push_text(FontWeight::Bold, 11.0, &sheet.when, 2).push_styled_text(
+    column.push(LayoutBlock::Gap(6.0)).push_text(FontWeight::Bold, 11.0, &sheet.when, 3).push_styled_text(
         NOTE_STYLE,
         &sheet.when_more,
         2,

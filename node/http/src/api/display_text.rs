@@ -147,10 +147,13 @@ pub fn format_order_refund_terms(
     format_refund_policy(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)
 }
 
-/// Formats the door time, if there is one: `Doors open at 6:30 PM.`
+/// Formats the door time, if there is one: `Doors open at 6:30 PM.` If the start is on another date, names the weekday.
 pub fn format_door_time(texts: Texts, showing: &PerformanceDetails) -> Option<String> {
-    let doors_at_ms = showing.performance.schedule.doors_at_ms?;
-    Some(texts.with("doors-open-at", "time", texts.format_time(doors_at_ms, &showing.zone, 0).time))
+    let schedule = &showing.performance.schedule;
+    let doors = texts.format_time(schedule.doors_at_ms?, &showing.zone, 0);
+    let is_same_date = doors.date == texts.format_time(schedule.starts_at_ms, &showing.zone, 0).date;
+    let time = if is_same_date { doors.time } else { format!("{} ({})", doors.time, doors.weekday) };
+    Some(texts.with("doors-open-at", "time", time))
 }
 
 /// Lists the performance's formats, such as `3D, Original version`. Empty for most performances.

@@ -141,7 +141,7 @@ pub(crate) fn build_ticket_sheet(
     let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
     let start = when(schedule.starts_at_ms);
     let day = format_program_day(texts, schedule.starts_at_ms, &showing.zone, 0);
-    let night = late_show_label(texts, &day, &start).map(|night| format!("({night})"));
+    let night = late_show_label(texts, &day, &start).map(|night| format!(" ({night})")).unwrap_or_default();
     let doors = format_door_time(texts, &showing);
     let zone = Some(texts.with("local-time", "city", &showing.venue.facts.city));
     let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
@@ -185,8 +185,8 @@ pub(crate) fn build_ticket_sheet(
         title: texts.with("printed-title", "title", title),
         language: texts.language().tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),
-        when: format!("{}, {} {}", start.date, start.time, start.zone),
-        when_more: [night, doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
+        when: format!("{}, {} {}{night}", start.date, start.time, start.zone),
+        when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         address: calendar::format_street_address(&showing.venue.facts),
         terms_heading: texts.t("printed-terms").into_owned(),
