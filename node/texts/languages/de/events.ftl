@@ -49,6 +49,7 @@ only-minutes = { $minutes } Min.
 cancelled = Abgesagt
 sale-is-over = Verkauf beendet
 late-show = Nacht von { $evening } auf { $morning }
+started-today = Läuft bereits
 already-started = Läuft seit { $when }
 sale-is-stopped = Online nicht erhältlich
 on-sale-from = Verkaufsstart: { $when }

@@ -53,6 +53,7 @@ only-minutes = { $minutes } min
 cancelled = Canceled
 sale-is-over = Sales have ended
 late-show = night from { $evening } to { $morning }
+started-today = Already started
 already-started = Started { $when }
 sale-is-stopped = Not on sale online
 on-sale-from = On sale { $when }

@@ -49,6 +49,7 @@ only-minutes = { $minutes } min
 cancelled = Cancelado
 sale-is-over = Venta finalizada
 late-show = noche del { $evening } al { $morning }
+started-today = Ya comenzó
 already-started = Ya comenzó: { $when }
 sale-is-stopped = Sin venta en línea
 on-sale-from = A la venta: { $when }

@@ -289,14 +289,12 @@ impl ShowtimeButton {
             .notice(app, texts, performance, now_ms)
             .or_else(|| last_seats.map(|seats| texts.count("places-left", seats.free)))
             .unwrap_or_default();
-        let time_note = if schedule.starts_at_ms < now_ms {
-            Some(texts.with(
-                "already-started",
-                "when",
-                if when.date == day.date { &when.time } else { &when.text },
-            ))
-        } else {
+        let time_note = if now_ms <= schedule.starts_at_ms {
             late_show_label(texts, &day, &when)
+        } else if when.date == day.date {
+            Some(texts.t("started-today").into_owned())
+        } else {
+            Some(texts.with("already-started", "when", &when.text))
         };
         let has_halls = catalog.halls_of(performance.venue).nth(1).is_some();
         let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
