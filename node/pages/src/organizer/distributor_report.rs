@@ -81,7 +81,12 @@ pub(super) async fn show_report(
         |day: Date| texts.format_time(time_of_days(day, day, &TimeZone::UTC).start, &TimeZone::UTC, 0).date;
     let section = |film: &FilmReport| {
         let mut rows = film_rows(texts, film, &format_day);
-        rows.push(row(film, texts.t("total").into_owned(), String::new(), &film.total));
+        rows.push(row(
+            film,
+            texts.t("total").into_owned(),
+            texts.t("distributor-all-types").into_owned(),
+            &film.total,
+        ));
         let tax_unknown = film.total.tax_unknown;
         FilmSection {
             event: film.event,

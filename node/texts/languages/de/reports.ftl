@@ -46,5 +46,6 @@ report-column-admissions = Besucher
 report-column-ticket-fees = Gebühren
 distributor-from = Erster Tag der Spielwoche
 distributor-all = Alle Filme:
+distributor-all-types = Alle
 distributor-free = { $type } (frei)
 distributor-tax-unknown = Der Nettobetrag enthält { $amount } aus Tickets ohne erfasste Steuer, etwa importierten. Ziehen Sie deren Steuer selbst ab.

@@ -46,5 +46,6 @@ report-column-admissions = Admissions
 report-column-ticket-fees = Fees
 distributor-from = First day of the week
 distributor-all = All films:
+distributor-all-types = All
 distributor-free = { $type } (free)
 distributor-tax-unknown = The net amount includes { $amount } from tickets without recorded tax, such as imported ones. Deduct their tax yourself.

@@ -46,5 +46,6 @@ report-column-admissions = Espectadores
 report-column-ticket-fees = Gastos
 distributor-from = Primer día de la semana
 distributor-all = Todas las películas:
+distributor-all-types = Todos
 distributor-free = { $type } (gratis)
 distributor-tax-unknown = El importe neto incluye { $amount } de entradas sin impuesto registrado, como las importadas. Reste usted su impuesto.
