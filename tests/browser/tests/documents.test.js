@@ -31,9 +31,9 @@ after(async () => {
 });
 
 /** Books some seats, the best there are. */
-async function book(ask, quantity) {
-  const booked = await ask("POST", `/v1/events/${stage.event}/bookings`, {
-    performance_id: stage.performance,
+async function book(ask, quantity, { event, performance } = stage) {
+  const booked = await ask("POST", `/v1/events/${event}/bookings`, {
+    performance_id: performance,
     best_available: { quantity },
     payment: { method: "card_ok" },
     email: "zoe@example.com",
@@ -94,6 +94,18 @@ test("tickets speak the visitor's language", async () => {
   const pdf = await file("german.pdf", `/v1/bookings/${order.id}/tickets.pdf?size=home`, german);
   const { stdout } = await run("pdftotext", ["-enc", "UTF-8", pdf, "-"]);
   for (const words of ["Reihe", "Platz", "Gut zu wissen", "Ticket 1 von 3"]) assert.ok(stdout.includes(words), words);
+});
+
+test("a late show's ticket names its night, and the day on which the doors open", async () => {
+  const film = await organizer("POST", "/v1/events", { kind: "movie", title: "Nosferatu" });
+  const late = await organizer("POST", "/v1/performances", {
+    event_id: film.id, hall_id: stage.hall, starts_at: "2099-09-23T00:30", doors_at: "2099-09-22T23:45", currency: "USD",
+    prices: [{ category: "front", amount: 900 }, { category: "rear", amount: 900 }],
+  });
+  const booked = await book(api(node.url), 1, { event: film.id, performance: late.id });
+  const pdf = await file("late.pdf", `/v1/bookings/${booked.id}/tickets.pdf?size=receipt`, { "x-order-token": booked.token });
+  const { stdout } = await run("pdftotext", [pdf, "-"]);
+  assert.match(stdout.replace(/\s+/g, " "), /Wednesday, September 23, 2099, 12:30 AM CDT \(night from Tue to Wed\) Doors open at 11:45 PM \(Tue\)/);
 });
 
 test("HTML, pictographs and other scripts neither break a ticket nor its code", async () => {
