@@ -236,6 +236,7 @@ impl OrderHistory<'_> {
         let (gateway, sales) = (sum(posting, PostingAccount::Gateway), sum(posting, PostingAccount::Sales));
         let (owed, chargebacks) =
             (sum(posting, PostingAccount::Owed), sum(posting, PostingAccount::Chargebacks));
+        let credited = -sum(posting, PostingAccount::Receivable);
         let refund_details = refund.map(|refund| self.refund_details(refund));
         let by_gateway = vec![self.actor((!order.is_paid_at_counter()).then_some(&Actor::Gateway), None)];
         let is_capture = order.capture_posting().is_some_and(|capture| std::ptr::eq(capture, posting));
@@ -274,6 +275,9 @@ impl OrderHistory<'_> {
                 let key = if is_dropped { "org-history-dropped" } else { "org-history-failed" };
                 (self.with_amount(key, owed), by_gateway)
             }
+            (0, 0, 0) if credited > 0 && credited == sum(posting, PostingAccount::Goodwill) => {
+                (self.with_amount("org-refund-credited", credited), Vec::new())
+            }
             (0, _, _) => return None,
         };
         Some(HistoryEntry::new(posting.at_ms, text, &details))
@@ -288,7 +292,10 @@ impl OrderHistory<'_> {
             fee => localizer.with2("org-history-kept", "back", &refund, "fee", &money(fee)),
         };
         let price = money(sum(posting, PostingAccount::Sales));
-        let text = localizer.with2("org-history-cancelled", "price", &price, "back", &refund);
+        // A posting does not name its lines, and an add-on or donation can end without a ticket.
+        let key =
+            if self.order.extras() > 0 { "org-history-items-canceled" } else { "org-history-cancelled" };
+        let text = localizer.with2(key, "price", &price, "back", &refund);
         match -sum(posting, PostingAccount::Receivable) {
             0 => text,
             credited => format!("{text} {}", self.with_amount("org-refund-credited", credited)),

@@ -365,6 +365,7 @@ org-history-paid = { $amount } wurden bezahlt.
 org-history-imported = Importiert; { $amount } wurden anderweitig bezahlt.
 org-history-import-reversed = Ein späterer Import oder eine Rücknahme hat Tickets im Wert von { $amount } storniert. Dafür ist keine Erstattung fällig.
 org-history-paid-late = { $amount } kamen zu spät und gehen zurück.
+org-history-items-canceled = Positionen für { $price } wurden storniert; { $back } gehen zurück.
 org-history-cancelled = Tickets für { $price } wurden storniert; { $back } gehen zurück.
 org-history-kept = { $back } (Gebühr { $fee })
 org-history-granted = Eine Erstattung von { $amount } wurde gewährt.

@@ -365,6 +365,7 @@ org-history-paid = { $amount } was paid.
 org-history-imported = Imported with { $amount } paid elsewhere.
 org-history-import-reversed = A later import or an undo canceled tickets worth { $amount }. No refund is owed for them.
 org-history-paid-late = { $amount } arrived too late and is being refunded.
+org-history-items-canceled = Items worth { $price } were canceled. Refund: { $back }.
 org-history-cancelled = Tickets worth { $price } were canceled. Refund: { $back }.
 org-history-kept = { $back } (fee { $fee })
 org-history-granted = A refund of { $amount } was granted.

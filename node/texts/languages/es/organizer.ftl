@@ -365,6 +365,7 @@ org-history-paid = Se pagaron { $amount }.
 org-history-imported = Importado con { $amount } pagados en otro sistema.
 org-history-import-reversed = Una importación posterior o su anulación canceló entradas por valor de { $amount }. No se debe ninguna devolución por ellas.
 org-history-paid-late = { $amount } llegaron tarde y se devuelven.
+org-history-items-canceled = Se cancelaron artículos por { $price }; se devuelven { $back }.
 org-history-cancelled = Se cancelaron entradas por { $price }; se devuelven { $back }.
 org-history-kept = { $back } (cargo { $fee })
 org-history-granted = Se concedió una devolución de { $amount }.
