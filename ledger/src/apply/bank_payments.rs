@@ -10,7 +10,7 @@ use super::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};
-use crate::commerce::{PaymentReversal, PurchaseChange, Tender, TransactionCause};
+use crate::commerce::{PaymentReversal, Plan, PurchaseChange, Tender, TransactionCause};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, MAX_REMARKS};
@@ -41,8 +41,12 @@ impl LedgerEntry<'_> {
         }
         self.check_history_length(&order, MAX_REMARKS)?;
         let cause = Cause { reason: &reversal.reason, actor: Actor::Account(reversal.by) };
-        self.change_purchase(&mut order, PurchaseChange::ReversePayment(amount), &cause)?;
+        let plan = self.plan(&order, PurchaseChange::ReversePayment(amount), &cause)?;
+        // All checks passed; no rejection past this point.
+        let plan = with_value_date(plan, self.value_dates_ms(&order)?.pop());
+        self.commit(&mut order, plan, SeatRelease::All, &cause)?;
         self.report_payment_event(&order, PaymentEventKind::Reversed, amount, OrderNotice::PaymentDue)?;
+        self.save_order(&mut order)?;
         Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
     }
 
@@ -123,8 +127,13 @@ impl LedgerEntry<'_> {
         self.notify_buyer(order, notice)
     }
 
-    /// Returns the latest value date of the order's recorded payments. A reversal takes back the newest ones.
+    /// Returns the latest value date of the order's recorded payments.
     pub(super) fn last_value_date_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
+        Ok(self.value_dates_ms(order)?.into_iter().max())
+    }
+
+    /// Returns the value dates in the sequence in which the payments were recorded. A reversal takes back the newest ones.
+    fn value_dates_ms(&self, order: &Order) -> Result<Vec<u64>, FatalError> {
         let mut payments: Vec<(u64, i64)> = Vec::new();
         for PaymentEvent { kind, mut amount, at_ms, .. } in self.payment_events(order)?.0 {
             match kind {
@@ -139,7 +148,7 @@ impl LedgerEntry<'_> {
                 PaymentEventKind::Requested | PaymentEventKind::Ended => {}
             }
         }
-        Ok(payments.into_iter().map(|(value_at_ms, _amount)| value_at_ms).max())
+        Ok(payments.into_iter().map(|(value_at_ms, _amount)| value_at_ms).collect())
     }
 
     fn payment_events(&self, order: &Order) -> Result<PaymentEvents, FatalError> {
@@ -200,13 +209,8 @@ impl LedgerEntry<'_> {
             // The excess is a debt until the reconciliation books the chargeback or the refund that explains it.
             plan = plan.without_sending_refunds();
         }
-        for transaction in &mut plan.transactions {
-            if transaction.cause == TransactionCause::Payment {
-                transaction.value_at_ms = value_at_ms;
-            }
-        }
         let refund = plan.refund_of(order.id);
-        self.commit(order, plan, SeatRelease::All, cause)?;
+        self.commit(order, with_value_date(plan, value_at_ms), SeatRelease::All, cause)?;
         self.report_payment_event(
             order,
             PaymentEventKind::Recorded(value_at_ms),
@@ -246,6 +250,15 @@ impl LedgerEntry<'_> {
         self.book_seats(order, &places, from, &customers)?;
         self.notify_buyer(order, OrderNotice::Booked)
     }
+}
+
+fn with_value_date(mut plan: Plan, value_at_ms: Option<u64>) -> Plan {
+    for transaction in &mut plan.transactions {
+        if transaction.cause == TransactionCause::Payment {
+            transaction.value_at_ms = value_at_ms;
+        }
+    }
+    plan
 }
 
 fn ordered_seats(order: &Order) -> Vec<PricedSeat> {

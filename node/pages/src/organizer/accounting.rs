@@ -188,7 +188,7 @@ pub(super) async fn show_accounting(
     })
 }
 
-/// Returns the entry's description and the sum of its debits.
+/// Returns the entry's description and amount, which is negative if money left.
 fn describe_late_entry(localizer: &Localizer, venue: &VenueBooks, entry: &BookEntry) -> (String, String) {
     let row = &entry.row;
     let description = localizer.texts().with3(
@@ -199,7 +199,9 @@ fn describe_late_entry(localizer: &Localizer, venue: &VenueBooks, entry: &BookEn
     );
     let subject =
         row.order().map_or_else(|| venue.name.clone(), |order| BookingNumber::from(order.id).to_string());
-    let amount = row.lines().iter().map(|line| line.amount.max(0)).sum();
+    let debits: i64 = row.lines().iter().map(|line| line.amount.max(0)).sum();
+    let is_outgoing = row.transaction().is_some_and(|transaction| transaction.moved() < 0);
+    let amount = if is_outgoing { -debits } else { debits };
     (format!("{subject} · {description}"), localizer.format_money(amount, row.currency()))
 }
 
