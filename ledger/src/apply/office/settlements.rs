@@ -91,7 +91,7 @@ fn check_payment(
         Tender::Cash { given } => {
             let cash = amount.signum() * round_cash(amount.abs(), session.cash_increment);
             if given.is_some_and(|given| !(cash.max(0)..=PRICE_MAX).contains(&given)) {
-                return Err(OfficeRefusal::OtherAmount { due }.into());
+                return Err(OfficeRefusal::OtherAmount { due: amount }.into());
             }
             check_drawer_balance(session, cash)?;
             Ok(TillPayment { method: TillMethod::Cash, amount, rounding: cash - amount })

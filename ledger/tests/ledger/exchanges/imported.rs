@@ -92,7 +92,7 @@ fn an_imported_sale_is_not_deferred() {
         import(&mut theater.0, 1, vec![order("1", vec![row])]);
         let mut deferred = 0;
         let scan = theater.0.read(|reader| {
-            reader.scan_journal_rows(fixture::VENUE, &JournalSelection::Numbers(1..=9), 0, |_number, row| {
+            reader.scan_journal_rows(VENUE, &JournalSelection::Numbers(1..=9), 0, |_number, row| {
                 deferred += row.performance_revenue();
                 ControlFlow::Continue(())
             })
