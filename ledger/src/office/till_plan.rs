@@ -47,10 +47,19 @@ impl PricedReturn {
             back.read_charges(&cancellation, &payers);
             state = cancellation.state;
         }
+        let credited = back.lines.amount;
         for payer in payers {
             if state.orders.iter().any(|known| known.id == payer && unpaid_refunds(known).next().is_some()) {
                 state = back.plan_payout(state, payer, None, increment, steps)?;
             }
+        }
+        // A receipt has one tender, so the credit would leave the drawer too.
+        if credited > 0
+            && back.lines.amount > credited
+            && state.orders.iter().any(Order::has_reversed_payment)
+        {
+            let words = "cancel these tickets in the back office, because they lower an unpaid invoice and also need a payout";
+            return Err(Refusal::Invalid(words.to_owned()));
         }
         back.payers.retain(|(payer, _amount)| *payer != order.id);
         let is_own_split = back.payers.is_empty() && order.choice.method == SPLIT_METHOD;

@@ -2,8 +2,8 @@
 
 use marquee_ledger::accounting::JournalAccount;
 use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::commerce::TillSettlement;
-use marquee_ledger::debts::UNCONFIRMED_REFUND;
+use marquee_ledger::commerce::{PaymentReversal, TillSettlement};
+use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
@@ -499,4 +499,22 @@ fn a_till_pays_a_failed_card_refund_once_unless_the_gateway_may_have_paid_it() {
         }
         theater.0.audit();
     }
+}
+
+#[test]
+fn a_return_never_pays_out_the_credit_for_a_reopened_invoice() {
+    let mut theater = Theater::with_till(0);
+    theater.0.level = levels::PURCHASE_CORRECTIONS;
+    theater.sell(&[11], CASH);
+    let order = theater.sell(&[0, 1], Tender::Invoice { to: "School".to_owned() });
+    let by = AccountId(5);
+    let payment = DebtSettlement { order, action: DebtAction::InvoicePaid(None), reason: String::new(), by };
+    theater.apply(Command::SettleDebt(payment)).unwrap();
+    let mut exchange = trade(Some(sale(PERFORMANCE, &[10])), Some(order), CASH);
+    exchange.back.as_mut().unwrap().tickets = Some(vec![order.ticket(0)]);
+    let upgrade = theater.ring(Operation::Exchange(exchange)).unwrap().1;
+    let reversal = PaymentReversal::new(order, None, String::new(), by);
+    theater.0.apply_extended(None, &ExtendedCommand::ReversePayment(Box::new(reversal))).unwrap();
+    let result = theater.ring(Operation::Trade(trade(None, upgrade, CASH)));
+    assert!(matches!(result, Err(Refusal::Invalid(_))), "{result:?}");
 }
