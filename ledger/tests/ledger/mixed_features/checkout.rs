@@ -238,14 +238,14 @@ impl World {
         self.check(is_right, Invariant::OldOrNewTicketsAreValid, index);
     }
 
-    fn next_hold(&self, seats: &[SeatIndex]) -> HoldRequest {
+    pub(super) fn next_hold(&self, seats: &[SeatIndex]) -> HoldRequest {
         let name = format!("h{}", self.ledger.index);
         let (performance, seats) = locate(seats);
         HoldRequest { performance, secret: secret_for("hold"), ..hold_seats(&name, &seats) }
     }
 
     /// Places a hold, and often orders it at once.
-    fn place_hold(&mut self, command: Command, seats: Vec<SeatIndex>) -> Option<()> {
+    pub(super) fn place_hold(&mut self, command: Command, seats: Vec<SeatIndex>) -> Option<()> {
         let is_limited = matches!(&command, Command::WithPass { hold, .. } if hold.options.iter().any(|options| options.promo_code == "FEW"));
         let result = self.try_apply(command);
         if result == Err(PromoRefusal::UsedUp(0).into()) {

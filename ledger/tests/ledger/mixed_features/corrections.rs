@@ -1,10 +1,12 @@
 //! Refunds of single lines, payment reversals, and balances that a till settles.
 
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::commerce::{PaymentReversal, RefundCommand, TillSettlement};
+use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::pricing::LineKind;
-use marquee_ledger::{ExtendedCommand, OrderId};
+use marquee_ledger::{Command, ExtendedCommand, OrderId};
 
 use super::books::OrderBooks;
 use super::counter::BRANCH_TILL;
@@ -12,7 +14,7 @@ use super::coverage::Seeds;
 use super::online::ORGANIZER;
 use super::oracle::Invariant;
 use super::transactions::run_sequence_with;
-use super::world::{Method, Purchase, World};
+use super::world::{Method, Purchase, SEAT_COUNT, World};
 use super::{Action, SEARCH_SEQUENCES_MAX, selected_seeds};
 
 const ACTIONS: &[(u32, Action)] = &[
@@ -20,6 +22,7 @@ const ACTIONS: &[(u32, Action)] = &[
     (6, World::settle_invoice),
     (10, World::reverse_payment),
     (12, World::settle_at_till),
+    (8, World::move_to_later_performance),
 ];
 
 #[test]
@@ -61,7 +64,8 @@ impl World {
         let index = self.pick_purchase(Purchase::was_booked)?;
         let order = self.purchases[index].id;
         let before = self.books.orders[&order].lines.clone();
-        let line = self.rng.usize(..=before.len());
+        // Add-ons and donations are the last lines.
+        let line = if self.chance(40) { before.len() - 1 } else { self.rng.usize(..=before.len()) };
         let amount = [None, None, None, Some(50), Some(-10), Some(i64::MAX)][self.rng.usize(..6)];
         let lines = vec![line as u16];
         let preview = self.with_view(order, |view| view.preview_line_refund(amount, &lines));
@@ -73,6 +77,24 @@ impl World {
         let has_ended = before[line].is_sold && !self.is_line_sold(order, line);
         self.reached.insert(if has_ended { "ExtraEnded" } else { "LineLowered" });
         Some(())
+    }
+
+    /// Exchanges all tickets of an order with an add-on, which other actions rarely do.
+    fn move_to_later_performance(&mut self) -> Option<()> {
+        self.later_terms.as_ref()?;
+        let index = self.pick_purchase(|purchase| {
+            purchase.has_valid_ticket() && purchase.lines.iter().any(|line| line.add_on().is_some())
+        })?;
+        let order = self.purchases[index].id;
+        let tickets =
+            Vec::from_iter(self.purchases[index].valid_tickets().map(|own| order.ticket(own as u8)));
+        let statuses = self.seat_statuses();
+        let free = (SEAT_COUNT..2 * SEAT_COUNT).filter(|seat| statuses[*seat as usize] == SeatStatus::Free);
+        let seats = Vec::from_iter(free).get(..tickets.len())?.to_vec();
+        let by = (self.purchases[index].method != Method::Web || self.chance(30)).then_some(ORGANIZER);
+        let hold = self.next_hold(&seats);
+        let request = ExchangeRequest { order, tickets, hold, pass: None, by, waives_difference: false };
+        self.place_hold(Command::Exchange(Box::new(request)), seats)
     }
 
     fn reverse_payment(&mut self) -> Option<()> {

@@ -449,7 +449,13 @@ impl World {
             .map(|(order, seats)| self.add_purchase(order, method, seats));
         if let Some(returned) = returned {
             let paid_out = bought.map_or(0, |index| self.purchases[index].due()) - receipt.amount;
-            self.record_till_refund(till, returned, paid_out);
+            // A reversal reopens a transfer or an exchanged invoice, which a return then credits.
+            let linked = self.linked(returned);
+            let mut chain = linked.iter().filter_map(|other| self.purchases[*other].order.as_ref());
+            let is_credit = method == Method::Invoice
+                && !waits_for_card
+                && chain.any(marquee_ledger::Order::has_reversed_payment);
+            self.record_till_refund(till, returned, if is_credit { 0 } else { paid_out });
             self.reached.extend(bought.map(|_index| "Exchange"));
         } else if let Some(index) = bought {
             self.check(receipt.amount == self.purchases[index].total(), Invariant::BooksMatchMoney, index);
