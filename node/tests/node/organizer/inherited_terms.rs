@@ -107,6 +107,14 @@ impl Theater {
         self.halls[1] = create_in_catalog(&self.show.house, action).await.hall().unwrap();
     }
 
+    async fn import(&self, hall: usize, file: String) -> TestResponse {
+        let event = self.event;
+        let hall = self.halls[hall];
+        let request = build_request("POST", &format!("/v1/imports?format=csv&event={event}&hall={hall}"))
+            .header("authorization", self.show.bearer(ORGANIZER, &[Role::Organizer]));
+        self.show.house.send(request.body(Full::from(file)).unwrap()).await
+    }
+
     fn performances(&self) -> Vec<Arc<Performance>> {
         self.show
             .house
@@ -190,10 +198,7 @@ impl Theater {
             Path::Import => {
                 let cells = if has_overrides { "best=50,1" } else { "," };
                 let file = format!("date,time,prices,ticket_limit\n{day},{time},{cells}\n");
-                let request =
-                    build_request("POST", &format!("/v1/imports?format=csv&event={event}&hall={hall}"))
-                        .header("authorization", self.show.bearer(ORGANIZER, &[Role::Organizer]));
-                let response = self.show.house.send(request.body(Full::from(file)).unwrap()).await;
+                let response = self.import(0, file).await;
                 assert!(response.status.is_success(), "{response:?}");
             }
         }
@@ -332,6 +337,13 @@ async fn first_currency_and_tax_of_a_tour_stay_in_their_country() {
     let entered = [("starts_at", "2099-05-05T19:00"), ("price-0-0", "100")];
     let unknown = theater.fill(&theater.url("performances/new", 1), &entered).await;
     assert_eq!(super::invalid_fields(&unknown), ["currency"]);
+    assert_eq!(theater.import(1, "date,time\n2099-05-05,19:00\n".to_owned()).await.status, 422);
+
+    theater.move_second_hall_to("GB").await;
+    let imported = theater.import(1, "date,time,prices\n2099-05-06,19:00,best=8\n".to_owned()).await;
+    assert!(imported.status.is_success(), "{imported:?}");
+    assert_eq!(theater.performances()[4].sale.currency.code(), "GBP");
+    assert_eq!(theater.buyer_prices().await[4], 800);
     theater.show.close().await;
 }
 
