@@ -35,7 +35,7 @@ impl OperatorContext<'_> {
             }
             if !query.accept_loss {
                 return Err(Problem::new(kinds::LOSS_NOT_ACCEPTED).detail(format!(
-                    "{destination} may already be selling venue {venue}. The move finishes when that box office \
+                    "The box office of {destination} may already be selling venue {venue}. The move finishes when it \
                      reconnects. To take the venue over instead, run \
                      `marquee cluster move {venue} --to {group} --accept-loss`."
                 )));
