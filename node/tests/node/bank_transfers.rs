@@ -39,16 +39,12 @@ async fn set_up_seller(show: &SalesFixture, seller: OrganizationId) -> MockEndpo
     endpoint
 }
 
-async fn assert_box_office_finds_only_on_request(
-    show: &SalesFixture,
-    unpaid: &Value,
-    seller: OrganizationId,
-) {
+async fn assert_box_office_finds_only_on_request(show: &SalesFixture, unpaid: &Value) {
     let id: OrderId = unpaid["id"].as_str().unwrap().parse().unwrap();
     let replica = &show.house.app.replica;
     let office = read_ledger(replica, |ledger| ledger.order(id)).unwrap().unwrap().performance.office();
     assert!(search::by_number(replica, office, &id.to_string()).unwrap().unwrap().orders.is_empty());
-    let token = show.bearer(seller.owner(), &[Role::Organizer]);
+    let token = show.bearer(ORGANIZER, &[Role::Operator]);
     let headers = [("authorization", token.as_str())];
     let path = format!("/v1/offices/{office}/bookings?q={id}");
     assert_eq!(show.get(&path, &headers).await.json()["items"], json!([]));
@@ -117,7 +113,7 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
         (&first["status"], &first["bank_transfer"]["reference"]),
         (&json!("awaiting_payment"), &first["number"])
     );
-    Box::pin(assert_box_office_finds_only_on_request(&show, &first, OrganizationId::from_owner(owner))).await;
+    Box::pin(assert_box_office_finds_only_on_request(&show, &first)).await;
     let path = |order: &Value| format!("/bookings/{}", order["id"].as_str().unwrap());
     let documents = show.get(&format!("/v1{}/documents", path(&first)), &ann).await.json();
     assert_eq!(documents["items"][0]["kind"], "invoice");
