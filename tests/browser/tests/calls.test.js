@@ -92,7 +92,9 @@ test("an old order number finds the imported order, whose refund the till pays o
   await findAtTill("990012345678");
   await press(top(), "Pay out");
   await press(top(), "Refund $30.00 in cash");
-  await shows(till.getByTestId("last"), "Refund payout");
+  await shows(till.getByTestId("last"), /Receipt.*Refund/);
+  await desk.reload();
+  await shows(desk.getByTestId("purchase"), "At the box office");
 });
 
 test("after a change of date, the first number leads to the current ticket and its refund", async () => {

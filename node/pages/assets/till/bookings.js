@@ -170,6 +170,7 @@ function showBooking(counter, booking) {
   const lacksUsed = !till.may("return_used") && booking.tickets.some((ticket) => ticket.is_valid && ticket.entries > 0);
   const missing = mayReturn ? lacksUsed && "return_used" : "refund";
   const takeBack = (/** @type {Ticket[]} */ chosen) => toBasket(counter, () => counter.basket.takeBack(booking, chosen));
+  const hasValid = booking.tickets.some((ticket) => ticket.is_valid);
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
     const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
@@ -197,9 +198,9 @@ function showBooking(counter, booking) {
     booking.note ? notice("", booking.note) : null,
     ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("", text)),
     booking.owed > 0 ? notice("warn", `${t("till-owed")}: ${money(booking.owed, booking.currency)}`, till.may("refund") ? button(t("till-pay-out"), () => takeBack([])) : null) : null,
-    make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && t("till-tick"), missing && permissionNeeded(missing))),
+    make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && hasValid && t("till-tick"), missing && permissionNeeded(missing))),
     purchaseSummary(booking, async ({ id }) => showBooking(counter, (await readMatches(counter, { q: id })).items[0])),
-  ], { isWide: true, others: booking.tickets.some((ticket) => ticket.is_valid) ? actions : [] });
+  ], { isWide: true, others: hasValid ? actions : [] });
 }
 
 /** @param {Counter} counter @param {Booking} booking */

@@ -167,7 +167,6 @@ till-kind-exchange = Umtausch
 till-kind-handout = Tickets ausgegeben
 till-kind-closing = Kassenabschluss
 till-kind-payment = Rechnungszahlung
-till-kind-payout = Auszahlung einer Erstattung
 
 till-menu = Menü
 till-open = Kasse eröffnen

@@ -169,7 +169,6 @@ till-kind-exchange = Exchange
 till-kind-handout = Ticket pickup
 till-kind-closing = Closing
 till-kind-payment = Invoice payment
-till-kind-payout = Refund payout
 
 till-menu = Menu
 till-open = Open the till

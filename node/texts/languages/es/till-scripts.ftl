@@ -167,7 +167,6 @@ till-kind-exchange = Cambio de entradas
 till-kind-handout = Entrega de entradas
 till-kind-closing = Cierre
 till-kind-payment = Pago de factura
-till-kind-payout = Pago de una devolución
 
 till-menu = Menú
 till-open = Abrir la caja
