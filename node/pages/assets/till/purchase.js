@@ -82,6 +82,8 @@ export function returnLabel({ basket, currency }, paidOut) {
  */
 function settle(counter, { id, number, currency }, balance) {
   const digits = digitsOf(currency);
+  const increment = counter.till.state.session?.cash_increment || 1;
+  const inCash = (/** @type {number} */ amount) => Math.round(amount / increment) * increment;
   const tender = select("tender", ["cash", "card"].map((name) => [name, texts.word("till-tender", name)]));
   const typed = balance > 0 ? amountField(t("till-amount"), "amount", { value: (balance / 10 ** digits).toFixed(digits) }) : null;
   const given = balance > 0 ? amountField(t("till-given"), "given", { required: false, hint: t("till-given-hint") }) : null;
@@ -93,13 +95,13 @@ function settle(counter, { id, number, currency }, balance) {
       const amount = typed ? amountOf(values.amount ?? "", currency) : balance;
       if (amount === 0 || amount > balance) throw mistake(t("till-payment-range", { amount: money(balance, currency) }));
       const received = tender.value === "cash" && values.given ? amountOf(values.given, currency) : undefined;
+      if (received !== undefined && received < inCash(amount)) throw mistake(t("till-too-little", { amount: money(inCash(amount) - received, currency) }));
       return counter.ring("settlements", { booking_id: id, amount, tender: tender.value, given: received });
     },
   });
   const show = () => {
     const exact = typed ? readAmount(typed.querySelector("input").value, digits) ?? 0 : -balance;
-    const increment = (tender.value === "cash" && counter.till.state.session?.cash_increment) || 1;
-    const amount = money(Math.round(exact / increment) * increment, currency);
+    const amount = money(tender.value === "cash" ? inCash(exact) : exact, currency);
     asking.querySelector("button:not([type])").textContent = typed ? t("till-take-amount", { amount }) : refundLabel(amount, tender.value);
     terminal.hidden = tender.value !== "card";
     if (given) given.hidden = !terminal.hidden;
