@@ -151,7 +151,9 @@ fn movements(order: &Order) -> Vec<Movement> {
             if account == PostingAccount::Bank {
                 moved.push(Movement::settlement(order, posting.at_ms, amount));
             } else if account == PostingAccount::Gateway && order.till_payments().is_empty() {
-                let mut movement = Movement::new(sale_method(order), Some(posting.at_ms), amount);
+                // The time of an import is not the time of its payment.
+                let at_ms = (!order.is_imported()).then_some(posting.at_ms);
+                let mut movement = Movement::new(sale_method(order), at_ms, amount);
                 let is_dispute =
                     sum(posting, PostingAccount::Chargebacks) != 0 || is_dispute_posting(order, posting);
                 if amount < 0 && order.is_imported() {

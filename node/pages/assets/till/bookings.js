@@ -190,7 +190,7 @@ function showBooking(counter, booking) {
   actions[1].disabled = !mayReturn;
   actions[0].autofocus = true;
   dialog(booking.name || booking.number, [
-    aside(booking.number, booking.performanceLabel, !booking.awaits_transfer && texts.word("till-tender", booking.tender)),
+    aside(booking.number, booking.performanceLabel, booking.tender !== "online" && texts.word("till-tender", booking.tender)),
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
     ...balanceNotices(counter, booking),
