@@ -233,8 +233,11 @@ pub(crate) fn can_serve_shard(groups: &BTreeMap<GroupId, GroupHoldings>, map: &S
 fn has_venue(assigned: &GroupHoldings, placement: Placement) -> bool {
     // A venue is placed before it is created, and its placement outlives its deletion.
     let Some(state) = assigned.venues.get(&placement.venue) else { return placement.epoch == 0 };
+    let is_being_taken_back = state.epoch + 1 == placement.epoch
+        && placement.seizure.is_some_and(|takeover| takeover.epoch == placement.epoch);
     let is_frozen = matches!(state.stage, MigrationPhase::Departed(_))
-        && (placement.takeover_in_progress().is_some()
+        && (is_being_taken_back
+            || placement.takeover_in_progress().is_some()
             || (placement.moving_to.is_some() && state.epoch == placement.epoch + 1));
     state.is_selling() || is_frozen
 }

@@ -47,7 +47,9 @@ async fn assert_takeover_keeps_all_sales(has_standby: bool) {
     refused.assert_problem(409, "loss-not-accepted");
     let exit_code = cluster.run_cli(1, &["move", &venue.to_string(), "--to", "g2", "--accept-loss"]).await;
     assert_eq!(exit_code, ExitCode::SUCCESS);
-    cluster.wait_for_finding(1, "sales-paused").await;
+    let findings = cluster.finding_codes(1).await;
+    assert!(findings.iter().all(|code| code != "venue-missing"), "{findings:?}");
+    assert!(cluster.trio.town.app(2).replica.sells_venue(venue).unwrap());
     cluster.reopen_sales().await;
     let path = format!("/v1/bookings/{late}");
     let booking = cluster.send_as_operator(1, "GET", &path, &Value::Null).await;

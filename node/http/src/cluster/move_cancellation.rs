@@ -1,13 +1,16 @@
 //! Canceling a venue move, or ending it as a takeover.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use marquee_cluster::migration::cancellation::decide_move;
 use marquee_cluster::migration::standby::has_cutover;
 use marquee_cluster::planning::PlanError;
+use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_ledger::migration::{HandoverPoint, MoveDecision};
 use marquee_replication::GroupId;
 use marquee_state::directory::{Change, Command, ExtendedCommand, GroupKind, Placement};
+use tokio::time::{Instant, sleep};
 
 use super::OperatorContext;
 use super::status_types::{ChangePlanBody, PlanStepBody};
@@ -15,6 +18,10 @@ use super::takeover::TakeoverForm;
 use super::venue_moves::VenueMoveQuery;
 use crate::kinds;
 use crate::problem::Problem;
+
+/// How long a response waits for the source to take a venue back. The source continues afterward.
+const TAKE_BACK_WAIT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl OperatorContext<'_> {
     /// Cancels the move of a venue to `destination`.
@@ -104,6 +111,15 @@ impl OperatorContext<'_> {
         let result = replica.submit_extended(None, command).await?;
         result.map_err(|refusal| Problem::new(kinds::CLUSTER_REFUSES).detail(refusal.to_string()))?;
         tracing::warn!(account = %self.by.account, venue, %destination, "operator ended a venue move as a takeover");
+        // The operator's next commands need the pause that the source records.
+        let deadline = Instant::now() + TAKE_BACK_WAIT;
+        while Instant::now() < deadline {
+            let state = replica.context().query(placement.group, VenueStateQuery(venue)).await;
+            if state.is_ok_and(|state| state.epoch > epoch) {
+                break;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
         Ok(takeover_body(placement, destination, true))
     }
 }
