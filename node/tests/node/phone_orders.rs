@@ -6,7 +6,7 @@ use marquee_node::accounts::Role;
 use serde_json::json;
 
 use crate::pages::{Browser, assert_page, body_text};
-use crate::sales_fixture::ORGANIZER;
+use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
 const EMAIL: &str = "eve@example.com";
@@ -55,5 +55,33 @@ async fn a_caller_pays_a_reservation_through_the_emailed_link() {
     let found = show.get(&search, &clerk).await.json();
     assert_eq!(found["reservations"], json!([]));
     assert_eq!(found["items"][0]["taken_by"], ORGANIZER.to_string());
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_link_works_without_email_and_reports_a_sale_at_the_till() {
+    let show = SalesFixture::open().await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let clerk = [("authorization", bearer.as_str())];
+    let form = json!({"selection": {"seats": [show.seat_id(0).await]}, "name": "Eve"});
+    let reservation = show.post(&show.performance_path("reservations"), &clerk, &form).await.json();
+    let id = reservation["id"].as_str().unwrap();
+    let link = show
+        .post(&format!("/v1/reservations/{id}/payment-link"), &clerk, &json!({"email": EMAIL}))
+        .await
+        .json();
+    assert_eq!(link["is_queued"], false);
+    let url = link["url"].as_str().unwrap();
+    let mut caller = Browser::new(&show.house);
+    let opened = caller.get(&url[url.find("/checkout/").unwrap()..]).await;
+    assert_page(&caller.follow(&opened).await, 200, "Checkout");
+
+    let till = show.performance.office().till(1);
+    let trade = json!({"sale": {"performance_id": show.performance, "reservation_id": id}, "tender": "cash"});
+    for (action, body) in [("opening", json!({"currency": "USD", "float": 0})), ("trades", trade)] {
+        let response = show.post(&format!("/v1/tills/{till}/{action}"), &clerk, &body).await;
+        assert!(response.status.is_success(), "{response:?}");
+    }
+    assert!(body_text(&caller.follow(&opened).await).contains("You have already ordered these tickets"));
     show.close().await;
 }

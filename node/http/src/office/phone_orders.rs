@@ -42,7 +42,7 @@ struct PaymentLinkForm {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PaymentLink)]
 struct PaymentLinkBody {
-    /// Anyone who has this URL can pay for the seats. It does not open the tickets.
+    /// Anyone who has this URL can pay for the seats. Once they are paid, it does not open the tickets.
     url: String,
     /// The customer's e-mail address.
     email: String,

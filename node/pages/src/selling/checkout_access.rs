@@ -7,13 +7,13 @@
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::cookies;
+use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::order::PaymentStatus;
-use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId, Refusal};
+use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
 
 use super::confirmation::mark_buying_browser;
 use super::exchange_review::may_check_out;
@@ -53,10 +53,8 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
                         Some(order)
                     }
                     // A used payment link must not look expired, or its customer might buy again.
-                    Some(order)
-                        if page_context.credentials().token == Some(link_token(order.original_secret())) =>
-                    {
-                        return Err(Refusal::HoldOrdered { order: order.id }.into());
+                    Some(order) if has_used_link(page_context, &order) => {
+                        return Err(Problem::new(kinds::HOLD_ORDERED));
                     }
                     Some(_) | None => None,
                 },
@@ -67,6 +65,13 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
                 .ok_or_else(Problem::hold_expired)
         }
     }
+}
+
+/// Returns whether the visitor opened the payment link of the reservation that became `order`. A till's sale has a new
+/// secret, so any token passes for it. The result must therefore grant no access.
+fn has_used_link(page_context: &PageContext, order: &Order) -> bool {
+    let token = page_context.credentials().token;
+    token.is_some_and(|token| order.sold_by().is_some() || token == link_token(order.original_secret()))
 }
 
 /// Builds the cookie that proves that this browser placed a guest's hold, for use after the ledger has deleted it.
