@@ -29,7 +29,7 @@ pub async fn send_payment_link(
     let Ok(to) = request.email.parse::<EmailAddress>() else {
         return Err(Problem::invalid("/email", "must be an e-mail address"));
     };
-    let sends_email = node.replica().context().queues_email();
+    let sends_email = node.outbox().providers().sends_email;
     let quotas =
         if sends_email { Quotas::for_payment_link(node, id.partition(), &to) } else { Quotas::none(node) };
     // A retry has the same secret, so it queues no second e-mail.
