@@ -85,7 +85,9 @@ async function readMatches({ till: { connection, office } }, query) {
 /** Keeps the basket's places unpaid. @param {Counter} counter */
 export function reserve(counter) {
   const { basket } = counter;
+  const { promo_code: code, add_ons: addOns = [], donation } = basket.options;
   dialog(t("till-reserve"), [
+    ...(code || addOns.length > 0 || donation ? [notice("warn", t("till-reserve-without-extras"))] : []),
     field(t("office-name"), "name", { required: true }),
     field(t("till-phone"), "phone", { type: "tel" }),
     count(t("till-reserve-minutes"), "minutes", { value: 30, required: true }),
