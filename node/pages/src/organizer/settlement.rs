@@ -211,6 +211,7 @@ async fn submit_reversal(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let mut filled = FormState::from_submission(&posted);
+    let max = organizer.page_context.app.selling.purchase_view(order)?.reversible_payment();
     // The form has the same amount and reason as the payment that it reverses.
     if let Some(DebtAction::InvoicePaid(amount)) =
         parse_form(order, DebtAction::InvoicePaid(None), &mut filled)
@@ -219,7 +220,12 @@ async fn submit_reversal(
         let reason = filled.fields.get("reason");
         let done =
             use_cases::reverse_payment(&context, posted.idempotency_key(), order.id, amount, &reason).await;
-        if filled.record_result(done, first_pointer_segment)?.is_some() {
+        // The API's error states the limit in minor units.
+        if done.is_err() && max > 0 && amount > Some(max) {
+            let localizer = &organizer.localizer;
+            let limit = localizer.format_money(max, order.currency);
+            filled.faulty.add("amount", localizer.with("till-payment-range", "amount", &limit));
+        } else if filled.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&organizer.order_path(order.id)));
         }
     }

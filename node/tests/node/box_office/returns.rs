@@ -5,6 +5,8 @@ use marquee_ledger::OfficeId;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::organizer::organizer_browser;
+use crate::pages::body_text;
 use crate::sales_fixture::PASSWORD;
 
 async fn permissions_path(organizer: &OfficeClient, office: OfficeId) -> String {
@@ -134,6 +136,11 @@ async fn till_settles_an_invoice_whose_mistyped_payment_was_reversed() {
     ] {
         assert_eq!(organizer.send("POST", &path(action), body).await.status.as_u16(), 422);
     }
+    let mut browser = organizer_browser(&show.house);
+    let form = format!("/organizer/orders/{}/settlement?reverse=payment", expect_str(&booking["id"]));
+    let page = browser.get(&form).await;
+    let rejected = browser.submit(&page, &form, &[("amount", "901"), ("reason", "Typo")]).await;
+    assert!(body_text(&rejected).contains("at most $900.00"), "{}", body_text(&rejected));
     let order = organizer.post(&path("payment-reversals"), json!({"reason": "Typo"})).await;
     assert_eq!(order["payment"]["status"], "invoiced");
 
