@@ -102,10 +102,17 @@ struct TillSettlementForm {
     /// Minor units, before cash rounding. A payment can be a part of the open amount. A payout is negative, and must
     /// equal the whole amount owed.
     amount: i64,
-    /// `cash` or `card`.
-    tender: TenderType,
+    tender: SettlementTender,
     /// Cash received from the customer, in minor units.
     given: Option<i64>,
+}
+
+/// The means of payment that settles a balance.
+#[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum SettlementTender {
+    Cash,
+    Card,
 }
 
 /// The booking whose tickets to print.
@@ -449,10 +456,10 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
 )]
 async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -> ReceiptResponse {
     let TillContext { app, till, clerk, key, texts } = at;
-    if !matches!(form.tender, TenderType::Cash | TenderType::Card) {
-        return Err(Problem::invalid("/tender", "must be \"cash\" or \"card\""));
-    }
-    let tender = form.tender.to_tender(None, form.given, String::new())?;
+    let tender = match form.tender {
+        SettlementTender::Cash => Tender::Cash { given: form.given },
+        SettlementTender::Card => Tender::Card,
+    };
     let settlement =
         TillSettlement::new(till, form.booking_id, form.amount, tender, clerk.name, clerk.permissions);
     let devices = configured_devices(&app, till);

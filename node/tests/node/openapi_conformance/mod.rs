@@ -91,12 +91,13 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
 
 /// Fields that name something that must exist. A well-formed value may be rejected, but unlike with
 /// `SCHEMA_EXCEPTIONS`, a server error or an accepted malformed value still fails the test.
-const LOOKUP_FIELDS: [&str; 5] = [
+const LOOKUP_FIELDS: [&str; 6] = [
     "PerformanceForm/price_list",
     "PerformanceTermsForm/price_list",
     "SharedTermsForm/price_list",
     "ListConditionsForm/venues",
     "TermsCurrency",
+    "RefundWish/lines",
 ];
 
 /// Returns the entry of `SCHEMA_EXCEPTIONS` that covers a field or parameter, if any.

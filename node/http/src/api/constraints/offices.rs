@@ -46,6 +46,7 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("ClosingForm", json!({"counted": cash})),
         ("HandoutForm", json!({"booking_id": booking})),
         ("TradeForm", json!({"given": cash, "card": cash, "note": text_or_none})),
+        ("TillSettlementForm", json!({"booking_id": booking, "given": cash})),
         ("TillQuoteForm", json!({"card": cash})),
         (
             "QuotedSaleForm",

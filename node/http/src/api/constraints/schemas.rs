@@ -255,6 +255,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "ExchangeForm",
             json!({"tickets": some(prefixed_id(TicketId::PREFIX)), "performance_id": prefixed_id(PerformanceId::PREFIX)}),
         ),
+        ("RefundWish", json!({"lines": {"minItems": 1, "items": at_most(u16::MAX)}})),
         (
             "RefundWish",
             json!({"amount": {"minimum": 1}, "tickets": {"items": prefixed_id(TicketId::PREFIX)}, "reason": reason()}),
@@ -262,6 +263,10 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("PromoCodePatch", json!({"currency": currency(), "venue_id": prefixed_id(VenueId::PREFIX)})),
         ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),
         ("RefundSettlement", json!({"reason": reason()})),
+        (
+            "PaymentReversal",
+            json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
+        ),
         (
             "InvoicePayment",
             json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),

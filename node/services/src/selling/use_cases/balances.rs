@@ -95,7 +95,8 @@ pub async fn reverse_payment(
     match context.replica().submit_extended(key, command).await?.result {
         Ok(_done) => Ok(()),
         Err(ExtendedRefusal::InvalidReversal(0)) => {
-            Err(Problem::invalid("/amount", "the booking has no recorded payment that can be reversed"))
+            Err(Problem::new(kinds::NO_DEBT)
+                .detail("The booking has no recorded payment that can be reversed."))
         }
         Err(ExtendedRefusal::InvalidReversal(max)) => {
             Err(Problem::invalid("/amount", &format!("must be from 1 to {max}")))
