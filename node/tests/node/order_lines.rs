@@ -262,6 +262,12 @@ async fn cancel_ticket(show: &SalesFixture, order: OrderId, index: u8) {
 async fn add_on_counts_follow_cancellations_and_exchanges() {
     let show = Box::pin(SalesFixture::open()).await;
     set_rules(&show, "10").await;
+    // The programs move only if the other performance offers them.
+    let terms_of = |id| show.house.app.selling.ledger_performance(id).unwrap().unwrap().terms;
+    let performance = show.other_performance;
+    let terms = Terms { rules: terms_of(show.performance).rules, ..terms_of(performance) };
+    let command = Command::AmendPerformance { performance, terms, keeps_kinds: true };
+    show.house.app.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap();
     let id_of = |order: Value| order["id"].as_str().unwrap().parse::<OrderId>().unwrap();
     let moved = id_of(Box::pin(buy_with_programs(&show, 0)).await);
     let split = id_of(Box::pin(buy_with_programs(&show, 2)).await);

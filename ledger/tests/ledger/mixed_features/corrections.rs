@@ -29,7 +29,7 @@ const ACTIONS: &[(u32, Action)] = &[
 fn random_corrections_follow_the_sellers_rules() {
     let goals =
         ["LineLowered", "ExtraEnded", "PaymentReversed", "PaidAtTill", "PaidOutAtTill", "AddOnNotOffered"];
-    let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
+    let seeds = Seeds { selected: selected_seeds(), known: &[25], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let world = run_sequence_with(seed, ACTIONS);
         assert!(world.violations.is_empty(), "{:#?}", world.violations);

@@ -76,7 +76,7 @@ const STATES: &str = "
 fn random_sequences_follow_the_sellers_rules() {
     let goals: Vec<&str> = STATES.split_whitespace().collect();
     let seeds =
-        Seeds { selected: selected_seeds(), known: &[202, 203, 215], search_max: 4 * SEARCH_SEQUENCES_MAX };
+        Seeds { selected: selected_seeds(), known: &[202, 289, 295], search_max: 4 * SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let world = run_sequence(seed);
         assert!(world.violations.is_empty(), "{:#?}", world.violations);
