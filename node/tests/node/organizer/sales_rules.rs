@@ -147,5 +147,11 @@ async fn venue_tax_and_hidden_ticket_types_are_set_on_their_forms() {
         expect_redirect(&submit(&mut browser, &form, &path, &[entered, ("on_sale_from", "")]).await);
         assert_eq!(stored().rules().hidden_concessions, [1]);
     }
+    let form = browser.get(&path).await;
+    let renamed = [("concessions[]", "Adult"), ("concessions[]", "Member"), ("table", "yes")];
+    let table = submit(&mut browser, &form, &path, &renamed).await;
+    expect_redirect(&submit(&mut browser, &table, &path, &[("on_sale_from", "")]).await);
+    assert_eq!(stored().sale.concessions, ["adult", "Member"]);
+    assert_eq!(stored().rules().hidden_concessions, [1], "a renamed ticket type still needs a code");
     show.close().await;
 }

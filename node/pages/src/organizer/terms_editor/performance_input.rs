@@ -307,6 +307,13 @@ fn read_columns(
     let is_older_form = !fields.contains(INHERITED_TYPES);
     let table = editor.table(&editor.categories, &columns);
     let positions = table.move_columns(fields, &displayed, is_edited && !is_older_form);
+    // A renamed ticket type keeps its price, so it must not become public.
+    let restricted = fields.get_all("needs_code");
+    for (key, old) in columns.iter().zip(&positions) {
+        if old.and_then(|old| displayed.get(old)).is_some_and(|old| restricted.contains(old)) {
+            fields.push("needs_code", key.as_str());
+        }
+    }
     if is_older_form && is_same_hall {
         for column in (0..columns.len()).filter(|column| positions[*column].is_some()) {
             for name in (0..editor.categories.len()).map(|row| name_by_position(row, column)) {
