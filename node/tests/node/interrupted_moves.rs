@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
+use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Command, OrderId, Outcome, Request};
 use marquee_node::http::App;
@@ -110,7 +110,7 @@ async fn interrupt_after_cutover(cluster: &mut BoxOfficeCluster, has_standby: bo
     order
 }
 
-/// Sells the second seat. A request would follow the directory to the frozen source.
+/// Sells the second seat. A request or a gateway result would follow the directory to the frozen source.
 async fn sell_in_office_ledger(cluster: &BoxOfficeCluster) -> OrderId {
     let hold = HoldRequest {
         performance: cluster.on_sale.performance,
@@ -129,12 +129,20 @@ async fn sell_in_office_ledger(cluster: &BoxOfficeCluster) -> OrderId {
         marketing: None,
         checkout: None,
     };
-    let request = Request { key: None, command: Command::Buy { hold, buyer, payment } };
-    let command = machine::encode_command(&machine::Command::Ledger(request));
-    let answer = cluster.trio.town.app(BOX_OFFICE_NODE).replica.propose_locally(command).await.unwrap();
-    let machine::Answer::Ledger(answer) = answer else { panic!("{answer:?}") };
-    let Ok(Outcome::Ordered { order, .. }) = answer.result else { panic!("{answer:?}") };
+    let office = cluster.trio.town.app(BOX_OFFICE_NODE);
+    let outcome = apply_locally(office, Command::Buy { hold, buyer, payment }).await;
+    let Outcome::Ordered { order, .. } = outcome else { panic!("{outcome:?}") };
+    let stored = office.replica.snapshot().unwrap().ledger().unwrap().order(order).unwrap().unwrap();
+    let result = PaymentResult::Captured { intent: "pi_offline".to_owned(), amount: stored.total };
+    apply_locally(office, Command::SettlePayment { order, result }).await;
     order
+}
+
+async fn apply_locally(app: &App, command: Command) -> Outcome {
+    let command = machine::encode_command(&machine::Command::Ledger(Request { key: None, command }));
+    let answer = app.replica.propose_locally(command).await.unwrap();
+    let machine::Answer::Ledger(answer) = answer else { panic!("{answer:?}") };
+    answer.result.unwrap()
 }
 
 fn office_index(app: &App) -> u64 {
