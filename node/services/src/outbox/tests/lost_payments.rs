@@ -339,13 +339,15 @@ async fn lost_exchange_is_not_rebooked_once_its_refund_was_repeated() {
         let new = exchange(&lost, order).await;
         settle(&lost, new).await;
         // The refund draws on the exchange's payment.
-        cancel(&lost, order, 1).await;
+        let refund =
+            |order| Command::RefundOrder { order, amount: Some(PRICE), reason: String::new(), by: None };
+        lost.submit(refund(new)).await;
         settle(&lost, new).await;
 
         roll_back(lost, &stage, START_MS + 1_000).await;
         stage.submit(Command::ReopenSales).await;
         if is_repeated {
-            cancel(&stage, order, 1).await;
+            stage.submit(refund(order)).await;
             send_refunds(&stage, order).await;
         }
         let resolve = |rebooks| stage.outbox.recover_payment("forgetful", IntentId::new("pi_1"), rebooks);
@@ -356,6 +358,27 @@ async fn lost_exchange_is_not_rebooked_once_its_refund_was_repeated() {
         assert_eq!(refunded, if is_repeated { 3 * PRICE } else { PRICE });
         stage.close().await;
     }
+}
+
+#[tokio::test]
+async fn cancellation_beside_a_lost_upgrade_is_refunded_once() {
+    let (lost, stage) = (new_stage().await, new_stage().await);
+    let order = buy_before_exchange(&lost, 3 * PRICE).await;
+    assert_eq!(buy_before_exchange(&stage, 3 * PRICE).await, order);
+    let new = exchange(&lost, order).await;
+    settle(&lost, new).await;
+    cancel(&lost, order, 1).await;
+    settle(&lost, order).await;
+
+    roll_back(lost, &stage, START_MS + 1_000).await;
+    stage.submit(Command::ReopenSales).await;
+    cancel(&stage, order, 1).await;
+    send_refunds(&stage, order).await;
+    let paid: Vec<i64> = stage.gateway.0.lock().refunds.iter().map(|refund| refund.amount.minor).collect();
+    assert_eq!(paid, [PRICE]);
+    assert_eq!(tickets_and_balance(&stage, order), (vec![Cancelled; 2], PRICE));
+    assert_eq!(tickets_and_balance(&stage, new), (vec![Valid], 2 * PRICE));
+    stage.close().await;
 }
 
 #[tokio::test]
