@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use marquee_schema::Stored;
+use serde::Deserialize;
 
 use super::records::{OrderOrigin, ReferencedOrders, barcode_key, reference_key};
 use super::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS, MAX_TEXT_BYTES, OldBarcode, RowVerdict};
@@ -40,7 +41,8 @@ pub(crate) struct RowDecision {
 }
 
 /// The tickets that earlier imports created under one reference for one performance.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
 pub struct EarlierOrder {
     /// The performance of all its tickets.
     pub performance: PerformanceId,
@@ -51,7 +53,8 @@ pub struct EarlierOrder {
 }
 
 /// A ticket that an earlier import created.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Stored, Deserialize)]
+#[stored(since = 20, fields = 6)]
 pub(super) struct KnownTicket {
     id: TicketId,
     barcode: String,
@@ -62,13 +65,18 @@ pub(super) struct KnownTicket {
 }
 
 /// Rows without a barcode are matched in this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 enum KnownState {
+    #[stored(since = 20)]
     Exchanged,
     /// Valid, but its refund could draw on a payment for the exchange of another ticket.
+    #[stored(since = 20)]
     ValidBesideExchange,
+    #[stored(since = 20)]
     Valid,
+    #[stored(since = 20)]
     Canceled,
+    #[stored(since = 20)]
     CanceledByImport,
 }
 

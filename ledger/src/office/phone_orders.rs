@@ -3,7 +3,7 @@
 //! The link and the till both sell the reservation's one hold, so only one of them can book it.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::till::Reservation;
 use crate::command::Secret;
@@ -46,7 +46,8 @@ pub struct PaymentLinkRequest {
 }
 
 /// A reservation that has a payment link.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Stored, Deserialize)]
+#[stored(since = 20, fields = 3)]
 #[non_exhaustive]
 pub struct PhoneOrder {
     /// The customer's name and phone number.
