@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 use super::auditor::PerformanceSpec;
 use super::customers::SimClient;
 use super::frontend::{ClientRequest, ClientResponse};
+use super::office::REGIONAL_NODES;
 use super::sim_node::{node_facts, node_name};
 use super::trace::note;
 
@@ -211,10 +212,7 @@ impl AdminClient {
             OperatorAction::Move { venue, to } => {
                 self.send_directory_command(Command::BeginMove { venue, to }).await.map(|_answer| ())
             }
-            OperatorAction::Promote { venue, by } => {
-                let seize = Command::Seize { venue, to: GroupId(by.0), by };
-                self.send_directory_command(seize).await.and_then(Result::ok).map(|_moving| ())
-            }
+            OperatorAction::Promote { venue, by } => self.promote_standby(venue, by).await,
             OperatorAction::Join => self.join_node(GroupKind::Shared).await,
             OperatorAction::Replace { node } => self.replace_node(node).await,
             OperatorAction::Touch { groups } => self.commit_no_ops(groups).await,
@@ -227,6 +225,17 @@ impl AdminClient {
         }
         note!(self.visitor.public.trace, "operator: finished {duty:?}");
         stage.mark_idle(&self.visitor.name);
+    }
+
+    /// Promotes the standby on `preferred`, or another one if self-repair has replaced it.
+    async fn promote_standby(&mut self, venue: u32, preferred: NodeId) -> Option<()> {
+        for by in std::iter::once(preferred).chain(REGIONAL_NODES) {
+            let result = self.send_directory_command(Command::Seize { venue, to: GroupId(by.0), by }).await?;
+            if !matches!(result, Err(marquee_node::directory::Refusal::UnfitSuccessor)) {
+                return result.ok().map(drop);
+            }
+        }
+        None
     }
 
     async fn send_directory_command(

@@ -51,7 +51,7 @@ use super::world::{CONVERGENCE_TIMEOUT_MS, World};
 #[doc(hidden)]
 pub use crate::compat::cluster::office::*;
 
-const REGIONAL_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+pub(super) const REGIONAL_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const BOX_OFFICE: NodeId = NodeId(4);
 const BOX_OFFICE_GROUP: GroupId = GroupId(BOX_OFFICE.0);
 /// The regional group that hosts the branch of the box office's venue.
