@@ -133,11 +133,18 @@ impl TermsEditor {
         } else if keys.is_empty() {
             keys.extend_from_slice(self.inherited.terms.concession_keys());
         }
+        fields.set_list("concessions", Vec::new());
+        for (column, key) in keys.iter().enumerate() {
+            fields.push(format!("type-{column}"), key.as_str());
+        }
+        // A client of an earlier release adds a column through `type-N`, and its prices must stay.
+        if keys == displayed {
+            return;
+        }
         let positions = self.table(&self.rows(), &keys).move_columns(fields, &displayed, true);
         let restricted = fields.get_all("needs_code");
-        fields.remove_matching(|name| ["needs_code", "concessions[]"].contains(&name));
-        for (column, (key, old)) in keys.into_iter().zip(positions).enumerate() {
-            fields.push(format!("type-{column}"), key);
+        fields.remove_matching(|name| name == "needs_code");
+        for (column, old) in positions.into_iter().enumerate() {
             if column > 0 && old.is_some_and(|old| restricted.contains(&old.to_string())) {
                 fields.push("needs_code", column.to_string());
             }
