@@ -276,6 +276,10 @@ impl Draft<'_> {
         self.quote.price += reduction;
         let rest = self.settle_unpaid(order, amount);
         self.refund_from(&payers, order, rest, self.context.reason);
+        // If a write-off or chargeback absorbs it all, the buyer gains nothing, and a restore would not detect the change.
+        if self.quote.amount + self.quote.credited == 0 {
+            return Err(Refusal::RefundTooHigh { max: 0 });
+        }
         self.announce_refunds(None);
         Ok(())
     }

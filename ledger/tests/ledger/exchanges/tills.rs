@@ -2,7 +2,7 @@
 
 use marquee_ledger::accounting::JournalAccount;
 use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::commerce::{PaymentReversal, TillSettlement};
+use marquee_ledger::commerce::{PaymentReversal, RefundCommand, TillSettlement};
 use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::office::member::ClerkPermissions;
@@ -517,4 +517,23 @@ fn a_return_never_pays_out_the_credit_for_a_reopened_invoice() {
     theater.0.apply_extended(None, &ExtendedCommand::ReversePayment(Box::new(reversal))).unwrap();
     let result = theater.ring(Operation::Trade(trade(None, upgrade, CASH)));
     assert!(matches!(result, Err(Refusal::Invalid(_))), "{result:?}");
+}
+
+#[test]
+fn a_line_of_an_invoice_that_was_written_off_cannot_be_refunded() {
+    let mut theater = Theater::with_till(0);
+    theater.0.level = levels::PURCHASE_CORRECTIONS;
+    let order = theater.sell(&[0], Tender::Invoice { to: "School".to_owned() });
+    let refund =
+        RefundCommand::Lines { order, lines: vec![0], amount: Some(100), reason: String::new(), by: SUPPORT };
+    let refund = ExtendedCommand::Refund(Box::new(refund));
+    theater.0.apply_extended(None, &refund).unwrap();
+    let write_off = DebtSettlement {
+        order,
+        action: DebtAction::WriteOffInvoice,
+        reason: String::new(),
+        by: AccountId(5),
+    };
+    theater.apply(Command::SettleDebt(write_off)).unwrap();
+    assert!(theater.0.apply_extended(None, &refund).is_err());
 }
