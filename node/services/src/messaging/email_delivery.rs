@@ -72,6 +72,7 @@ const MAX_RESENDS_PER_DAY: u8 = 5;
 /// The window in which repeated resend requests produce one e-mail, in milliseconds.
 const RESEND_DEDUP_WINDOW_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 3_600_000;
+const UNKNOWN_KIND_REASON: &str = "this node cannot render this kind of e-mail";
 
 /// The reason a message cannot be rendered right now.
 #[derive(Debug, thiserror::Error)]
@@ -96,7 +97,7 @@ pub trait EmailComposer: Send + Sync {
         &'m self,
         _draft: &'m ExtendedDraft,
     ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
-        Box::pin(async { Err(ComposeError("this node cannot render this kind of e-mail".to_owned())) })
+        Box::pin(async { Err(ComposeError(UNKNOWN_KIND_REASON.to_owned())) })
     }
 }
 
@@ -401,6 +402,7 @@ async fn send_email(
     let rendering = match message {
         StoredMessage::Base(base) => composer.compose_with_sender(base),
         StoredMessage::Extended(extended) => composer.compose_extended(&extended.draft),
+        _ => return retry_or_give_up(message, now_ms, UNKNOWN_KIND_REASON.to_owned()),
     };
     let composed = match rendering.await {
         Ok(Some((email, sender_name))) => post.send_as(&email, sender_name.as_deref()).await,

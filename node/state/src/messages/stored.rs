@@ -7,8 +7,9 @@ use super::entity::{Message, MessageId, MessageStatus};
 use super::extended::ExtendedMessage;
 use crate::accounts::EmailAddress;
 
-/// Any stored e-mail. New kinds are variants of [`ExtendedSubject`](super::ExtendedSubject), so this type never grows.
+/// Any stored e-mail. New kinds are variants of [`ExtendedSubject`](super::ExtendedSubject).
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum StoredMessage {
     /// An e-mail with a released subject.
     Base(Message),
