@@ -42,7 +42,7 @@ test("a ticket is found again by its letter, and by the address that it was for"
   await fresh.page.goto(await linkOf(reader.page, /^Your tickets: /));
   await fresh.page.getByTestId("qr").waitFor();
 
-  await fresh.page.goto(new URL(await linkOf(reader.page, /^Your tickets: /, "View as HTML"), node.mail).href);
+  await fresh.page.goto(new URL(await linkOf(reader.page, /^Your tickets: /, /View as HTML/), node.mail).href);
   await fresh.page.locator("img[src^='data:image/png']").waitFor();
 
   const lost = await newPerson(browser, node.url);
