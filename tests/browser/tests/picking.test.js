@@ -227,7 +227,9 @@ test("on a phone, prices come first, the best seats are shown, and one button co
     return y >= 0 && y + height <= 844;
   };
   await openSeats(page, performance);
-  assert.ok((await page.getByRole("banner").boundingBox()).height < 60);
+  const notice = await page.getByTestId("sandbox-notice").boundingBox();
+  assert.ok(notice.height < 30, "the test mode notice takes one line");
+  assert.ok((await page.getByRole("banner").boundingBox()).height - notice.height < 60);
   assert.ok(await isOnScreen("legend"));
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.getByTestId("proposal").waitFor();
