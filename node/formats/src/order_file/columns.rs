@@ -11,7 +11,13 @@ use crate::csv_table::header::{COLUMNS_MAX, NAME_BYTES_MAX, split_currency};
 macro_rules! fields {
     ($($field:ident $name:literal $aliases:literal,)*) => {
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-        pub(super) enum Field { $($field),* }
+        pub(crate) enum Field { $($field),* }
+
+        impl Field {
+            pub(crate) const fn name(self) -> &'static str {
+                FIELD_NAMES[self as usize]
+            }
+        }
 
         /// The fields to which a column can be mapped.
         pub const FIELD_NAMES: &[&str] = &[$($name),*];
@@ -19,6 +25,7 @@ macro_rules! fields {
         const ALIASES: &[(Field, &str)] = &[$((Field::$field, $aliases)),*];
     };
 }
+pub(crate) use fields;
 
 // Each field has its name in the API, and its column names after `normalize`. The earliest one in the list wins.
 fields! {
@@ -56,25 +63,48 @@ fields! {
     Consent "consent" "consent marketingconsent newsletter einwilligung consentimiento",
 }
 
-impl Field {
-    pub(super) const fn name(self) -> &'static str {
-        FIELD_NAMES[self as usize]
-    }
+/// A field of one kind of spreadsheet, declared with `fields!`.
+pub(crate) trait SheetField: Copy + Ord + 'static {
+    /// The `FIELD_NAMES` that `fields!` declares.
+    const NAMES: &'static [&'static str];
+    /// The `ALIASES` that `fields!` declares.
+    const ALIASES: &'static [(Self, &'static str)];
+    /// A line with this many known column names is the header row.
+    const HEADER_FIELDS_MIN: usize;
+    /// One of these fields marks the sheet to read in a workbook.
+    const SHEET_MARKERS: &'static [Self];
+    /// The fields that are empty in a row of totals.
+    const NOT_IN_TOTALS: &'static [Self];
+    const EXPORTS: &'static [Export<Self>] = &[];
+    /// The field that a column of check-in lists can be mapped to.
+    const CHECK_IN: Option<Self> = None;
 
-    pub(super) fn from_column(name: &str) -> Option<Self> {
+    fn from_column(name: &str) -> Option<Self> {
         let name = normalize(name);
-        let found = ALIASES.iter().find(|(_field, aliases)| aliases.split(' ').any(|alias| alias == name));
+        let found =
+            Self::ALIASES.iter().find(|(_field, aliases)| aliases.split(' ').any(|alias| alias == name));
         found.map(|(field, _aliases)| *field)
     }
 }
 
+impl SheetField for Field {
+    const NAMES: &'static [&'static str] = FIELD_NAMES;
+    const ALIASES: &'static [(Self, &'static str)] = ALIASES;
+    const HEADER_FIELDS_MIN: usize = 3;
+    // In a pretix workbook, a sheet of orders precedes the sheet of tickets.
+    const SHEET_MARKERS: &'static [Self] = &[Self::Barcode, Self::Seat, Self::TicketType];
+    const NOT_IN_TOTALS: &'static [Self] = &[Self::Barcode, Self::Status, Self::Seat, Self::Email];
+    const EXPORTS: &'static [Export<Self>] = &EXPORTS;
+    const CHECK_IN: Option<Self> = Some(Self::CheckedIn);
+}
+
 /// Another ticket shop's export.
-pub(super) struct Export {
+pub(crate) struct Export<F: 'static> {
     pub(super) name: &'static str,
     /// The columns that identify the export, each with its alternative names.
     signature: [&'static str; 2],
     /// Replaces the usual column names of these fields.
-    aliases: &'static [(Field, &'static str)],
+    aliases: &'static [(F, &'static str)],
     /// Whether the export omits its status column if all tickets are valid.
     pub(super) lists_valid_tickets: bool,
 }
@@ -84,7 +114,7 @@ const PRETIX_ORDER: &str = "ordercode bestellnummer codigodelpedido";
 const PRETIX_EVENT: &str = "date termin fecha eventname veranstaltungstitel nombredelevento";
 /// The pretix column that names the lists on which a ticket was scanned.
 const CHECK_IN_LISTS: &str = "checkinlists checkinlisten listadeasistentes";
-static EXPORTS: [Export; 3] = [
+const EXPORTS: [Export<Field>; 3] = [
     Export {
         name: "pretix",
         signature: [PRETIX_ORDER, "automaticallycheckedin automatischeingecheckt registroautomatico"],
@@ -110,20 +140,20 @@ static EXPORTS: [Export; 3] = [
     },
 ];
 
-pub(super) struct Columns {
-    pub(super) export: Option<&'static Export>,
+pub(crate) struct Columns<F: 'static = Field> {
+    pub(super) export: Option<&'static Export<F>>,
     /// The header's names. A repeated one is followed by its column number.
     pub(super) names: Vec<String>,
-    pub(super) positions: BTreeMap<Field, usize>,
+    pub(super) positions: BTreeMap<F, usize>,
     /// Whether any text in the check-in column means yes.
     pub(super) has_check_in_lists: bool,
 }
 
-impl Columns {
+impl<F: SheetField> Columns<F> {
     /// `chosen` maps field names to column names. An empty column name leaves the field unmapped.
     pub(super) fn new(header: &StringRecord, chosen: &BTreeMap<String, String>) -> Result<Self, String> {
-        if let Some(unknown) = chosen.keys().find(|name| !FIELD_NAMES.contains(&name.as_str())) {
-            return Err(format!("{} is not a field: use {}", QuotedText(unknown), FIELD_NAMES.join(", ")));
+        if let Some(unknown) = chosen.keys().find(|name| !F::NAMES.contains(&name.as_str())) {
+            return Err(format!("{} is not a field: use {}", QuotedText(unknown), F::NAMES.join(", ")));
         }
         let mut names = Vec::<String>::new();
         for name in header.iter().take(COLUMNS_MAX) {
@@ -135,10 +165,10 @@ impl Columns {
         let find = |alias: &str| normalized.iter().position(|name| name == alias);
         let find_any = |aliases: &str| aliases.split_whitespace().find_map(find);
         let export =
-            EXPORTS.iter().find(|export| export.signature.iter().all(|names| find_any(names).is_some()));
+            F::EXPORTS.iter().find(|export| export.signature.iter().all(|names| find_any(names).is_some()));
         let mut positions = BTreeMap::new();
-        for &(field, usual) in ALIASES {
-            let position = match chosen.get(field.name()).map(|name| name.trim()) {
+        for (&(field, usual), &field_name) in F::ALIASES.iter().zip(F::NAMES) {
+            let position = match chosen.get(field_name).map(|name| name.trim()) {
                 Some("") => None,
                 Some(name) => {
                     let found =
@@ -153,11 +183,12 @@ impl Columns {
             positions.extend(position.map(|position| (field, position)));
         }
         let has_check_in_lists = find_any(CHECK_IN_LISTS)
-            .is_some_and(|position| positions.get(&Field::CheckedIn) == Some(&position));
+            .zip(F::CHECK_IN)
+            .is_some_and(|(position, field)| positions.get(&field) == Some(&position));
         Ok(Self { export, names, positions, has_check_in_lists })
     }
 
-    pub(super) fn has(&self, field: Field) -> bool {
+    pub(crate) fn has(&self, field: F) -> bool {
         self.positions.contains_key(&field)
     }
 }

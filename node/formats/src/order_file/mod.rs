@@ -3,13 +3,13 @@
 //! The reader resolves performances and seats in the catalog, and finds duplicates within the file. The
 //! [use case](marquee_services::selling::order_imports) compares the result with the ledger.
 
-mod columns;
+pub(crate) mod columns;
 mod decisions;
 mod mapping;
 mod orders;
 mod performances;
 mod seats;
-mod table;
+pub(crate) mod table;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -89,7 +89,7 @@ pub fn read(
     replica: &Replica,
     grant: &Grant,
 ) -> Result<OrderFile, String> {
-    let table = Table::open(bytes, options.encoding, &options.columns)?;
+    let table = Table::<Field>::open(bytes, options.encoding, &options.columns)?;
     let mut file = OrderFile::new(&table);
     for (field, detail) in missing_columns(&table.columns, options) {
         file.report.add_error(table.header_line, field.name(), detail.to_owned());

@@ -1,4 +1,4 @@
-//! Decodes an order file and iterates over its rows, without storing them.
+//! Decodes a spreadsheet and iterates over its rows, without storing them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -8,7 +8,7 @@ use csv::{Reader, ReaderBuilder, StringRecord};
 use flate2::bufread::MultiGzDecoder;
 use marquee_search::fold::fold;
 
-use super::columns::{Columns, Field};
+use super::columns::{Columns, Field, SheetField};
 use super::{ROWS_MAX, TEXT_BYTES_MAX};
 use crate::csv_table::header::{COLUMNS_MAX, HEADER_SEARCH_LINES, detect_separator};
 use crate::csv_table::{TOTALS_ROW_WORDS, record_line_number, size};
@@ -18,7 +18,7 @@ use crate::workbook::{self, TableKind};
 
 /// The limits fit 100,000 rows of 64 columns. The XML is streamed, so its size only costs time.
 pub(crate) const WORKBOOK: TableKind = TableKind {
-    has_header_row: lists_tickets,
+    has_header_row: is_wanted_sheet::<Field>,
     has_codes: true,
     cells_max: 6_500_000,
     sheet_bytes_max: TEXT_BYTES_MAX,
@@ -26,34 +26,32 @@ pub(crate) const WORKBOOK: TableKind = TableKind {
     unpacked_bytes_max: 400 << 20,
 };
 const GZIP_SIGNATURE: &[u8] = b"\x1f\x8b";
-/// A line with this many known column names is the header row.
-const HEADER_FIELDS_MIN: usize = 3;
 
-pub(super) struct Table {
+pub(crate) struct Table<F: 'static = Field> {
     /// The CSV text from the header row on.
     text: String,
     separator: u8,
     header: StringRecord,
-    pub(super) header_line: usize,
-    pub(super) columns: Columns,
+    pub(crate) header_line: usize,
+    pub(crate) columns: Columns<F>,
     /// Notes on the decoding, each with its line number.
-    pub(super) notes: Vec<(usize, String)>,
+    pub(crate) notes: Vec<(usize, String)>,
 }
 
-pub(super) struct Row<'t> {
-    pub(super) line: usize,
-    table: &'t Table,
+pub(crate) struct Row<'t, F: 'static = Field> {
+    pub(crate) line: usize,
+    table: &'t Table<F>,
     record: StringRecord,
 }
 
-impl Table {
-    pub(super) fn open(
+impl<F: SheetField> Table<F> {
+    pub(crate) fn open(
         bytes: &[u8],
         encoding: Option<Encoding>,
         chosen: &BTreeMap<String, String>,
     ) -> Result<Self, String> {
-        let workbook::Table { csv: mut text, notes } = decode(bytes, encoding)?;
-        let above = find_header_row(&text).ok_or("the file is empty")?;
+        let workbook::Table { csv: mut text, notes } = decode::<F>(bytes, encoding)?;
+        let above = find_header_row::<F>(&text).ok_or("the file is empty")?;
         let above_bytes: usize = text.split_inclusive('\n').take(above).map(str::len).sum();
         text.replace_range(..above_bytes, "");
         let separator = detect_separator(text.lines().next().unwrap_or_default());
@@ -63,13 +61,13 @@ impl Table {
         let columns = Columns::new(&header, chosen)?;
         let table = Self { text, separator, header, header_line: above + 1, columns, notes };
         if table.rows().nth(ROWS_MAX).is_some() {
-            return Err(format!("the file has more than {ROWS_MAX} rows: split it by performance"));
+            return Err(format!("the file has more than {ROWS_MAX} rows: split it into several files"));
         }
         Ok(table)
     }
 
     /// Leaves out blank rows, repeated header rows and totals.
-    pub(super) fn rows(&self) -> impl Iterator<Item = Row<'_>> {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = Row<'_, F>> {
         // A flexible reader cannot fail on text in memory.
         let records = reader(&self.text, self.separator).into_records().map_while(Result::ok);
         records.filter_map(move |record| {
@@ -77,9 +75,8 @@ impl Table {
             let may_be_total = TOTALS_ROW_WORDS.contains(&fold(first).as_str());
             let line = self.header_line - 1 + record_line_number(&record, &self.text) as usize;
             let row = Row { line, table: self, record };
-            let ticket_fields = [Field::Barcode, Field::Status, Field::Seat, Field::Email];
             let is_total = may_be_total
-                && ticket_fields.iter().all(|field| {
+                && F::NOT_IN_TOTALS.iter().all(|field| {
                     row.get(*field).is_empty() || TOTALS_ROW_WORDS.contains(&fold(row.get(*field)).as_str())
                 });
             (!is_total && row.record != self.header).then_some(row)
@@ -87,28 +84,28 @@ impl Table {
     }
 }
 
-impl Row<'_> {
+impl<F: SheetField> Row<'_, F> {
     /// Returns a field's cell, which is empty if the field has no column.
-    pub(super) fn get(&self, field: Field) -> &str {
+    pub(crate) fn get(&self, field: F) -> &str {
         let position = self.table.columns.positions.get(&field);
         position.and_then(|position| self.record.get(*position)).unwrap_or_default().trim()
     }
 
-    pub(super) fn has(&self, field: Field) -> bool {
+    pub(crate) fn has(&self, field: F) -> bool {
         self.table.columns.has(field)
     }
 
-    pub(super) fn column_name(&self, field: Field) -> &str {
+    pub(crate) fn column_name(&self, field: F) -> &str {
         let columns = &self.table.columns;
         columns.positions.get(&field).map_or("", |position| columns.names[*position].as_str())
     }
 
-    pub(super) fn is_on_check_in_list(&self) -> bool {
-        self.table.columns.has_check_in_lists && !self.get(Field::CheckedIn).is_empty()
+    pub(crate) fn is_on_check_in_list(&self) -> bool {
+        self.table.columns.has_check_in_lists && F::CHECK_IN.is_some_and(|field| !self.get(field).is_empty())
     }
 
     /// Returns whether the row has values beyond the header, as after an unquoted separator.
-    pub(super) fn is_too_long(&self) -> bool {
+    pub(crate) fn is_too_long(&self) -> bool {
         self.record.iter().skip(self.table.header.len()).any(|cell| !cell.trim().is_empty())
     }
 }
@@ -117,7 +114,7 @@ fn reader(text: &str, separator: u8) -> Reader<&[u8]> {
     ReaderBuilder::new().delimiter(separator).flexible(true).from_reader(text.as_bytes())
 }
 
-fn decode(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, String> {
+fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, String> {
     let mut unpacked = Vec::new();
     let bytes = if bytes.starts_with(GZIP_SIGNATURE) {
         let mut decoder = MultiGzDecoder::new(bytes).take(TEXT_BYTES_MAX as u64 + 1);
@@ -127,10 +124,14 @@ fn decode(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, S
         bytes
     };
     if bytes.len() > TEXT_BYTES_MAX {
-        return Err(format!("the file has more than {} MiB: split it by performance", TEXT_BYTES_MAX >> 20));
+        return Err(format!(
+            "the file has more than {} MiB: split it into several files",
+            TEXT_BYTES_MAX >> 20
+        ));
     }
     if bytes.starts_with(ZIP_SIGNATURE) {
-        return workbook::read(bytes, WORKBOOK).map_err(|reason| format!("cannot import the file: {reason}"));
+        let kind = TableKind { has_header_row: is_wanted_sheet::<F>, ..WORKBOOK };
+        return workbook::read(bytes, kind).map_err(|reason| format!("cannot import the file: {reason}"));
     }
     let (source, guess) =
         SourceFile::decode(Path::new("the file"), bytes, encoding).map_err(|error| error.to_string())?;
@@ -139,24 +140,22 @@ fn decode(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, S
 }
 
 /// Returns the index of the header row. Without known column names, it is the first line that is too wide for a title.
-fn find_header_row(text: &str) -> Option<usize> {
+fn find_header_row<F: SheetField>(text: &str) -> Option<usize> {
     let lines = || text.lines().take(HEADER_SEARCH_LINES);
     let width_max = lines().map(|line| cells(line).count()).max()?;
     lines()
-        .position(|line| known_fields(line).len() >= HEADER_FIELDS_MIN)
+        .position(|line| known_fields::<F>(line).len() >= F::HEADER_FIELDS_MIN)
         .or_else(|| lines().position(|line| 2 * cells(line).count() > width_max))
 }
 
-/// Distinguishes a sheet of tickets from the sheet of orders that precedes it in a pretix workbook.
-fn lists_tickets(text: &str) -> bool {
-    text.lines().take(HEADER_SEARCH_LINES).map(known_fields).any(|fields| {
-        fields.len() >= HEADER_FIELDS_MIN
-            && [Field::Barcode, Field::Seat, Field::TicketType].iter().any(|field| fields.contains(field))
+fn is_wanted_sheet<F: SheetField>(text: &str) -> bool {
+    text.lines().take(HEADER_SEARCH_LINES).map(known_fields::<F>).any(|fields| {
+        fields.len() >= F::HEADER_FIELDS_MIN && F::SHEET_MARKERS.iter().any(|field| fields.contains(field))
     })
 }
 
-fn known_fields(line: &str) -> BTreeSet<Field> {
-    cells(line).filter_map(Field::from_column).collect()
+fn known_fields<F: SheetField>(line: &str) -> BTreeSet<F> {
+    cells(line).filter_map(F::from_column).collect()
 }
 
 fn cells(line: &str) -> impl Iterator<Item = &str> {

@@ -136,7 +136,7 @@ fn rounded_barcodes_are_errors_on_their_lines() {
 fn chosen_columns_replace_detected_ones() {
     let barcode = |field: &str, column: &str| {
         let chosen = BTreeMap::from([(field.to_owned(), column.to_owned())]);
-        let table = Table::open(b"Spring\nbarcode,Key,Key\na,b,c\n", None, &chosen).ok()?;
+        let table = Table::<Field>::open(b"Spring\nbarcode,Key,Key\na,b,c\n", None, &chosen).ok()?;
         table.rows().next().map(|row| row.get(Field::Barcode).to_owned())
     };
     assert_eq!([" KEY", "Key (3)", ""].map(|column| barcode("barcode", column).unwrap()), ["b", "c", ""]);
@@ -157,7 +157,7 @@ fn seats_and_areas_are_found_by_their_labels() {
 
 #[test]
 fn oversized_files_are_rejected() {
-    let error = |file: &[u8]| Table::open(file, None, &BTreeMap::new()).err().unwrap();
+    let error = |file: &[u8]| Table::<Field>::open(file, None, &BTreeMap::new()).err().unwrap();
     assert!(error(&gzip(&vec![b'a'; 1 << 20]).repeat(41)).contains("40 MiB"));
     assert!(error(format!("order\n{}", "1\n".repeat(ROWS_MAX + 1)).as_bytes()).contains("150000 rows"));
 }

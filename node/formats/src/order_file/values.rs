@@ -11,7 +11,7 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::quoted::QuotedText;
 
 use super::CellError;
-use super::columns::Field;
+use super::columns::{Field, SheetField};
 use super::table::Row;
 use crate::amount::parse_minor_units;
 use crate::datetime::{self, DateTimeConventions};
@@ -113,24 +113,6 @@ impl Row<'_> {
         is_one_of(YES, &fold(self.get(Field::Consent)))
     }
 
-    /// Returns a barcode or an order reference, without the `="007"` or `'007` that protects it in a spreadsheet.
-    pub(super) fn code(&self, field: Field) -> Result<&str, CellError> {
-        let text = self.get(field);
-        if is_scientific(text) || [workbook::STRUCK, workbook::NO_RESULT].contains(&text) {
-            return Err(self.error(field, "was changed by a spreadsheet: import the original export"));
-        }
-        if text.len() > MAX_TEXT_BYTES || text.contains(char::is_control) {
-            return Err(self.error(field, &format!("must be one line of at most {MAX_TEXT_BYTES} bytes")));
-        }
-        let formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
-        Ok(formula.or_else(|| text.strip_prefix('\'')).unwrap_or(text))
-    }
-
-    /// Returns an error that starts with the cell's text.
-    pub(super) fn error(&self, field: Field, detail: &str) -> CellError {
-        (field, format!("{} {detail}", QuotedText(self.get(field))))
-    }
-
     fn status_in(&self, field: Field) -> Result<Status, CellError> {
         let text = fold(self.get(field));
         let is = |words: &str| is_one_of(words, &text);
@@ -166,6 +148,26 @@ impl Row<'_> {
         } else {
             Err(self.error(field, "must be yes, no or a date"))
         }
+    }
+}
+
+impl<F: SheetField> Row<'_, F> {
+    /// Returns a barcode or an order reference, without the `="007"` or `'007` that protects it in a spreadsheet.
+    pub(crate) fn code(&self, field: F) -> Result<&str, (F, String)> {
+        let text = self.get(field);
+        if is_scientific(text) || [workbook::STRUCK, workbook::NO_RESULT].contains(&text) {
+            return Err(self.error(field, "was changed by a spreadsheet: import the original export"));
+        }
+        if text.len() > MAX_TEXT_BYTES || text.contains(char::is_control) {
+            return Err(self.error(field, &format!("must be one line of at most {MAX_TEXT_BYTES} bytes")));
+        }
+        let formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+        Ok(formula.or_else(|| text.strip_prefix('\'')).unwrap_or(text))
+    }
+
+    /// Returns an error that starts with the cell's text.
+    pub(crate) fn error(&self, field: F, detail: &str) -> (F, String) {
+        (field, format!("{} {detail}", QuotedText(self.get(field))))
     }
 }
 
