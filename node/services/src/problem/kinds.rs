@@ -210,6 +210,24 @@ kinds! {
         "Keep the code, or release the hold.";
     PROMO_CODE_GUESSES = 429 "promo-code-guesses", "Too many wrong promo codes were entered",
         "Retry after the time in the Retry-After header, or continue without a code.";
+    GIFT_CARD_UNKNOWN = 422 "gift-card-unknown", "The venue has no gift card or pass with this code",
+        "Check the code and any PIN. A card works only at the venue that issued it.";
+    GIFT_CARD_PIN = 422 "gift-card-pin", "A short code needs its PIN",
+        "Send the code as CODE:PIN. A short code without a PIN works only at a till.";
+    GIFT_CARD_EMPTY = 409 "gift-card-empty", "The gift card or pass is used up",
+        "Continue without the card. An amount that an unfinished payment has reserved returns if that payment fails.";
+    GIFT_CARD_EXPIRED = 409 "gift-card-expired", "The gift card or pass has expired",
+        "Continue without the card.";
+    GIFT_CARD_BLOCKED = 409 "gift-card-blocked", "The gift card or pass is blocked",
+        "Continue without the card, or contact the seller.";
+    GIFT_CARD_NOT_APPLICABLE = 422 "gift-card-not-applicable", "The gift card or pass cannot pay for this purchase",
+        "Continue without the card.";
+    PASS_LIMIT = 409 "pass-limit", "The pass has reached its limit for this performance",
+        "Continue without the pass, or choose another performance.";
+    TOO_MANY_GIFT_CARDS = 422 "too-many-gift-cards", "Too many gift cards for one purchase",
+        "Use at most five cards or passes.";
+    GIFT_CARD_GUESSES = 429 "gift-card-guesses", "Too many wrong gift card codes or PINs were entered",
+        "Retry after the time in the Retry-After header, or use the card at a till.";
     NOT_ON_SALE_YET = 409 "not-on-sale-yet", "Tickets are not on sale yet",
         "Try again at the time in \"from\".";
     SALE_OVER = 409 "sale-over", "Ticket sales have ended", "Choose another performance.";
