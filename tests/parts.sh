@@ -133,6 +133,7 @@ rust() {
   "${isolated[@]}" cargo test --workspace --locked --no-fail-fast \
     --config "target.'cfg(all())'.runner = ['tests/lane', '$1']" -- "${flags[@]}" 2>&1 | tee "$log"
   status=$?
+  if ((status != 0)); then grep -A 1 --no-group-separator 'panicked at' "$log" | summarize_failures; fi
   while read -r name; do skip "$name"; done < <(sed -n 's/^test \(.*\) \.\.\. ignored,\? *\(.*\)/\1: \2/p' "$log")
   sed -n 's/^test \(.*\) \.\.\. .* <\([0-9]*\)\.[0-9]*s>$/\2 s  \1/p' "$log" >"$reports/slowest Rust tests ($1)"
   return "$status"
@@ -149,6 +150,7 @@ browser() {
   local log=tests/output/browser.log status
   npm test --prefix tests/browser --silent | tee "$log"
   status=$?
+  if ((status != 0)); then grep -E '^ *(not ok|error:) ' "$log" | summarize_failures; fi
   awk '/^(not )?ok / { sub(/^[^-]*- /, ""); name = $0 } /^  duration_ms:/ { printf "%d s  %s\n", $2 / 1000, name }' "$log" \
     >"$reports/slowest browser tests"
   return "$status"

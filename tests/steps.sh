@@ -27,6 +27,9 @@ step() {
 # skip REASON: marks the current step, and each step around it, as not run completely.
 skip() { echo "          $1" >>"$STEP_SKIPS"; }
 
+# Adds the start of its input to the summaries of a step that is about to fail. A long log buries the failures.
+summarize_failures() { sed -n '1,12s/^/          /p' | cut -c 1-240 >>"$STEP_SKIPS"; }
+
 # if_installed PROGRAM COMMAND...: runs the command, or skips the current step.
 if_installed() {
   if command -v "$1" >/dev/null; then "${@:2}"; else skip "needs ${1##*/}"; fi

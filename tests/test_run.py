@@ -36,11 +36,16 @@ class RunnerTest(unittest.TestCase):
     def env(self, **variables: str) -> dict[str, str]:
         return {"PATH": os.environ["PATH"], **variables}
 
-    def expect(self, arguments: str, status: int, checks: str = "", **commands: str) -> None:
+    def expect(self, arguments: str, status: int, checks: str = "", **commands: str) -> str:
         command = [str(self.root / "tests/run"), *arguments.split()]
         done = subprocess.run(command, env=self.env(**commands), check=False, capture_output=True, text=True)
         ran = [line.removeprefix("ran ") for line in done.stdout.splitlines() if line.startswith("ran ")]
         self.assertEqual((done.returncode, ran), (status, checks.split()), done.stdout + done.stderr)
+        return done.stderr.rpartition("== summary")[2]
+
+    def test_the_summary_names_the_failed_tests(self) -> None:
+        summary = self.expect("slow", 1, "FIRST SECOND", FIRST="echo broken_test | summarize_failures; false")
+        self.assertRegex(summary, r"FAILED  first .*\n +broken_test\n")
 
     def test_resumes_with_the_checks_that_have_not_passed(self) -> None:
         self.expect("full", 1, "BACKGROUND FIRST SECOND", FIRST="false")
