@@ -6,7 +6,7 @@ use crate::refusal::Refusal;
 /// Maximum number of areas in a layout.
 const AREAS_MAX: usize = 1_000;
 /// Maximum capacity of an area.
-const AREA_CAPACITY_MAX: u32 = 1_000_000;
+pub(crate) const AREA_CAPACITY_MAX: u32 = 1_000_000;
 
 /// A compiled layout. Shared by all performances that use it.
 #[derive(Debug)]

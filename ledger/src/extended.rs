@@ -7,6 +7,7 @@ use crate::accounting::SellerClosing;
 use crate::answers::AnswerCorrection;
 use crate::bank_transfer::BankPayment;
 use crate::campaigns::Campaign;
+use crate::card_products::{CardHoldRequest, CardProduct};
 use crate::checkout::HoldResize;
 use crate::command::{Answer, Command, Outcome};
 use crate::commerce::{
@@ -119,6 +120,17 @@ pub enum ExtendedCommand {
         /// The proposed decision.
         decision: MoveDecision,
     },
+    /// Creates or updates a [gift card or pass product](crate::card_products). Idempotent.
+    #[stored(since = 20, fields = 2)]
+    OfferCards {
+        /// The id of the product and its undated performance.
+        performance: PerformanceId,
+        /// The new definition.
+        product: Box<CardProduct>,
+    },
+    /// Places a hold for gift cards or passes, which is then ordered like any other.
+    #[stored(since = 20)]
+    HoldCards(Box<CardHoldRequest>),
     /// Changes the definition of a promo code. Its counters stay, and open holds keep their prices. Idempotent.
     #[stored(since = 15)]
     EditCode(Box<CodeEdit>),
@@ -215,6 +227,8 @@ impl ExtendedCommand {
             Self::Refund(command) => Some(command.order().partition()),
             Self::ImportOrders(batch) => Some(batch.import.venue),
             Self::UndoImport { import, .. } => Some(import.venue),
+            Self::OfferCards { performance, .. } => Some(performance.partition()),
+            Self::HoldCards(request) => Some(request.product.partition()),
             Self::EditCode(edit) => Some(edit.partition),
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
@@ -256,6 +270,8 @@ impl ExtendedCommand {
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
             | Self::DecideMove { .. }
+            | Self::OfferCards { .. }
+            | Self::HoldCards(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -292,6 +308,8 @@ impl ExtendedCommand {
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
             | Self::DecideMove { .. }
+            | Self::OfferCards { .. }
+            | Self::HoldCards(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -351,6 +369,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 15)]
     Discarded(DiscardedRefusal),
+    /// A product fails [`CardProduct::check`] or [`CardProduct::can_replace`].
+    #[error("the gift card or pass is invalid")]
+    #[stored(since = 20)]
+    InvalidCardProduct,
     /// A creator was given for a command that creates nothing.
     #[error("only a new office member can have a creator")]
     #[stored(since = 13)]

@@ -63,6 +63,7 @@ mod booking_number;
 pub mod buyer_correction;
 mod cache;
 pub mod campaigns;
+pub mod card_products;
 pub mod change;
 pub mod checkout;
 pub mod command;

@@ -304,6 +304,16 @@ const fn check_used(action: Action, party: Party) -> Result<(), Prohibition> {
     }
 }
 
+/// A sold gift card or pass is no admission. Only staff cancel it, because the buyer may have given it away.
+fn check_card_sale(action: Action, party: Party) -> Result<(), Prohibition> {
+    use Action::{Admit, Cancel, Exchange, Refund, Remind, Reprint, Transfer, Void};
+    match action {
+        Admit | Exchange | Transfer | Remind => Err(Prohibition::WrongParty),
+        Cancel if party == Party::Buyer => Err(Prohibition::WrongParty),
+        Cancel | Refund | Void | Reprint => Ok(()),
+    }
+}
+
 impl Order {
     /// Decides whether `party` may perform `action` on the ticket at `index`.
     ///
@@ -316,6 +326,9 @@ impl Order {
         index: usize,
         is_used: bool,
     ) -> Result<(), Prohibition> {
+        if self.is_card_sale() {
+            check_card_sale(action, party)?;
+        }
         let situation = Situation {
             channel: if party == Party::Buyer && self.has_online_terms() {
                 Channel::Online

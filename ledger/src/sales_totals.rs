@@ -241,6 +241,10 @@ impl SalesTotals {
 
     /// Adds or subtracts an order with its figures, depending on `sign`.
     pub(crate) fn tally_order(&mut self, order: &Order, sales: &OrderSales, sign: i64) {
+        // A card is neither revenue nor attendance until it is spent.
+        if order.is_card_sale() {
+            return;
+        }
         let is_sale = match order.status {
             OrderStatus::AwaitingPayment | OrderStatus::Lapsed => {
                 self.waiting += sign;
@@ -322,6 +326,9 @@ impl Order {
     /// Returns whether the sales totals count the order as waiting, booked or canceled.
     #[must_use]
     pub fn is_in_order_counts(&self) -> bool {
+        if self.is_card_sale() {
+            return false;
+        }
         match self.status {
             OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Booked => true,
             OrderStatus::Cancelled => {

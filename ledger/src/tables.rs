@@ -36,6 +36,7 @@ use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use crate::card_products::CardProduct;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
@@ -302,6 +303,10 @@ pub(crate) struct PerformanceRecord {
     #[stored(since = 6)]
     #[serde(default)]
     pub(crate) coming: u32,
+    /// The product that an undated performance sells.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub(crate) card_product: Option<Box<CardProduct>>,
 }
 
 /// Progress of cancelling the orders of a cancelled performance.

@@ -80,9 +80,9 @@ impl Reader<'_> {
         Ok(starts.map(|starts| starts.0.into_iter().collect()))
     }
 
-    /// Returns a performance's current start in Unix milliseconds.
+    /// Returns a performance's current start in Unix milliseconds, unless it is undated.
     pub fn performance_start_ms(&self, id: PerformanceId) -> Result<Option<u64>, FatalError> {
-        Ok(self.performance_record(id)?.map(|record| record.terms.starts_at_ms))
+        Ok(self.performance_record(id)?.and_then(|record| record.terms.start_ms()))
     }
 
     /// Collects the start times for a closing. It reads the whole period, so that applying the command need not.
@@ -120,7 +120,7 @@ impl Reader<'_> {
         candidates.extend(later.into_iter().filter(|id| id.partition() == venue));
         for id in candidates {
             let Some(performance) = self.performance(id)? else { continue };
-            let starts_at_ms = performance.terms.starts_at_ms;
+            let Some(starts_at_ms) = performance.terms.start_ms() else { continue };
             if journaled.contains(&id) || (performance.has_orders && starts_at_ms > last_ms) {
                 starts.push((id, starts_at_ms));
             }

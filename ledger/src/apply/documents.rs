@@ -150,7 +150,8 @@ impl LedgerEntry<'_> {
         if !order.can_have_documents() {
             return Err(Refusal::NotBooked.into());
         }
-        let supplied_at_ms = self.inventory(order.performance)?.offer.terms.starts_at_ms;
+        let supplied_at_ms =
+            self.inventory(order.performance)?.offer.terms.start_ms().unwrap_or(order.placed_at_ms);
         // All checks passed; no rejection past this point.
         let document = self.draft_first_document(&order, request, supplied_at_ms)?;
         self.store_first_document(&order, request, document, None)?;

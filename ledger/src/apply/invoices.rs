@@ -215,7 +215,7 @@ impl LedgerEntry<'_> {
     fn supplied_at_ms(&self, order: &Order) -> Result<u64, FatalError> {
         let offer: Option<tables::PerformanceRecord> =
             tables::read_record(&*self.tables.offers, order.performance.0)?;
-        Ok(offer.map_or(order.placed_at_ms, |offer| offer.terms.starts_at_ms))
+        Ok(offer.and_then(|offer| offer.terms.start_ms()).unwrap_or(order.placed_at_ms))
     }
 
     /// Returns the recipient of the invoice for the tickets that the order replaced, if the buyer is still the same.

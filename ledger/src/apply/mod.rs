@@ -25,6 +25,7 @@
 //! | `legacy` | the frozen money rules of lower feature levels |
 //! | `debts`, `bank_payments` | failed refunds and invoices; recorded payments |
 //! | `bank_transfers`, `comps` | orders that are paid later, and an organizer's free tickets |
+//! | `card_products` | offering and holding gift cards and passes |
 //! | `imported_orders` | orders that another system sold |
 //! | `documents` | receipts, invoices and credit notes |
 //! | `history` | checking the rule table, and recording who changed an order |
@@ -61,6 +62,7 @@ mod bank_payments;
 mod bank_transfers;
 mod buyer_changes;
 mod campaigns;
+mod card_products;
 mod code_access;
 mod code_returns;
 mod commit;
@@ -626,6 +628,8 @@ impl LedgerEntry<'_> {
             ExtendedCommand::DecideMove { venue, epoch, decision } => {
                 self.decide_move(*venue, *epoch, *decision)
             }
+            ExtendedCommand::OfferCards { performance, product } => self.offer_cards(*performance, product),
+            ExtendedCommand::HoldCards(request) => self.hold_cards(request).map(from_base),
             ExtendedCommand::EditCode(edit) => self.edit_code(edit).map(from_base),
             ExtendedCommand::LimitQuantities { performance, limits } => {
                 self.limit_quantities(*performance, limits).map(from_base)

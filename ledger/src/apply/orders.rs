@@ -150,6 +150,7 @@ impl LedgerEntry<'_> {
             customers: [hold.customers.as_slice(), more_customers].concat(),
             ..new_order(id, &purchase, terms, payment, now_ms)
         };
+        self.copy_card_message(&order)?;
         if let Some(replacement) = &hold.exchange {
             self.join_purchase(&mut order, (**replacement).clone())?;
         }

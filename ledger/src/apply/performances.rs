@@ -52,14 +52,22 @@ impl LedgerEntry<'_> {
         self.check_hall_overlap(performance, terms)?;
         // All checks passed; no rejection past this point.
         let status = PerformanceStatus::Scheduled;
-        let offer = PerformanceRecord { terms: terms.clone(), status, called_off: None, coming: 0 };
+        let offer = PerformanceRecord {
+            terms: terms.clone(),
+            status,
+            called_off: None,
+            coming: 0,
+            card_product: None,
+        };
         self.save_performance(performance, &offer)?;
         self.memory.index_performance(performance);
         let header = InventoryCounts::from_statuses(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
         self.tables.headers.insert(&id_key(performance.0), record::encode(&header).as_slice())?;
         // Advance the sequence number, as for any other change.
         self.inventory_mut(performance)?.mark_changed();
-        self.enqueue_webhook_event(SellerEvent::Opened(performance))?;
+        if !terms.is_undated() {
+            self.enqueue_webhook_event(SellerEvent::Opened(performance))?;
+        }
         Ok(Outcome::Done)
     }
 

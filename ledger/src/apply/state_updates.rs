@@ -135,6 +135,7 @@ impl LedgerEntry<'_> {
         self.release_stock(id, hold)?;
         self.steps.unmark_declined(self, id, hold)?;
         self.forget_held_back(id, hold)?;
+        self.delete_card_message(id, hold)?;
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
             if self.load_payment_link(id, hold)?.is_some() {

@@ -21,6 +21,7 @@ use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
 use crate::answers::AnswerChanges;
 use crate::bank_transfer::{OpenTransfer, PaymentEvents};
 use crate::campaigns::CampaignOrder;
+use crate::card_products::HeldCardMessage;
 use crate::commerce::{Purchase, Seller, StatementEntry, Transaction};
 use crate::discarded::DiscardedChange;
 use crate::documents::{
@@ -147,6 +148,7 @@ kinds! {
     74 Remove PartyOfPerson; // performance, account or mailbox
     55 Keep CountedByMailbox; // performance, 0
     56 Remove FormerLimit; // performance, an id generated when the limit was lowered
+    175 Remove HeldCardMessage; // performance, hold
     170 Keep Stock; // performance, 0
     171 Remove StockClaim; // performance, hold or order
     60 Keep PromoCode; // `event_scope`, `code_key`
