@@ -1,4 +1,4 @@
-/** Maps, previews and imports a file of sold tickets, and lists and undoes earlier imports. */
+/** Maps, previews and imports a spreadsheet. For sold tickets, it also lists and undoes earlier imports. */
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
@@ -16,7 +16,7 @@ import { chosenValues, resetValues, showValues } from "./import-values.js";
  * @typedef {{file: Blob, params: Record<string, string>}} Upload
  */
 
-const API = "/v1/order-imports";
+const API = form.dataset.api;
 /** The fields that are shown even if the file has no column for them. */
 const MAIN_FIELDS = ["order", "barcode", "status", "row", "seat", "price", "email", "name"];
 const language = document.documentElement.lang;
@@ -83,8 +83,10 @@ async function apply(upload, previewed) {
 }
 
 /** @param {Upload} upload @param {Record<string, string>} more @returns {Promise<Result>} */
-function send({ file, params }, more) {
-  return call("POST", `${API}?${new URLSearchParams({ ...params, ...more })}`, file);
+async function send({ file, params }, more) {
+  const result = await call("POST", `${API}?${new URLSearchParams({ ...params, ...more })}`, file);
+  // Imports of anything but tickets return fewer members.
+  return { tickets: result.counts, amounts: [], values: [], not_emailed: 0, ...result };
 }
 
 /** @param {Result} result */
@@ -133,6 +135,7 @@ function ticketLink({ order_id: order, reference, barcode }) {
 }
 
 async function listImports() {
+  if (!importList) return;
   try {
     const cards = [];
     for (let query = ""; query !== null;) {

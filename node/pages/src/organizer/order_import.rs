@@ -1,4 +1,5 @@
 //! `/organizer/order-imports`: imports tickets that were sold elsewhere. The page's script calls `/v1/order-imports`.
+//! Other spreadsheet imports use the same page with their own texts and API path.
 
 use askama::Template;
 use axum::response::Response;
@@ -20,31 +21,70 @@ const SCRIPT_TEXTS: &str = "no-column recognized new imported checked_in cancele
 
 #[derive(Template)]
 #[template(path = "organizer/order_import.html")]
-struct OrderImportPage {
+pub(super) struct SheetImportPage {
     frame: PageLayout,
-    performances: Vec<FieldOption>,
-    fields: Vec<FieldOption>,
-    script_texts: Vec<FieldOption>,
+    /// The prefix of the page's text keys. A missing text is taken from the order import.
+    prefix: &'static str,
+    /// The path that receives the file.
+    api: String,
+    /// Set for the import of orders, which has further choices.
+    performances: Option<Vec<FieldOption>>,
+    /// The initial value of the `currency` parameter, if the import takes one.
+    pub(super) currency: Option<String>,
+    fields: &'static [&'static str],
     limits: String,
     bytes_max: usize,
 }
 
+impl SheetImportPage {
+    pub(super) fn new(
+        organizer: &OrganizerContext,
+        prefix: &'static str,
+        api: String,
+        fields: &'static [&'static str],
+        rows_max: usize,
+    ) -> Self {
+        let rows = organizer.localizer.format_number(rows_max as u64);
+        let size = (TEXT_BYTES_MAX >> 20).to_string();
+        Self {
+            frame: organizer.page_context.layout(NavItem::Organize),
+            prefix,
+            api,
+            performances: None,
+            currency: None,
+            fields,
+            limits: organizer.localizer.with2(&format!("{prefix}-limits"), "max", &rows, "size", &size),
+            bytes_max: TEXT_BYTES_MAX,
+        }
+    }
+
+    fn text(&self, name: &str) -> String {
+        let texts = self.frame.texts();
+        texts
+            .try_translate(&format!("{}-{}", self.prefix, name.replace('_', "-")))
+            .unwrap_or_else(|| texts.word("order-import", name))
+    }
+
+    fn field_labels(&self) -> Vec<FieldOption> {
+        self.fields.iter().map(|name| FieldOption::new(*name, self.text(&format!("field-{name}")))).collect()
+    }
+
+    fn script_texts(&self) -> Vec<FieldOption> {
+        SCRIPT_TEXTS.split(' ').map(|name| FieldOption::new(name, self.text(name))).collect()
+    }
+}
+
 pub(super) async fn show_order_import(page_context: PageContext) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
-    let localizer = &organizer.localizer;
-    let text = |name: &str| FieldOption::new(name.to_owned(), localizer.texts().word("order-import", name));
-    let field = |name: &&str| {
-        FieldOption::new((*name).to_owned(), localizer.texts().word("order-import-field", name))
-    };
-    let (rows, size) = (localizer.format_number(ROWS_MAX as u64), (TEXT_BYTES_MAX >> 20).to_string());
-    organizer.page_context.render(&OrderImportPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
-        performances: upcoming_performances(&organizer),
-        fields: FIELD_NAMES.iter().map(field).collect(),
-        script_texts: SCRIPT_TEXTS.split(' ').map(text).collect(),
-        limits: localizer.with2("order-import-limits", "max", &rows, "size", &size),
-        bytes_max: TEXT_BYTES_MAX,
-    })
+    let mut page = SheetImportPage::new(
+        &organizer,
+        "order-import",
+        "/v1/order-imports".to_owned(),
+        FIELD_NAMES,
+        ROWS_MAX,
+    );
+    page.performances = Some(upcoming_performances(&organizer));
+    organizer.page_context.render(&page)
 }
 
 fn upcoming_performances(organizer: &OrganizerContext) -> Vec<FieldOption> {
