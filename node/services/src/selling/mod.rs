@@ -183,6 +183,14 @@ pub struct PerformanceDetails {
     pub zone: TimeZone,
 }
 
+impl PerformanceDetails {
+    /// Returns whether this is a gift card or pass. The event then has its name, and the hall has none.
+    #[must_use]
+    pub fn is_undated(&self) -> bool {
+        self.performance.is_undated()
+    }
+}
+
 /// A consistent snapshot of a performance's seats.
 pub struct SeatMapState {
     /// The performance's terms and seat counts.
@@ -283,11 +291,13 @@ impl SalesService {
     /// Returns a published performance with its event, venue and hall.
     #[must_use]
     pub fn performance_details(&self, id: PerformanceId) -> Option<PerformanceDetails> {
-        self.performance_details_or_draft(id)
-            .filter(|details| !details.event.is_draft() && !details.performance.schedule.is_planned())
+        self.performance_details_or_draft(id).filter(|details| {
+            !details.is_undated() && !details.event.is_draft() && !details.performance.schedule.is_planned()
+        })
     }
 
-    /// Like [`performance_details`](Self::performance_details), but includes drafts, which only their owner may see.
+    /// Like [`performance_details`](Self::performance_details), but includes drafts, which only their owner may see,
+    /// and the undated performances of gift cards and passes.
     #[must_use]
     pub fn performance_details_or_draft(&self, id: PerformanceId) -> Option<PerformanceDetails> {
         let catalog = self.0.replica.catalog_cache().read();
@@ -295,7 +305,7 @@ impl SalesService {
         Some(PerformanceDetails {
             event: Arc::clone(catalog.event_or_draft(performance.event)?),
             venue: Arc::clone(catalog.venue(performance.venue)?),
-            hall: Arc::clone(catalog.hall(performance.hall)?),
+            hall: catalog.performance_hall(&performance)?,
             zone: catalog.time_zone(performance.venue),
             performance,
         })
@@ -307,6 +317,13 @@ impl SalesService {
     /// If storage fails or the map is missing.
     pub fn seat_map(&self, performance: &Performance) -> Result<Arc<HallMap>, Failure> {
         let (hall, version) = (performance.hall, performance.seat_map_version);
+        // This map changes with the product's name, so it is not cached.
+        if performance.is_undated()
+            && let Some(map) = self.0.replica.catalog_cache().read().undated_seat_map(performance)
+            && let Some(map) = HallMap::new(hall, version, map)
+        {
+            return Ok(Arc::new(map));
+        }
         self.0.halls.get(hall, version, || self.0.replica.seat_map(hall, version))
     }
 
@@ -317,7 +334,9 @@ impl SalesService {
     pub fn current_seats(&self, id: PerformanceId) -> Result<Option<SeatMapState>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
-        let Some(performance) = ledger.performance(id)? else { return Ok(None) };
+        let Some(performance) = ledger.performance(id)?.filter(|known| !known.terms.is_undated()) else {
+            return Ok(None);
+        };
         let Some(availability) = ledger.availability(id)? else { return Ok(None) };
         let (hall, version) = (performance.terms.hall, performance.terms.layout_version);
         let map = self.0.halls.get(hall, version, || Ok(snapshot.catalog().seat_map(hall, version)?))?;

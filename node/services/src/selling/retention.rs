@@ -245,12 +245,19 @@ async fn erase_performance(
         let orders: Vec<OrderId> = {
             let state = replica.snapshot()?;
             let ledger = state.ledger()?;
-            let end_ms = ledger.performance(performance)?.map(|known| known.terms.occupancy_end_ms());
-            if end_ms.is_none_or(|end_ms| end_ms >= ended_before_ms) {
-                return Ok(end_ms);
+            let Some(terms) = ledger.performance(performance)?.map(|known| known.terms) else {
+                return Ok(None);
+            };
+            if !terms.is_undated() && terms.occupancy_end_ms() >= ended_before_ms {
+                return Ok(Some(terms.occupancy_end_ms()));
             }
+            // Gift cards have no performance that ends, so the period starts with each order.
+            let is_due = |id: &OrderId| !terms.is_undated() || id.millis() < ended_before_ms;
             let retained = ledger.retained_orders(performance, BATCH_SIZE)?;
-            retained.iter().map(|order| order.id).collect()
+            if let Some(next) = retained.first().filter(|order| !is_due(&order.id)) {
+                return Ok(Some(next.id.millis()));
+            }
+            retained.iter().map(|order| order.id).take_while(is_due).collect()
         };
         let count = orders.len();
         if count == 0 {

@@ -192,7 +192,7 @@ impl Backlog {
         let ledger = state.ledger()?;
         let mut countable = Vec::new();
         for &id in batch {
-            if ledger.performance(id)?.is_none() {
+            if ledger.performance(id)?.is_none_or(|known| known.terms.is_undated()) {
                 continue;
             }
             let is_selling = ledger.migration_state(id.partition())?.is_selling();

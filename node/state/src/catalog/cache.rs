@@ -14,6 +14,7 @@
 //! serve staff and workers, and include drafts too. All of these exceptions also return planned performances, so public
 //! pages use [`CatalogIndex::listed_showtimes`].
 
+mod card_products;
 mod drafts;
 mod entities;
 mod event_scopes;
@@ -157,6 +158,9 @@ impl CatalogCache {
         for (change, extension, record_extension) in changes {
             // Timing decides which reader applies a change, so its rows must not count for that reader.
             let _attribution = row_counter(&change).enter();
+            if index.apply_product_change(&change, record_extension.as_deref()) {
+                continue;
+            }
             if let Change::Organization(record) = &change {
                 index.mark_listings_dirty(record, extension.as_deref());
                 index.organizations.set_extension(record.id, extension);
@@ -223,6 +227,7 @@ pub struct CatalogIndex {
     scopes: EventIndexes,
     slug_codes: slugs::SlugCodes,
     pub(super) words: words::WordIndex,
+    card_products: card_products::CardProducts,
     drafts: drafts::Drafts,
     /// The extensions of events and performances, by id.
     extensions: BTreeMap<u128, Arc<RecordExtension>>,

@@ -410,6 +410,12 @@ impl SeatMapSummary {
 }
 
 impl Performance {
+    /// Returns whether this stands for a [gift card or pass](marquee_ledger::card_products), without a date or seats.
+    #[must_use]
+    pub const fn is_undated(&self) -> bool {
+        self.event.is_card_product()
+    }
+
     /// Returns the performance's terms for the ledger.
     #[must_use]
     pub fn terms(&self) -> Terms {

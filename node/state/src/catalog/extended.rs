@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::{AccountId, EventId, VenueId};
+use marquee_ledger::card_products::CardProduct;
+use marquee_ledger::{AccountId, EventId, PerformanceId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -44,6 +45,18 @@ pub enum ExtendedCommand {
         /// The venue that was changed.
         venue: VenueId,
     },
+    /// Creates or replaces a gift card or pass product. `DeletePerformance` deletes one that has no orders.
+    #[stored(since = 20, fields = 4)]
+    SaveCardProduct {
+        /// The caller.
+        by: Actor,
+        /// The venue that sells and accepts the cards.
+        venue: VenueId,
+        /// The product to replace.
+        id: Option<PerformanceId>,
+        /// The new definition.
+        product: Arc<CardProduct>,
+    },
     /// Creates a draft with the id of an event that a rollback has lost. It is rejected if the event exists.
     #[stored(since = 20, fields = 3)]
     CreatePlaceholderEvent {
@@ -61,13 +74,15 @@ impl ExtendedCommand {
         match self {
             Self::SetEventTerms { .. } | Self::CreatePlaceholderEvent { .. } => Partition::Venue(0),
             Self::WithTerms { command, .. } => Catalog::partition(command),
-            Self::ContinueVenueUpdate { venue } => Partition::Venue(venue.partition()),
+            Self::SaveCardProduct { venue, .. } | Self::ContinueVenueUpdate { venue } => {
+                Partition::Venue(venue.partition())
+            }
         }
     }
 
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
-            Self::SetEventTerms { .. } | Self::WithTerms { .. } => false,
+            Self::SetEventTerms { .. } | Self::SaveCardProduct { .. } | Self::WithTerms { .. } => false,
             Self::ContinueVenueUpdate { .. } | Self::CreatePlaceholderEvent { .. } => true,
         }
     }

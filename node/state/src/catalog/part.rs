@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_ledger::card_products::CardProduct;
 use marquee_ledger::migration::StoredAnswer;
 use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{
@@ -11,6 +12,7 @@ use marquee_ledger::{
 use marquee_schema::{Extends, Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
+mod card_products;
 mod end_times;
 mod images;
 mod migration;
@@ -66,6 +68,14 @@ pub trait LedgerAccess {
         _seller: OrganizationId,
     ) -> Result<(), FatalError> {
         Ok(())
+    }
+
+    /// Creates or updates a gift card or pass product, and returns whether the ledger accepted it.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    fn offer_cards(&mut self, _id: PerformanceId, _product: &CardProduct) -> Result<bool, FatalError> {
+        Ok(false)
     }
 
     /// Replaces a performance's quantity limits. Call it after the ledger has accepted the terms, if the old or the new
@@ -151,6 +161,11 @@ impl Catalog {
             ExtendedCommand::WithTerms { command, extension } => {
                 self.run(entry, command.by, command.action.partition(), changes, &|step| {
                     step.apply_with_terms(&command.action, extension)
+                })
+            }
+            ExtendedCommand::SaveCardProduct { by, venue, id, product } => {
+                self.run(entry, *by, Some(venue.partition()), changes, &|step| {
+                    step.save_card_product(*venue, *id, product)
                 })
             }
             ExtendedCommand::CreatePlaceholderEvent { event, owner, preview } => {
@@ -434,6 +449,9 @@ impl ApplyContext<'_, '_> {
     fn delete_venue(&mut self, id: VenueId, version: Option<u64>) -> Result<Outcome, ApplyError> {
         let venue = self.venue(id)?;
         self.check_owner_and_version(&venue.stamp, version)?;
+        if self.has_card_products(id)? {
+            return Err(Refusal::HasPerformances.into());
+        }
         let halls: Vec<HallId> = self.tables.children(id.0)?.into_iter().map(HallId).collect();
         for hall in &halls {
             if self.tables.has_children(hall.0)? {
@@ -630,7 +648,10 @@ impl ApplyContext<'_, '_> {
         offer: &PerformanceOffer,
     ) -> Result<Outcome, ApplyError> {
         let local_owner = self.tables.events.get::<Event>(event.0)?.map(|event| event.stamp.owner);
-        let seller = local_owner.or(event_owner).ok_or(Refusal::UnknownEvent)?;
+        let seller = local_owner
+            .or(event_owner)
+            .filter(|_owner| !event.is_card_product())
+            .ok_or(Refusal::UnknownEvent)?;
         self.check_owner(seller)?;
         let hall = self.hall(hall)?;
         self.check_owner_and_version(&hall.stamp, None)?;
@@ -746,7 +767,8 @@ impl ApplyContext<'_, '_> {
     }
 
     fn delete_performance(&mut self, id: PerformanceId, version: Option<u64>) -> Result<Outcome, ApplyError> {
-        let performance = self.performance(id)?;
+        let performance: Performance =
+            self.tables.performances.get(id.0)?.ok_or(Refusal::UnknownPerformance)?;
         self.check_owner_and_version(&performance.stamp, version)?;
         self.apply_to_ledger(marquee_ledger::Command::WithdrawPerformance { performance: id })?;
         self.remove_external_key(EntityKind::Performance, &performance.stamp)?;
@@ -827,7 +849,8 @@ impl ApplyContext<'_, '_> {
     }
 
     fn performance(&self, id: PerformanceId) -> Result<Performance, ApplyError> {
-        self.tables.performances.get(id.0)?.ok_or_else(|| Refusal::UnknownPerformance.into())
+        let known = self.tables.performances.get::<Performance>(id.0)?;
+        known.filter(|known| !known.is_undated()).ok_or_else(|| Refusal::UnknownPerformance.into())
     }
 }
 

@@ -486,6 +486,16 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         self.0.apply_extended(None, &command).map(drop)
     }
 
+    fn offer_cards(
+        &mut self,
+        performance: marquee_ledger::PerformanceId,
+        product: &marquee_ledger::card_products::CardProduct,
+    ) -> Result<bool, FatalError> {
+        let product = Box::new(product.clone());
+        let command = marquee_ledger::ExtendedCommand::OfferCards { performance, product };
+        Ok(self.0.apply_extended(None, &command)?.result.is_ok())
+    }
+
     fn record_seller(
         &mut self,
         venue: &Venue,

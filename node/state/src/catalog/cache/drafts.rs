@@ -52,14 +52,15 @@ impl CatalogIndex {
     /// Returns a published event, or a draft whose preview key matches `key`.
     #[must_use]
     pub fn event_or_preview(&self, id: EventId, key: &str) -> Option<&Arc<Event>> {
-        self.event_or_draft(id)
+        self.event(id)
+            .or_else(|| self.draft(id))
             .filter(|event| event.showcase.draft.is_none_or(|draft| draft.preview.matches_text(key)))
     }
 
-    /// Returns an event even if it is a draft. Show the result only to its owner.
+    /// Returns an event even if it is a draft or stands for a card product. Show the result only to its owner.
     #[must_use]
     pub fn event_or_draft(&self, id: EventId) -> Option<&Arc<Event>> {
-        self.event(id).or_else(|| self.draft(id))
+        self.event(id).or_else(|| self.draft(id)).or_else(|| self.card_products.event(id))
     }
 
     /// Returns the performances whose event is neither published nor a draft. It reads one index entry per event.
@@ -77,16 +78,18 @@ impl CatalogIndex {
         found
     }
 
-    /// Returns a performance even if its event is a draft. Show the result only to its owner.
+    /// Returns a performance even if it is undated or its event is a draft. Show the result only to its owner.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
-        self.performances.get(&id)
+        self.performances.get(&id).or_else(|| self.card_products.performance(id))
     }
 
-    /// Returns whether a performance is neither planned nor part of a draft.
+    /// Returns whether a performance is dated, and neither planned nor part of a draft.
     #[must_use]
     pub fn is_published(&self, performance: &Performance) -> bool {
-        !performance.schedule.is_planned() && self.draft(performance.event).is_none()
+        !performance.is_undated()
+            && !performance.schedule.is_planned()
+            && self.draft(performance.event).is_none()
     }
 
     /// Iterates over the performances of an event or draft that start at or after `from_ms`, except planned ones.
@@ -114,10 +117,11 @@ impl CatalogIndex {
         self.events_all().chain(self.drafts())
     }
 
-    /// Returns whether a venue has any performance, published or not.
+    /// Returns whether a venue has any performance, published or not, or a card product.
     #[must_use]
     pub fn has_performances(&self, venue: VenueId) -> bool {
         self.by_venue.range((venue, 0, PerformanceId(0))..).next().is_some_and(|first| first.0 == venue)
+            || self.card_products(venue).next().is_some()
     }
 
     /// Iterates over the performances that became public at or after `from_ms`, by being created or through

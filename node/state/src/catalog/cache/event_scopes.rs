@@ -90,7 +90,7 @@ pub(super) struct EventIndexes {
     /// Each organization's events by the [`word_key`] of each word in their title.
     by_title_word: BTreeSet<(EventScope, u64, EventId)>,
     /// The number of each organization's events that have a performance at each venue.
-    seller_venues: BTreeMap<(OrganizationId, VenueId), usize>,
+    pub(super) seller_venues: BTreeMap<(OrganizationId, VenueId), usize>,
 }
 
 /// The days of an event's last performance anywhere and at one venue.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::card_products::UNDATED_MS;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{FatalError, PerformanceId, VenueId};
 
@@ -35,6 +36,15 @@ impl EndTimes {
 }
 
 impl ApplyContext<'_, '_> {
+    pub(super) fn has_card_products(&self, venue: VenueId) -> Result<bool, FatalError> {
+        for (id, end_ms) in self.end_times.0.get(&venue.partition()).into_iter().flatten() {
+            if *end_ms >= UNDATED_MS && self.tables.performances.get::<Performance>(id.0)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Returns the venue's scheduled performances that have not ended or are still on sale. They are sorted by hall
     /// and id, which determines the order of the ledger's hashed commands. One call returns a batch that starts
     /// at `cursor`, and advances the cursor, to `None` at the end.
@@ -51,6 +61,7 @@ impl ApplyContext<'_, '_> {
             if self.now_ms < *end_ms
                 && let Some(performance) = self.tables.performances.get::<Performance>(id.0)?
                 && performance.venue == venue
+                && !performance.is_undated()
                 && performance.status == PerformanceStatus::Scheduled
             {
                 if current.len() == self.venue_batch_size {

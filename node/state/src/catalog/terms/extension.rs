@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::card_products::CardProduct;
 use marquee_ledger::pricing::QuantityLimits;
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -28,6 +29,10 @@ pub struct RecordExtension {
     pub sold_out_tiers: Vec<String>,
     /// A venue's unfinished update. It is not published.
     pub venue_update: Option<Box<VenueUpdate>>,
+    /// The gift card or pass that an undated performance sells.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub card_product: Option<Arc<CardProduct>>,
 }
 
 /// A performance's own input to the resolver.
@@ -49,6 +54,7 @@ impl RecordExtension {
     pub const fn is_empty(&self) -> bool {
         self.layer.is_none()
             && self.inheritance.is_none()
+            && self.card_product.is_none()
             && self.limits.is_empty()
             && self.venue_update.is_none()
     }
