@@ -47,8 +47,8 @@ pub(crate) struct LedgerCache {
     pub(crate) expiries: BTreeSet<(u64, HoldId)>,
     /// The same holds, by performance.
     holds: BTreeSet<(PerformanceId, HoldId)>,
-    /// Number of open holds per holder. Holders without holds have no entry.
-    holders: BTreeMap<Holder, u32>,
+    /// The same holds, by holder.
+    holders: BTreeSet<(Holder, HoldId)>,
     /// Migration state by venue. A venue without an entry has never migrated, so this group is assumed to own
     /// it.
     standings: BTreeMap<u32, MigrationState>,
@@ -158,28 +158,28 @@ impl LedgerCache {
         holds.map(|(_performance, hold)| *hold)
     }
 
-    /// Adds a hold to the indexes and to its holder's count.
+    /// Adds a hold to the indexes.
     pub(crate) fn index_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.insert((hold.expires_at_ms, id));
         self.holds.insert((hold.performance, id));
-        *self.holders.entry(hold.holder).or_default() += 1;
+        self.holders.insert((hold.holder, id));
     }
 
-    /// Removes a hold from the indexes and from its holder's count.
+    /// Removes a hold from the indexes.
     pub(crate) fn unindex_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.remove(&(hold.expires_at_ms, id));
         self.holds.remove(&(hold.performance, id));
-        if let Entry::Occupied(mut count) = self.holders.entry(hold.holder) {
-            *count.get_mut() -= 1;
-            if *count.get() == 0 {
-                count.remove();
-            }
-        }
+        self.holders.remove(&(hold.holder, id));
     }
 
-    /// Returns the holder's number of open holds across all performances.
-    pub(crate) fn open_hold_count(&self, holder: Holder) -> u32 {
-        self.holders.get(&holder).copied().unwrap_or(0)
+    /// Returns the holder's open holds across all performances.
+    pub(crate) fn holds_of(&self, holder: Holder) -> impl Iterator<Item = HoldId> + '_ {
+        self.holders.range((holder, HoldId(0))..=(holder, HoldId(u128::MAX))).map(|(_holder, hold)| *hold)
+    }
+
+    /// Returns whether the holder has at least `limit` open holds. A limit of 0 is never reached.
+    pub(crate) fn has_open_holds(&self, holder: Holder, limit: u32) -> bool {
+        limit > 0 && self.holds_of(holder).nth(limit as usize - 1).is_some()
     }
 
     /// Returns the earliest hold expiry, or `u64::MAX` if no hold is open.

@@ -255,7 +255,9 @@ impl Order {
     /// Returns whether the order has a debt or a receivable, or awaits a bank transfer.
     #[must_use]
     pub fn has_open_balance(&self) -> bool {
-        self.receivable() > 0 || !self.debts().is_empty() || self.awaits_transfer()
+        self.receivable() > 0
+            || !self.debts().is_empty()
+            || (self.awaits_transfer() && !self.is_basket_member())
     }
 }
 

@@ -6,16 +6,17 @@ use serde::Deserialize;
 use crate::accounting::SellerClosing;
 use crate::answers::AnswerCorrection;
 use crate::bank_transfer::BankPayment;
+use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::campaigns::Campaign;
 use crate::card_products::{CardHoldRequest, CardProduct};
 use crate::checkout::HoldResize;
-use crate::command::{Answer, Command, Outcome};
+use crate::command::{Answer, Command, Outcome, Secret};
 use crate::commerce::{
     PaymentReversal, Purchase, RefundCommand, StatementCommand, StatementRefusal, TillSettlement,
 };
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
-use crate::ids::{AccountId, AllotmentId, EventId, OfficeId, OrderId, OrganizationId, PerformanceId};
+use crate::ids::{AccountId, AllotmentId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PerformanceId};
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
 use crate::migration::{MergeStep, MoveDecision, OrderImport};
@@ -76,6 +77,18 @@ pub enum ExtendedCommand {
     /// Places an online order.
     #[stored(since = 20)]
     Order(Box<OrderPlacement>),
+    /// Makes holds a [basket](crate::basket), which counts as one open hold. They move to the latest of their expiry
+    /// times, within [`MAX_HOLD_MS`](crate::basket::MAX_HOLD_MS). No hold loses time.
+    #[stored(since = 20, fields = 2)]
+    JoinHolds {
+        /// All holds of the basket, with their secrets.
+        holds: Vec<(HoldId, Secret)>,
+        /// Whether to add the shortest extension that their performances grant.
+        extend: bool,
+    },
+    /// Places an order for each hold. One payment books all of them or none.
+    #[stored(since = 20)]
+    OrderHolds(Box<BasketOrder>),
     /// Lets the customer of a reservation pay it online.
     #[stored(since = 20)]
     IssuePaymentLink(Box<PaymentLinkRequest>),
@@ -234,6 +247,8 @@ impl ExtendedCommand {
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
             Self::WithCampaign { command, .. } => command.partition(),
             Self::Order(placement) => Some(placement.seats.partition()),
+            Self::JoinHolds { holds, .. } => holds.first().map(|(hold, _secret)| hold.partition()),
+            Self::OrderHolds(request) => request.holds.first().map(|entry| entry.hold.partition()),
             Self::IssuePaymentLink(request) => Some(request.reservation.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::ReversePayment(reversal) => Some(reversal.order.partition()),
@@ -278,6 +293,8 @@ impl ExtendedCommand {
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
+            | Self::JoinHolds { .. }
+            | Self::OrderHolds(_)
             | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
@@ -316,6 +333,8 @@ impl ExtendedCommand {
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
+            | Self::JoinHolds { .. }
+            | Self::OrderHolds(_)
             | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
@@ -337,6 +356,9 @@ pub enum ExtendedOutcome {
     /// The verdict for each row of each order of an [`ImportBatch`].
     #[stored(since = 18)]
     OrdersImported(Vec<Vec<RowVerdict>>),
+    /// The result of [`ExtendedCommand::OrderHolds`].
+    #[stored(since = 20)]
+    BasketOrdered(PlacedBasket),
     /// The decision about a migration that is now in force.
     #[stored(since = 20)]
     MoveDecided(MoveDecision),
@@ -385,6 +407,10 @@ pub enum ExtendedRefusal {
     #[error("the period has more than 20,000 performances; close it in shorter parts")]
     #[stored(since = 15)]
     PeriodTooLong,
+    /// See [`BasketRefusal`].
+    #[error(transparent)]
+    #[stored(since = 20)]
+    Basket(BasketRefusal),
     /// See [`StatementRefusal`].
     #[error(transparent)]
     #[stored(since = 15)]

@@ -58,6 +58,7 @@ pub mod answers;
 mod apply;
 pub mod audit;
 pub mod bank_transfer;
+pub mod basket;
 mod best_available;
 mod booking_number;
 pub mod buyer_correction;

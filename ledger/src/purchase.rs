@@ -112,10 +112,10 @@ impl Order {
         if has_joined { part.first_order } else { self.id }
     }
 
-    /// Returns whether the order's purchase has several orders.
+    /// Returns whether the order's purchase has several orders, or was stored at checkout.
     #[must_use]
     pub fn has_other_orders(&self) -> bool {
-        self.purchase_id() != self.id || !self.successors().is_empty()
+        self.purchase_id() != self.id || !self.successors().is_empty() || self.is_in_basket()
     }
 
     /// Returns whether only the purchase knows which of the order's extras are sold: one was refunded by itself, or has

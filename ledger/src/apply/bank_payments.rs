@@ -4,18 +4,17 @@ use super::commit::SeatRelease;
 use super::debts::{INVOICE_MAX, invalid_payment};
 use super::documents::DAY_MS;
 use super::history::Cause;
-use super::payments::{CaptureTiming, SeatAvailability};
-use super::state_updates::{FREE_SEAT, held_by};
+use super::payments::{CaptureTiming, SeatAvailability, ordered_seats, set_unfulfilled};
 use super::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::change::OrderNotice;
-use crate::command::{Outcome, PricedSeat};
+use crate::command::Outcome;
 use crate::commerce::{PaymentReversal, Plan, PurchaseChange, Tender, TransactionCause};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, MAX_REMARKS};
 use crate::office::rows::OfficeRows;
-use crate::order::{Order, OrderStatus, PaymentStatus, RefundId, TicketStatus};
+use crate::order::{Order, PaymentStatus, RefundId};
 use crate::purchase::TillPayment;
 use crate::refusal::Refusal;
 
@@ -33,7 +32,7 @@ pub(super) enum PaymentSource {
 
 impl LedgerEntry<'_> {
     pub(super) fn reverse_payment(&mut self, reversal: &PaymentReversal) -> ExtendedCommandResult {
-        let mut order = self.load_order(reversal.order)?;
+        let mut order = self.payer_of(self.load_order(reversal.order)?)?;
         let max = self.load_purchase(&order)?.reversible_payment(&order);
         let amount = reversal.amount.unwrap_or(max);
         if !(1..=max).contains(&amount) {
@@ -68,11 +67,12 @@ impl LedgerEntry<'_> {
 
     pub(super) fn record_bank_payment(
         &mut self,
-        mut order: Order,
+        order: Order,
         amount: Option<i64>,
         source: PaymentSource,
         cause: &Cause<'_>,
     ) -> CommandResult {
+        let mut order = self.payer_of(order)?;
         if order.is_unpaid_transfer() {
             self.check_history_length(&order, MAX_REMARKS)?;
             self.receive_transfer(&mut order, amount, source, CaptureTiming::Now, cause)?;
@@ -96,7 +96,8 @@ impl LedgerEntry<'_> {
     }
 
     /// Writes off the rest of a partly paid transfer, and issues its tickets.
-    pub(super) fn write_off_transfer(&mut self, mut order: Order, cause: &Cause<'_>) -> CommandResult {
+    pub(super) fn write_off_transfer(&mut self, order: Order, cause: &Cause<'_>) -> CommandResult {
+        let mut order = self.payer_of(order)?;
         let seats = self.transfer_seats(&order, CaptureTiming::Now)?;
         if order.transfer_received() == 0 || order.transfer_shortfall() <= 0 {
             return Err(Refusal::NoDebt.into());
@@ -226,28 +227,36 @@ impl LedgerEntry<'_> {
         timing: CaptureTiming,
     ) -> Result<SeatAvailability, ApplyError> {
         if order.awaits_transfer() {
-            return Ok(SeatAvailability::Held(self.transfer_hold(order)?));
+            return Ok(SeatAvailability::Held(self.pending_hold(order)?));
+        }
+        if let Some(reason) =
+            self.member_seats(order, timing)?.iter().find_map(|(_member, seats)| seats.obstacle())
+        {
+            return Ok(SeatAvailability::Gone(reason));
         }
         self.seat_availability(order, &ordered_seats(order), timing)
     }
 
-    /// Issues the tickets, or marks the order as unfulfilled if its seats are gone.
+    /// Issues the tickets of the order and its basket, or marks them as unfulfilled if seats are gone.
     fn complete_transfer(&mut self, order: &mut Order, seats: SeatAvailability) -> Result<(), FatalError> {
         order.payment = PaymentStatus::Captured { at_ms: self.at.now_ms };
-        let (from, customers) = match seats {
-            SeatAvailability::Held(hold) => {
-                self.remove_hold(order.hold, &hold)?;
-                (held_by(order.hold), Vec::new())
-            }
-            SeatAvailability::Free => (FREE_SEAT, order.customers.clone()),
-            SeatAvailability::Gone(_reason) => {
-                order.status = OrderStatus::Unfulfilled;
-                order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
-                return self.notify_buyer(order, OrderNotice::Unfulfilled);
-            }
-        };
-        let places = ordered_seats(order);
-        self.book_seats(order, &places, from, &customers)?;
+        if seats.obstacle().is_some() {
+            set_unfulfilled(order);
+            self.fail_members(order)?;
+            return self.notify_buyer(order, OrderNotice::Unfulfilled);
+        }
+        self.take_seats(order, seats)?;
+        for mut member in self.basket_members(order)? {
+            let seats = if member.awaits_transfer() {
+                SeatAvailability::Held(self.pending_hold(&member)?)
+            } else {
+                SeatAvailability::Free
+            };
+            member.payment.clone_from(&order.payment);
+            self.take_seats(&mut member, seats)?;
+            self.notify_buyer(&member, OrderNotice::Booked)?;
+            self.save_order(&mut member)?;
+        }
         self.notify_buyer(order, OrderNotice::Booked)
     }
 }
@@ -259,8 +268,4 @@ fn with_value_date(mut plan: Plan, value_at_ms: Option<u64>) -> Plan {
         }
     }
     plan
-}
-
-fn ordered_seats(order: &Order) -> Vec<PricedSeat> {
-    order.tickets.iter().map(|ticket| ticket.place).collect()
 }

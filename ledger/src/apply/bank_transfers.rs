@@ -1,5 +1,7 @@
 //! Placing, reminding and ending orders that await a [bank transfer](crate::bank_transfer).
 
+use std::collections::BTreeSet;
+
 use super::commit::SeatRelease;
 use super::history::Cause;
 use super::{ApplyError, CommandResult, LedgerEntry};
@@ -41,6 +43,9 @@ impl LedgerEntry<'_> {
         let rows = || open.iter().map(|(_order, row)| row);
         let (mailbox, mut own) = (self.mailbox_key(buyer), 0);
         for (id, row) in &open {
+            if row.is_basket_member {
+                continue;
+            }
             let mut other = row.mailbox;
             if mailbox.is_some() && other.is_none() {
                 let order = tables::read_order(&*self.tables.orders, OrderId(*id))?;
@@ -70,9 +75,14 @@ impl LedgerEntry<'_> {
             return Ok(None);
         }
         let terms = &self.inventory_mut(order.performance)?.offer.terms;
-        let Some(rule) = terms.rules().pay_later.clone() else { return Ok(None) };
+        let Some(mut rule) = terms.rules().pay_later.clone() else { return Ok(None) };
         let starts_at_ms = terms.starts_at_ms;
-        let deadlines = self.transfer_deadlines(order.performance, starts_at_ms)?;
+        for member in self.basket_members(order)? {
+            if let Some(other) = &self.inventory_mut(member.performance)?.offer.terms.rules().pay_later {
+                rule.days = rule.days.min(other.days);
+            }
+        }
+        let deadlines = self.transfer_deadlines(order, starts_at_ms)?;
         let Some(due_at_ms) = deadlines.due_at_ms(&rule, self.at.now_ms) else { return Ok(None) };
         // The booking page shows the instructions.
         order.payment =
@@ -84,16 +94,15 @@ impl LedgerEntry<'_> {
 
     /// If an expired hold has only reached the reminder of its transfer, sends that and extends the hold through the
     /// grace period. Returns whether it did.
-    pub(super) fn remind_of_transfer(&mut self, hold: &mut Hold) -> Result<bool, FatalError> {
+    pub(super) fn remind_of_transfer(&mut self, hold: &Hold) -> Result<bool, FatalError> {
         let (Some(id), true) = (hold.order, self.is_held_for_transfer(hold)?) else { return Ok(false) };
-        let order = self.load_linked_order(id)?;
+        let order = self.payer_of(self.load_linked_order(id)?)?;
         let Some(due) = order.transfer_due().filter(|due| hold.expires_at_ms < due.due_at_ms) else {
             return Ok(false);
         };
         let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
-        let expiry_ms = self.transfer_deadlines(order.performance, starts_at_ms)?.expiry_ms(due.due_at_ms);
-        self.set_expiry(order.hold, hold, expiry_ms);
-        self.save_hold(order.hold, hold)?;
+        let expiry_ms = self.transfer_deadlines(&order, starts_at_ms)?.expiry_ms(due.due_at_ms);
+        self.set_payment_expiry(&order, expiry_ms)?;
         if self.at.now_ms < due.due_at_ms {
             self.notify_buyer(&order, OrderNotice::PaymentDue)?;
         }
@@ -108,7 +117,13 @@ impl LedgerEntry<'_> {
         }
         let (performance, tickets, account) =
             (order.performance, order.tickets.len() as u32, order.buyer.account);
-        let row = OpenTransfer { performance, tickets, account, mailbox: self.mailbox_key(&order.buyer) };
+        let row = OpenTransfer {
+            performance,
+            tickets,
+            account,
+            mailbox: self.mailbox_key(&order.buyer),
+            is_basket_member: order.is_basket_member(),
+        };
         self.tables.offices.put_record(office, order.id.0, &row)
     }
 
@@ -123,19 +138,21 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
         starts_at_ms: u64,
     ) -> Result<(), FatalError> {
-        let (deadlines, now_ms) = (self.transfer_deadlines(performance, starts_at_ms)?, self.at.now_ms);
+        let now_ms = self.at.now_ms;
+        let mut moved = BTreeSet::new();
         let open = self.tables.offices.all::<OpenTransfer>(performance.office().0)?;
         for (id, _row) in open.into_iter().filter(|(_id, row)| row.performance == performance) {
-            let mut order = self.load_linked_order(OrderId(id))?;
-            let Some(due) = order.transfer_due() else { continue };
+            let order = self.load_linked_order(OrderId(id))?;
+            let deadlines = self.transfer_deadlines(&order, starts_at_ms)?;
+            let mut order = self.payer_of(order)?;
+            let Some(due) = order.transfer_due().filter(|_due| moved.insert(order.id)) else { continue };
             let due_at_ms = deadlines.rescheduled_due_ms(due.due_at_ms, now_ms);
-            let mut hold = self.transfer_hold(&order)?;
+            let hold = self.pending_hold(&order)?;
             let expiry_ms = match hold.expires_at_ms < due.due_at_ms {
                 true => deadlines.reminder_or_expiry_ms(due_at_ms, now_ms),
                 false => deadlines.expiry_ms(due_at_ms),
             };
-            self.set_expiry(order.hold, &mut hold, expiry_ms);
-            self.save_hold(order.hold, &hold)?;
+            self.set_payment_expiry(&order, expiry_ms)?;
             if due_at_ms == due.due_at_ms {
                 self.notify_buyer(&order, OrderNotice::PaymentDue)?;
             } else {
@@ -147,8 +164,9 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn commit_withdrawal(&mut self, mut order: Order, cause: &Cause<'_>) -> CommandResult {
-        let hold = self.transfer_hold(&order)?;
+    pub(super) fn commit_withdrawal(&mut self, order: Order, cause: &Cause<'_>) -> CommandResult {
+        let mut order = self.payer_of(order)?;
+        let hold = self.pending_hold(&order)?;
         let refund = self.reverse_transfer(&mut order, WITHDRAWN_CODE, cause)?;
         if refund.is_none() {
             // The cast is safe: an order has at most 200 tickets.
@@ -162,7 +180,8 @@ impl LedgerEntry<'_> {
 
     pub(super) fn commit_transfer_end(&mut self, order: &mut Order) -> Result<(), FatalError> {
         order.status = OrderStatus::Declined;
-        if !matches!(order.payment, PaymentStatus::Declined { .. }) {
+        // The first order of a basket reverses the whole sale.
+        if !matches!(order.payment, PaymentStatus::Declined { .. }) && !order.is_basket_member() {
             self.reverse_transfer(order, EXPIRED_CODE, &Cause::by(Actor::System))?;
         }
         Ok(())
@@ -214,13 +233,19 @@ impl LedgerEntry<'_> {
         )
     }
 
+    /// Returns the deadlines for an order whose performance starts at `starts_at_ms`. In a basket, the earliest start counts.
+    ///
     /// Uses the UTC offsets that also date documents. Until the log has them, days are those of UTC.
     fn transfer_deadlines(
         &mut self,
-        performance: PerformanceId,
-        starts_at_ms: u64,
+        order: &Order,
+        mut starts_at_ms: u64,
     ) -> Result<TransferDeadlines, FatalError> {
-        let totals = self.memory.sales_totals_mut(&self.tables, performance)?;
+        for other in self.basket_members(order)?.iter().filter(|other| other.performance != order.performance)
+        {
+            starts_at_ms = starts_at_ms.min(self.inventory_mut(other.performance)?.offer.terms.starts_at_ms);
+        }
+        let totals = self.memory.sales_totals_mut(&self.tables, order.performance)?;
         let offsets = totals.as_ref().map(|totals| totals.clock.clone()).unwrap_or_default();
         Ok(TransferDeadlines::new(offsets, starts_at_ms))
     }
@@ -229,7 +254,7 @@ impl LedgerEntry<'_> {
         (self.counts_people() && !buyer.email.is_empty()).then(|| CustomerKey::from_mailbox(&buyer.email))
     }
 
-    pub(super) fn transfer_hold(&self, order: &Order) -> Result<Hold, FatalError> {
+    pub(super) fn pending_hold(&self, order: &Order) -> Result<Hold, FatalError> {
         tables::read_hold(&*self.tables.holds, order.hold.0)?
             .ok_or_else(|| FatalError::contradiction(format!("{} awaits payment without a hold", order.id)))
     }

@@ -28,6 +28,16 @@ pub(super) enum SeatRelease {
     NeverBooked,
 }
 
+impl ApplyError {
+    /// Treats a refusal as an inconsistency, because the change to `order` was already checked.
+    pub(super) fn into_fatal(self, order: OrderId) -> FatalError {
+        match self {
+            Self::Refused(refusal) => FatalError::contradiction(format!("{order}: {refusal}")),
+            Self::Broken(error) => error,
+        }
+    }
+}
+
 impl LedgerEntry<'_> {
     /// Loads an order that another record names.
     pub(super) fn load_linked_order(&self, id: OrderId) -> Result<Order, FatalError> {
@@ -83,7 +93,7 @@ impl LedgerEntry<'_> {
 
     /// Loads the purchase that an order joins when it is sold.
     fn load_purchase_for_sale(&mut self, order: &Order) -> Result<PurchaseState, FatalError> {
-        if order.is_paid_by_transfer() && order.capture_posting().is_some() {
+        if order.is_in_basket() || (order.is_paid_by_transfer() && order.capture_posting().is_some()) {
             return self.load_purchase(order);
         }
         let mut state = match order.replacement() {
@@ -105,6 +115,17 @@ impl LedgerEntry<'_> {
             true => self.load_purchase_for_sale(order)?,
             false => self.load_purchase(order)?,
         };
+        self.plan_in(state, order, change, cause)
+    }
+
+    /// Like [`plan`](Self::plan), for a purchase that the caller has loaded.
+    pub(super) fn plan_in(
+        &mut self,
+        state: PurchaseState,
+        order: &Order,
+        change: PurchaseChange<'_>,
+        cause: &Cause<'_>,
+    ) -> Result<Plan, ApplyError> {
         let (now_ms, epoch) = (self.at.now_ms, self.rollback_epoch(order.id.partition()));
         let imported_rate = match state.predecessor(order) {
             Some(old) => self.imported_rate(old)?,
@@ -128,10 +149,7 @@ impl LedgerEntry<'_> {
         change: PurchaseChange<'_>,
         cause: &Cause<'_>,
     ) -> Result<Plan, FatalError> {
-        self.plan(order, change, cause).map_err(|error| match error {
-            ApplyError::Refused(refusal) => FatalError::contradiction(format!("{}: {refusal}", order.id)),
-            ApplyError::Broken(error) => error,
-        })
+        self.plan(order, change, cause).map_err(|error| error.into_fatal(order.id))
     }
 
     /// Commits a plan for `order`, unless it changes nothing. Returns whether the caller must save the order.

@@ -2,7 +2,7 @@
 //!
 //! A preview runs the checks of the command itself, in the same order, and changes nothing.
 
-use super::holds::{check_may_hold, select_on_sale};
+use super::holds::select_on_sale;
 use super::orders::check_buyer;
 use super::{Ledger, seat_selection};
 use crate::command::{AreaRequest, Command, HoldRequest, Request, RequestKey, Selection};
@@ -83,7 +83,8 @@ impl Ledger {
             || !self.memory.sells_venue(venue)
             || has_code(hold)
             || buyer.is_some_and(|buyer| check_buyer(buyer).is_err())
-            || check_may_hold(&self.memory, self.limits, hold).is_err()
+            || self.memory.check_sales_open(venue).is_err()
+            || self.memory.has_open_holds(hold.holder, self.limits.holds_per_holder_max)
         {
             return HoldPreview::Undecided;
         }

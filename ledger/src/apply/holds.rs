@@ -5,7 +5,6 @@ use super::office::RESERVATION_HOLDER;
 use super::pricing::PriceRequest;
 use super::state_updates::{FREE_SEAT, held_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
-use crate::cache::LedgerCache;
 use crate::command::{HoldRequest, Outcome, PricedSeat, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
@@ -13,7 +12,7 @@ use crate::ids::{HoldId, OrderId};
 use crate::inventory::Inventory;
 use crate::limits::Limits;
 use crate::money::Currency;
-use crate::order::OrderStatus;
+use crate::order::{Order, OrderStatus};
 use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
 use crate::tables;
@@ -45,7 +44,8 @@ impl LedgerEntry<'_> {
     /// Validates a hold request and selects its seats.
     pub(super) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
         let (now_ms, limits) = (self.at.now_ms, *self.limits);
-        check_may_hold(self.memory, limits, request)?;
+        self.check_sales_open(request.performance.partition())?;
+        self.check_open_holds(request.holder)?;
         self.upgrade_counts(request.performance)?;
         let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
         let inventory = self.inventory(request.performance)?;
@@ -124,10 +124,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn extend_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {
-        let mut hold = self.load_unexpired_hold(id, secret)?;
-        if let Some(order) = hold.order {
-            return Err(Refusal::HoldOrdered { order }.into());
-        }
+        let mut hold = self.load_unordered_hold(id, secret)?;
         let extension_ms = self.inventory(hold.performance)?.offer.terms.extension_ms;
         if hold.extended || extension_ms == 0 {
             return Err(Refusal::NotExtendable.into());
@@ -152,10 +149,9 @@ impl LedgerEntry<'_> {
         let gains = |hold: &Hold| {
             hold.order == Some(id) && now_ms < hold.expires_at_ms && hold.expires_at_ms < until_ms
         };
-        let mut hold = hold.filter(gains).ok_or(Refusal::NotExtendable)?;
+        hold.filter(gains).ok_or(Refusal::NotExtendable)?;
         // All checks passed; no rejection past this point.
-        self.set_expiry(order.hold, &mut hold, until_ms);
-        self.save_hold(order.hold, &hold)?;
+        self.set_payment_expiry(&order, until_ms)?;
         Ok(Outcome::Extended { expires_at_ms: until_ms })
     }
 
@@ -168,7 +164,7 @@ impl LedgerEntry<'_> {
             }
             let mut hold = tables::read_hold(&*self.tables.holds, id.0)?
                 .ok_or_else(|| FatalError::contradiction(format!("expired {id} does not exist")))?;
-            if !self.remind_of_transfer(&mut hold)? && !self.abandon_link_payment(id, &mut hold)? {
+            if !self.remind_of_transfer(&hold)? && !self.abandon_link_payment(id, &mut hold)? {
                 self.free_hold(id, &hold)?;
             }
             count += 1;
@@ -208,7 +204,17 @@ impl LedgerEntry<'_> {
         if hold.expires_at_ms <= self.at.now_ms { Err(Refusal::UnknownHold.into()) } else { Ok(hold) }
     }
 
-    /// Frees a hold's seats and deletes it. If it has an order, marks that order as expired.
+    /// Like [`load_unexpired_hold`](Self::load_unexpired_hold), but rejects a hold whose payment is pending.
+    pub(super) fn load_unordered_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, ApplyError> {
+        let hold = self.load_unexpired_hold(id, secret)?;
+        if let Some(order) = hold.order {
+            return Err(Refusal::HoldOrdered { order }.into());
+        }
+        Ok(hold)
+    }
+
+    /// Frees a hold's seats and deletes it. If it has an order, marks that order as expired. A basket that awaits a
+    /// bank transfer ends as a whole.
     pub(super) fn free_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         self.inventory_mut(hold.performance)?.transition_seats(
             without_prices(&hold.places),
@@ -228,7 +234,13 @@ impl LedgerEntry<'_> {
             self.end_transfer(&mut order)?;
         }
         self.subtract_live_tickets(order.performance, &order.customers, order.tickets.len())?;
-        self.save_order(&mut order)
+        self.save_order(&mut order)?;
+        if order.is_paid_by_transfer()
+            && let Some(next) = self.basket_members(&order)?.into_iter().find(Order::awaits_transfer)
+        {
+            self.free_hold(next.hold, &self.pending_hold(&next)?)?;
+        }
+        Ok(())
     }
 
     /// Returns the hold if `secret` matches, even if it is past its expiry time.
@@ -236,20 +248,6 @@ impl LedgerEntry<'_> {
         let hold = tables::read_hold(&*self.tables.holds, id.0)?;
         hold.filter(|hold| hold.secret == secret).ok_or_else(|| Refusal::UnknownHold.into())
     }
-}
-
-/// The checks of a hold that come before its performance is looked up.
-pub(super) fn check_may_hold(
-    memory: &LedgerCache,
-    limits: Limits,
-    request: &HoldRequest,
-) -> Result<(), Refusal> {
-    memory.check_sales_open(request.performance.partition())?;
-    let max = limits.holds_per_holder_max;
-    if max > 0 && memory.open_hold_count(request.holder) >= max {
-        return Err(Refusal::TooManyHolds { max });
-    }
-    Ok(())
 }
 
 /// Selects a hold's seats, if the performance is on sale at `now_ms`.

@@ -16,6 +16,7 @@
 //! | `pricing` | order lines, repricing and the checkout form |
 //! | `promo_codes`, `code_access`, `code_returns`, `declined_holds` | promo codes and their counters; presales and held-back seats; uses after a cancellation or a decline |
 //! | `holds`, `orders`, `payments`, `sales`, `refunds` | the purchase lifecycle |
+//! | `baskets` | several holds with one expiry and one payment |
 //! | `stock` | the quantities of tiers and add-ons |
 //! | `ticket_limits` | the tickets that count toward a person's limit |
 //! | `hold_resizing` | changing the number of a hold's standing tickets |
@@ -60,6 +61,7 @@ mod answers;
 mod attendance_confirmations;
 mod bank_payments;
 mod bank_transfers;
+mod baskets;
 mod buyer_changes;
 mod campaigns;
 mod card_products;
@@ -212,7 +214,7 @@ pub struct LedgerEntry<'a> {
     waitlisted: BTreeSet<PerformanceId>,
     /// The performances with waiting seat claims that the current command may have changed.
     contested: BTreeSet<PerformanceId>,
-    released_claim: Option<stock::ReleasedClaim>,
+    released_claims: Vec<stock::ReleasedClaim>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
     sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
     tells_programs: bool,
@@ -319,7 +321,7 @@ impl Ledger {
             changes: Vec::new(),
             waitlisted: BTreeSet::new(),
             contested: BTreeSet::new(),
-            released_claim: None,
+            released_claims: Vec::new(),
             sold_out_before: BTreeMap::new(),
             tells_programs: level >= levels::WEBHOOKS,
             writes_to_all: level >= levels::HOLDER_NOTIFICATIONS,
@@ -446,7 +448,7 @@ impl LedgerEntry<'_> {
         if !is_owned {
             return refuse(Refusal::Moved);
         }
-        self.released_claim = None;
+        self.released_claims.clear();
         let result = match handler(self) {
             Ok(result) => result,
             Err(ApplyError::Refused(refusal)) => ExtendedResult::from_base(Err(refusal)),
@@ -613,6 +615,8 @@ impl LedgerEntry<'_> {
                 self.place_order(&placement).map(from_base)
             }
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
+            ExtendedCommand::JoinHolds { holds, extend } => self.join_holds(holds, *extend),
+            ExtendedCommand::OrderHolds(request) => self.order_holds(request),
             ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),

@@ -2,13 +2,13 @@
 
 use super::erased_tables::Erased;
 use super::state_updates::{booked_by, held_by, without_prices};
-use super::{CommandResult, LedgerEntry};
+use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::checkout::OrderDetails;
 use crate::command::{HoldRequest, Outcome, PaymentChoice, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HoldId, OrderId};
+use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
 use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
@@ -31,25 +31,13 @@ impl LedgerEntry<'_> {
     }
 
     fn order_hold(&mut self, request: &OrderPlacement, id: HoldId, secret: Secret) -> CommandResult {
-        let hold = self.load_unexpired_hold(id, secret)?;
-        if let Some(order) = hold.order {
-            return Err(Refusal::HoldOrdered { order }.into());
-        }
+        let hold = self.load_unordered_hold(id, secret)?;
         self.check_sales_open(hold.performance.partition())?;
         if hold.exchange.is_none() {
             check_buyer(&request.buyer)?;
         }
         check_account(&request.payment)?;
-        let now_ms = self.at.now_ms;
-        let offer = &self.inventory(hold.performance)?.offer;
-        match offer.status {
-            PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled.into()),
-            PerformanceStatus::Scheduled => {}
-        }
-        if offer.terms.has_ended(now_ms) {
-            return Err(Refusal::SaleOver.into());
-        }
-        self.upgrade_counts(hold.performance)?;
+        self.check_orderable(hold.performance)?;
         if let Some(replacement) = hold.exchange.clone() {
             return self.order_exchange(request, id, hold, &replacement);
         }
@@ -76,6 +64,20 @@ impl LedgerEntry<'_> {
             self.start_link_payment(id, *order, link)?;
         }
         Ok(outcome)
+    }
+
+    /// Rejects an order for a performance that is canceled or over, and prepares the check of its ticket limit.
+    pub(super) fn check_orderable(&mut self, performance: PerformanceId) -> Result<(), ApplyError> {
+        let now_ms = self.at.now_ms;
+        let offer = &self.inventory(performance)?.offer;
+        match offer.status {
+            PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled.into()),
+            PerformanceStatus::Scheduled => {}
+        }
+        if offer.terms.has_ended(now_ms) {
+            return Err(Refusal::SaleOver.into());
+        }
+        Ok(self.upgrade_counts(performance)?)
     }
 
     fn hold_and_order(
@@ -118,16 +120,33 @@ impl LedgerEntry<'_> {
     pub(super) fn make_order(
         &mut self,
         hold_id: HoldId,
-        mut hold: Hold,
+        hold: Hold,
         more_customers: &[CustomerKey],
         buyer: &Buyer,
         payment: &PaymentChoice,
         details: Option<Box<OrderDetails>>,
     ) -> Result<Outcome, FatalError> {
+        let (order, metadata) = self.draft_order(hold_id, &hold, more_customers, buyer, payment, details)?;
+        let id = order.id;
+        let total = Money { amount: order.total, currency: order.currency };
+        let due = order.amount_due();
+        let status = self.start_payment(vec![order], &mut [(hold_id, hold)], due, Some(metadata))?;
+        Ok(Outcome::Ordered { order: id, status, total })
+    }
+
+    /// Returns the unpaid order of a hold, and its description for the gateway. The caller must start the payment.
+    pub(super) fn draft_order(
+        &mut self,
+        hold_id: HoldId,
+        hold: &Hold,
+        more_customers: &[CustomerKey],
+        buyer: &Buyer,
+        payment: &PaymentChoice,
+        details: Option<Box<OrderDetails>>,
+    ) -> Result<(Order, Purchase), FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
-        let payment_ms = terms.payment_ms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
             connected.fee = connected.fee_on(hold.amount_due());
@@ -154,45 +173,94 @@ impl LedgerEntry<'_> {
         if let Some(replacement) = &hold.exchange {
             self.join_purchase(&mut order, (**replacement).clone())?;
         }
-        let total = Money { amount: order.total, currency: order.currency };
         self.add_live_tickets(hold.performance, more_customers, order.tickets.len())?;
-        if order.amount_due() == 0 {
-            order.payment = PaymentStatus::Free;
-            self.inventory_mut(hold.performance)?.transition_seats(
-                without_prices(&hold.places),
-                held_by(hold_id),
-                booked_by(id),
-            )?;
-            self.remove_hold(hold_id, &hold)?;
-            self.consume_code(order.performance, order.pricing.as_deref())?;
-            self.settle_counts(&mut order)?;
-            set_booked(&mut order);
-            self.drop_party_of_buyer(&order)?;
-            let notice = self.book_online_sale(&mut order)?;
-            self.notify_buyer(&order, notice)?;
-        } else if let Some(expires_at_ms) = self.request_transfer(&mut order)? {
-            self.set_expiry(hold_id, &mut hold, expires_at_ms);
-            hold.order = Some(id);
-            self.save_hold(hold_id, &hold)?;
-        } else {
-            self.add_claim(&mut order, &hold)?;
-            self.steps.record_charge_history(self, &order)?;
-            let (choice, email) = (order.choice.clone(), buyer.email.clone());
-            let purchase = (self.level >= levels::ROLLBACK_EPOCHS).then(|| Box::new(purchase));
-            let total = Money { amount: order.amount_due(), ..total };
-            order.charge_task =
-                Some(self.add_task(OutboxTask::Charge { order: id, total, choice, email, purchase })?);
-            let expires_at_ms = hold.expires_at_ms.max(now_ms.saturating_add(payment_ms));
-            self.set_expiry(hold_id, &mut hold, expires_at_ms);
-            hold.order = Some(id);
-            self.save_hold(hold_id, &hold)?;
-        }
-        if let Some(account) = buyer.account {
-            self.add_task(OutboxTask::IndexOrder { account, order: id })?;
-        }
         self.tables.performance_orders.insert(&order_key(hold.performance, id), ())?;
-        self.save_order(&mut order)?;
-        Ok(Outcome::Ordered { order: id, status: order.status, total })
+        Ok((order, purchase))
+    }
+
+    /// Asks for `due` through the first of the drafted `orders`, or books them at once if it is 0. Saves them with their
+    /// `holds`, and returns their status.
+    pub(super) fn start_payment(
+        &mut self,
+        mut orders: Vec<Order>,
+        holds: &mut [(HoldId, Hold)],
+        due: i64,
+        metadata: Option<Purchase>,
+    ) -> Result<OrderStatus, FatalError> {
+        for (order, (_id, hold)) in orders.iter_mut().zip(&mut *holds) {
+            let charged = if order.is_basket_member() { 0 } else { due };
+            if let Some(connected) = &mut order.choice.connected {
+                connected.fee = connected.fee_on(charged);
+            }
+            hold.order = Some(order.id);
+            if due == 0 {
+                self.book_without_payment(order, hold)?;
+            } else if order.is_basket_member() {
+                if !order.is_paid_by_transfer() {
+                    self.add_claim(order, hold)?;
+                }
+                self.save_order(order)?;
+            }
+        }
+        let mut first = orders.remove(0);
+        if due == 0 {
+            let notice = self.book_checkout(&mut first, orders)?;
+            self.notify_buyer(&first, notice)?;
+        } else {
+            let expires_at_ms = match self.request_transfer(&mut first)? {
+                Some(expires_at_ms) => expires_at_ms,
+                None => self.request_charge(&mut first, holds, due, metadata)?,
+            };
+            for (id, hold) in &mut *holds {
+                self.set_expiry(*id, hold, expires_at_ms);
+                self.save_hold(*id, hold)?;
+            }
+        }
+        if let Some(account) = first.buyer.account {
+            for order in holds.iter().filter_map(|(_id, hold)| hold.order) {
+                self.add_task(OutboxTask::IndexOrder { account, order })?;
+            }
+        }
+        self.save_order(&mut first)?;
+        Ok(first.status)
+    }
+
+    /// Gives a new order the seats of its hold. The caller must book the sale.
+    fn book_without_payment(&mut self, order: &mut Order, hold: &mut Hold) -> Result<(), FatalError> {
+        order.payment = PaymentStatus::Free;
+        self.inventory_mut(hold.performance)?.transition_seats(
+            without_prices(&hold.places),
+            held_by(order.hold),
+            booked_by(order.id),
+        )?;
+        self.remove_booked_hold(order, hold)?;
+        self.consume_code(order.performance, order.pricing.as_deref())?;
+        self.settle_counts(order)?;
+        set_booked(order);
+        self.drop_party_of_buyer(order)
+    }
+
+    /// Enqueues the charge, and returns the expiry time of the holds. The caller must save the order.
+    fn request_charge(
+        &mut self,
+        order: &mut Order,
+        holds: &[(HoldId, Hold)],
+        due: i64,
+        metadata: Option<Purchase>,
+    ) -> Result<u64, FatalError> {
+        self.add_claim(order, &holds[0].1)?;
+        self.steps.record_charge_history(self, order)?;
+        let task = OutboxTask::Charge {
+            order: order.id,
+            total: Money { amount: due, currency: order.currency },
+            choice: order.choice.clone(),
+            email: order.buyer.email.clone(),
+            purchase: metadata.filter(|_metadata| self.level >= levels::ROLLBACK_EPOCHS).map(Box::new),
+        };
+        order.charge_task = Some(self.add_task(task)?);
+        let payment_ms = self.inventory_mut(order.performance)?.offer.terms.payment_ms;
+        let earliest_ms = holds.iter().map(|(_id, hold)| hold.expires_at_ms).min().unwrap_or(0);
+        Ok(earliest_ms.max(self.at.now_ms.saturating_add(payment_ms)))
     }
 
     /// Removes completed tasks. Skips tasks of venues that this group does not sell, because the group that
@@ -231,7 +299,7 @@ impl LedgerEntry<'_> {
 }
 
 /// Rejects an order whose seller the proposing node could not determine.
-fn check_account(payment: &PaymentChoice) -> Result<(), Refusal> {
+pub(super) fn check_account(payment: &PaymentChoice) -> Result<(), Refusal> {
     if payment.account() == Some("") {
         return Err(Refusal::Invalid("the seller's gateway account is not known yet; try again".to_owned()));
     }

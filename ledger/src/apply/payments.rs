@@ -61,12 +61,27 @@ impl LedgerEntry<'_> {
         result: &PaymentResult,
         came: CaptureTiming,
     ) -> CommandResult {
-        use OrderStatus::{AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled};
-        let mut order = self.load_order(id)?;
-        if order.is_paid_by_transfer() {
+        let order = self.load_order(id)?;
+        if order.is_paid_by_transfer() || order.is_basket_member() {
             // No gateway knows the order.
             return Err(Refusal::UnknownOrder.into());
         }
+        if !matches!(result, PaymentResult::Captured { .. }) {
+            for member in self.basket_members(&order)? {
+                self.settle_order(member, result, came)?;
+            }
+        }
+        self.settle_order(order, result, came)
+    }
+
+    /// Applies a payment result to one order. Only a capture can be rejected, and it covers the order's whole basket.
+    fn settle_order(
+        &mut self,
+        mut order: Order,
+        result: &PaymentResult,
+        came: CaptureTiming,
+    ) -> CommandResult {
+        use OrderStatus::{AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled};
         match (order.status, result) {
             (AwaitingPayment | Lapsed, PaymentResult::Processing { intent }) => {
                 self.update_pending_payment(&mut order, intent, PaymentStatus::Pending)?;
@@ -116,21 +131,20 @@ impl LedgerEntry<'_> {
         intent: &str,
         payment: PaymentStatus,
     ) -> Result<(), FatalError> {
+        let intent = (!order.is_basket_member()).then_some(intent);
         if matches!(order.payment, PaymentStatus::Declined { .. })
-            || (order.intent.as_deref() == Some(intent) && order.payment == payment)
+            || (order.intent.as_deref() == intent && order.payment == payment)
         {
             return Ok(());
         }
-        order.intent = Some(intent.to_owned());
+        order.intent = intent.map(str::to_owned);
         order.payment = payment;
         self.save_order(order)
     }
 
     /// Marks the order as declined. The buyer can place a new order for the same hold until it expires.
     fn decline_order(&mut self, order: &mut Order, payment: PaymentStatus) -> Result<(), FatalError> {
-        let mut hold = tables::read_hold(&*self.tables.holds, order.hold.0)?.ok_or_else(|| {
-            FatalError::contradiction(format!("{} awaits payment without a hold", order.id))
-        })?;
+        let mut hold = self.pending_hold(order)?;
         let more = key_difference(&order.customers, &hold.customers);
         self.subtract_live_tickets(order.performance, &more, order.tickets.len())?;
         hold.order = None;
@@ -155,7 +169,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Records a capture. Books all of the order's seats if possible, and otherwise refunds the payment.
+    /// Records a capture. Books all seats of the order and its basket if possible, and otherwise refunds the payment.
     fn record_capture(
         &mut self,
         order: &mut Order,
@@ -165,12 +179,13 @@ impl LedgerEntry<'_> {
         if self.steps.is_impossible_payment(order, amount) {
             return Err(Refusal::AmountMismatch.into());
         }
-        let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
-        let whereabouts = self.seat_availability(order, &places, came)?;
+        let whereabouts = self.seat_availability(order, &ordered_seats(order), came)?;
+        let members = self.member_seats(order, came)?;
         let obstacle = if came == CaptureTiming::Now && self.is_claim_displaced(order)? {
             Some(LIMIT_REASON)
         } else if amount == self.amount_due(order)? {
             self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?
+                .or_else(|| members.iter().find_map(|(_member, seats)| seats.obstacle()))
         } else {
             Some("another amount was paid than the order costs")
         };
@@ -182,44 +197,26 @@ impl LedgerEntry<'_> {
             CaptureTiming::Earlier(at_ms) => at_ms,
         };
         order.payment = PaymentStatus::Captured { at_ms };
-        let refund_reason = if obstacle.is_none() {
-            match whereabouts {
-                SeatAvailability::Held(hold) => {
-                    // If an earlier decline detached the hold from this order, the tickets are counted under
-                    // the hold's customer keys and must move to the order's. The two sets can differ: the
-                    // order may add the buyer's keys, or have none after anonymization.
-                    let counted = if hold.order.is_some() { &order.customers } else { &hold.customers };
-                    let (less, more) = (
-                        key_difference(counted, &order.customers),
-                        key_difference(&order.customers, counted),
-                    );
-                    self.subtract_live_tickets(order.performance, &less, places.len())?;
-                    self.remove_hold(order.hold, &hold)?;
-                    self.book_seats(order, &places, held_by(order.hold), &more)?;
-                    None
-                }
-                SeatAvailability::Free => {
-                    let customers = order.customers.clone();
-                    self.book_seats(order, &places, FREE_SEAT, &customers)?;
-                    None
-                }
-                SeatAvailability::Gone(why) => Some(why),
-            }
-        } else {
+        let refund_reason = obstacle.or_else(|| whereabouts.obstacle());
+        let notice = if let Some(reason) = refund_reason {
             if let SeatAvailability::Held(hold) = whereabouts
                 && hold.order.is_some()
             {
                 self.free_hold(order.hold, &hold)?;
             }
-            obstacle
-        };
-        if let Some(reason) = refund_reason {
-            order.status = OrderStatus::Unfulfilled;
-            order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
+            set_unfulfilled(order);
+            self.fail_members(order)?;
             self.book_unfulfilled(order, amount, reason)?;
-        }
-        let notice =
-            if refund_reason.is_none() { self.book_online_sale(order)? } else { OrderNotice::Unfulfilled };
+            OrderNotice::Unfulfilled
+        } else {
+            self.take_seats(order, whereabouts)?;
+            let mut booked = Vec::with_capacity(members.len());
+            for (mut member, seats) in members {
+                self.take_seats(&mut member, seats)?;
+                booked.push(member);
+            }
+            self.book_checkout(order, booked)?
+        };
         match (refund_reason, came) {
             // Also notify the buyer of a restored order, who already received tickets from the diverged
             // replica.
@@ -229,6 +226,76 @@ impl LedgerEntry<'_> {
             (None, CaptureTiming::Earlier(_)) => {}
         }
         Ok(self.save_order(order)?)
+    }
+
+    /// Returns the members of the basket of `first`, each with the availability of its seats.
+    pub(super) fn member_seats(
+        &mut self,
+        first: &Order,
+        came: CaptureTiming,
+    ) -> Result<Vec<(Order, SeatAvailability)>, ApplyError> {
+        let mut members: Vec<(Order, SeatAvailability)> = Vec::new();
+        for member in self.basket_members(first)? {
+            let mut earlier = members.iter().map(|(other, _seats)| other).chain([first]);
+            // Each order is checked by itself, which cannot show that one capacity or code has room for two.
+            let competes = earlier.any(|other| shares_limits(&member, other));
+            let seats = if competes && !member.occupies_seats() {
+                SeatAvailability::Gone("the basket had expired when the payment arrived")
+            } else if came == CaptureTiming::Now && self.is_claim_displaced(&member)? {
+                SeatAvailability::Gone(LIMIT_REASON)
+            } else {
+                self.seat_availability(&member, &ordered_seats(&member), came)?
+            };
+            members.push((member, seats));
+        }
+        Ok(members)
+    }
+
+    /// Ends the members of a basket whose payment books nothing, and frees their seats.
+    pub(super) fn fail_members(&mut self, first: &Order) -> Result<(), FatalError> {
+        for mut member in self.basket_members(first)? {
+            if member.status == OrderStatus::AwaitingPayment {
+                self.free_hold(member.hold, &self.pending_hold(&member)?)?;
+            }
+            member.payment.clone_from(&first.payment);
+            set_unfulfilled(&mut member);
+            self.notify_buyer(&member, OrderNotice::Unfulfilled)?;
+            self.save_order(&mut member)?;
+        }
+        Ok(())
+    }
+
+    /// Gives a paid order its held or free seats. The caller must book the sale.
+    pub(super) fn take_seats(
+        &mut self,
+        order: &mut Order,
+        seats: SeatAvailability,
+    ) -> Result<(), FatalError> {
+        let places = ordered_seats(order);
+        let SeatAvailability::Held(mut hold) = seats else {
+            let customers = order.customers.clone();
+            return self.book_seats(order, &places, FREE_SEAT, &customers);
+        };
+        // If an earlier decline detached the hold from this order, the tickets are counted under the hold's customer keys
+        // and must move to the order's. The two sets can differ: the order may add the buyer's keys, or have none after
+        // anonymization.
+        let counted = if hold.order.is_some() { &order.customers } else { &hold.customers };
+        let less = key_difference(counted, &order.customers);
+        let more = key_difference(&order.customers, counted);
+        self.subtract_live_tickets(order.performance, &less, places.len())?;
+        self.remove_booked_hold(order, &mut hold)?;
+        self.book_seats(order, &places, held_by(order.hold), &more)
+    }
+
+    /// Removes the hold whose seats `order` gets. The order takes over its stock, even if a basket changed the order fee.
+    pub(super) fn remove_booked_hold(&mut self, order: &Order, hold: &mut Hold) -> Result<(), FatalError> {
+        if order.is_in_basket()
+            && hold.order.is_some()
+            && let Some((held, ordered)) = hold.pricing.as_mut().zip(order.pricing.as_ref())
+        {
+            held.lines.clone_from(&ordered.lines);
+        }
+        self.remove_hold(order.hold, hold)
     }
 
     /// Gives an order its seats. The caller must book the sale.
@@ -311,8 +378,29 @@ impl LedgerEntry<'_> {
     }
 }
 
+impl SeatAvailability {
+    pub(super) const fn obstacle(&self) -> Option<&'static str> {
+        if let Self::Gone(reason) = self { Some(*reason) } else { None }
+    }
+}
+
 impl Order {
     pub(super) fn is_impossible_payment(&self, amount: i64) -> bool {
         amount <= 0 || amount > AMOUNT_MAX.max(self.total)
     }
+}
+
+pub(super) fn ordered_seats(order: &Order) -> Vec<PricedSeat> {
+    order.tickets.iter().map(|ticket| ticket.place).collect()
+}
+
+pub(super) fn set_unfulfilled(order: &mut Order) {
+    order.status = OrderStatus::Unfulfilled;
+    order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);
+}
+
+/// Returns whether two orders draw on the same performance, or on promo codes of the same event.
+fn shares_limits(one: &Order, other: &Order) -> bool {
+    let has_code = |order: &Order| order.pricing.as_ref().is_some_and(|pricing| pricing.code.is_some());
+    one.performance == other.performance || (one.event == other.event && has_code(one) && has_code(other))
 }

@@ -3,7 +3,7 @@
 use super::declined_holds::PricedHold;
 use super::promo_codes::code_use;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
-use crate::checkout::{HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
+use crate::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
 use crate::command::{PaymentChoice, PricedSeat};
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{HoldId, PerformanceId};
@@ -82,10 +82,7 @@ impl LedgerEntry<'_> {
 
     /// With `areas`, the hold is also [resized](crate::checkout::HoldResize).
     pub(super) fn reprice_hold(&mut self, request: &Repricing, areas: Option<&[u16]>) -> CommandResult {
-        let mut hold = self.load_unexpired_hold(request.hold, request.secret)?;
-        if let Some(order) = hold.order {
-            return Err(Refusal::HoldOrdered { order }.into());
-        }
+        let mut hold = self.load_unordered_hold(request.hold, request.secret)?;
         let kind = if hold.is_reservation() { SaleKind::Counter } else { SaleKind::Online };
         if hold.is_reservation() {
             // The clerk made the choices. The customer of a payment link can only price them again, as a new tax requires.
@@ -145,6 +142,17 @@ impl LedgerEntry<'_> {
         total: i64,
         payment: &PaymentChoice,
     ) -> Result<Option<Box<OrderDetails>>, ApplyError> {
+        self.check_form(performance, pricing, Some(total), payment.checkout.as_deref())
+    }
+
+    /// Like [`check_checkout`](Self::check_checkout). Without a `total`, the caller checks the amounts.
+    pub(super) fn check_form(
+        &mut self,
+        performance: PerformanceId,
+        pricing: Option<&Pricing>,
+        total: Option<i64>,
+        checkout: Option<&Checkout>,
+    ) -> Result<Option<Box<OrderDetails>>, ApplyError> {
         if self.level < levels::ORDER_LINES {
             return Ok(None);
         }
@@ -152,11 +160,13 @@ impl LedgerEntry<'_> {
         if pricing.and_then(|pricing| pricing.tax) != terms.rules().tax {
             return Err(PricingRefusal::TaxChanged.into());
         }
-        let Some(checkout) = payment.checkout.as_deref() else { return Ok(None) };
+        let Some(checkout) = checkout else { return Ok(None) };
         if checkout.billing_address.chars().count() > MAX_ANSWER_CHARS {
             return Err(Refusal::Invalid("the billing address is too long".to_owned()).into());
         }
-        checkout.check_amounts(total, total, terms.currency)?;
+        if let Some(total) = total {
+            checkout.check_amounts(total, total, terms.currency)?;
+        }
         Ok(checkout.details(&terms.rules().questions)?)
     }
 }

@@ -4,7 +4,7 @@ use super::LedgerEntry;
 use super::commit::SeatRelease;
 use super::history::Cause;
 use crate::change::OrderNotice;
-use crate::commerce::PurchaseChange;
+use crate::commerce::{PurchaseChange, PurchaseState, read_purchase};
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::levels;
@@ -32,6 +32,41 @@ impl LedgerEntry<'_> {
         self.inherit_door_note(&old, order)?;
         self.inherit_confirmations(&old, order)?;
         Ok(OrderNotice::Exchanged)
+    }
+
+    /// Books the sale of a [purchase](Self::open_purchase) whose orders all have their seats, and saves the `members`.
+    /// The caller must save the `first` order.
+    pub(super) fn book_joint_sale(
+        &mut self,
+        first: &mut Order,
+        members: Vec<Order>,
+    ) -> Result<(), FatalError> {
+        let cause = Cause::by(first.sold_by().cloned().unwrap_or(Actor::Buyer));
+        let purchase = read_purchase(&*self.tables.offices, first)?
+            .ok_or_else(|| FatalError::contradiction(format!("{} has no stored purchase", first.id)))?;
+        let orders = std::iter::once(first.clone()).chain(members).collect();
+        let state =
+            PurchaseState { purchase, orders, used: Vec::new(), is_stored: true, surrendered: Vec::new() };
+        let plan = self
+            .plan_in(state, first, PurchaseChange::Sale, &cause)
+            .map_err(|error| error.into_fatal(first.id))?;
+        self.commit(first, plan, SeatRelease::All, &cause).map(drop)
+    }
+
+    /// Like [`book_online_sale`](Self::book_online_sale). Also books, announces and saves the `members` of a basket.
+    pub(super) fn book_checkout(
+        &mut self,
+        first: &mut Order,
+        members: Vec<Order>,
+    ) -> Result<OrderNotice, FatalError> {
+        if members.is_empty() {
+            return self.book_online_sale(first);
+        }
+        for member in &members {
+            self.notify_buyer(member, OrderNotice::Booked)?;
+        }
+        self.book_joint_sale(first, members)?;
+        Ok(OrderNotice::Booked)
     }
 
     /// Like [`book_sale`](Self::book_sale), for an order that was placed from a hold.

@@ -44,7 +44,7 @@ impl LedgerEntry<'_> {
         Ok(old.organization.zip(new.organization).is_some_and(|(old, new)| old != new))
     }
 
-    fn event_seller(&mut self, venue: u32, event: EventId) -> Result<Seller, FatalError> {
+    pub(super) fn event_seller(&mut self, venue: u32, event: EventId) -> Result<Seller, FatalError> {
         Ok(match self.memory.sellers.entry((venue, event)) {
             Entry::Occupied(cached) => *cached.get(),
             Entry::Vacant(slot) => *slot.insert(self.tables.offices.event_seller(venue, event)?),

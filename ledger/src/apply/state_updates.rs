@@ -5,6 +5,7 @@ use redb::ReadableTable;
 use super::erased_tables::Erased;
 use super::office::RESERVATION_HOLDER;
 use super::{ApplyError, LedgerEntry};
+use crate::basket::JoinedHold;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
@@ -136,6 +137,9 @@ impl LedgerEntry<'_> {
         self.steps.unmark_declined(self, id, hold)?;
         self.forget_held_back(id, hold)?;
         self.delete_card_message(id, hold)?;
+        if hold.extended {
+            self.tables.offices.delete_record::<JoinedHold>(hold.performance.office().0, id.0)?;
+        }
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
             if self.load_payment_link(id, hold)?.is_some() {

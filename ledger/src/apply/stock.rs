@@ -155,7 +155,10 @@ impl LedgerEntry<'_> {
         let performance = hold.performance;
         let Some(mut stock) = self.load_stock(performance)? else { return Ok(()) };
         let claim = self.replace_stock_claim(performance, &mut stock, id.0, None)?;
-        self.released_claim = Some(ReleasedClaim { performance, pricing: hold.pricing.clone(), claim });
+        if self.level < levels::BASKETS {
+            self.released_claims.clear();
+        }
+        self.released_claims.push(ReleasedClaim { performance, pricing: hold.pricing.clone(), claim });
         self.save_stock(performance, &stock)
     }
 
@@ -204,7 +207,9 @@ impl LedgerEntry<'_> {
     /// Returns whether an order can still have its tiers and add-ons. Its `hold` may be gone or repriced.
     pub(super) fn has_stock_for(&mut self, order: &Order, hold: Option<&Hold>) -> Result<bool, FatalError> {
         let Some(mut stock) = self.load_stock(order.performance)? else { return Ok(true) };
-        if hold.is_some_and(|hold| hold.pricing == order.pricing) {
+        if hold.is_some_and(|hold| {
+            hold.pricing == order.pricing || (order.is_in_basket() && hold.order == Some(order.id))
+        }) {
             return Ok(true);
         }
         let claimant = Claimant::from_order(order);
@@ -308,11 +313,11 @@ impl LedgerEntry<'_> {
         claimant: &Claimant<'_>,
     ) -> Result<Option<StockClaim>, FatalError> {
         let (performance, Some(pricing)) = (claimant.performance, claimant.pricing) else { return Ok(None) };
-        let is_same_sale = |released: &mut ReleasedClaim| {
+        let is_same_sale = |released: &ReleasedClaim| {
             released.performance == performance && released.pricing.as_deref() == Some(pricing)
         };
-        if let Some(released) = self.released_claim.take_if(is_same_sale) {
-            return Ok(released.claim);
+        if let Some(index) = self.released_claims.iter().rposition(is_same_sale) {
+            return Ok(self.released_claims.remove(index).claim);
         }
         let mut replaced_seats = Vec::new();
         if let Some(replacement) = claimant.replacement

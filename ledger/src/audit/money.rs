@@ -160,14 +160,16 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
 fn is_transfer_settled(order: &Order) -> bool {
     let amount = |deed| if let OrderAction::InvoiceWrittenOff(amount) = deed { amount } else { 0 };
     let written_off: i64 = order.remarks().map(|(_at_ms, remark)| amount(remark.deed)).sum();
-    order.receivable() == 0 && order.invoice_payments() + written_off >= order.total
+    order.receivable() == 0 && order.invoice_payments() + written_off >= order.amount_due()
 }
 
 /// Returns whether a bank transfer lacks a part of its total, which is receivable only until the order ends.
 fn is_transfer_open(order: &Order) -> bool {
     let shortfall = order.transfer_shortfall();
     let receivable = if order.awaits_transfer() { shortfall } else { 0 };
-    order.is_unpaid_transfer() && shortfall > 0 && order.receivable() == receivable
+    order.is_unpaid_transfer()
+        && (shortfall > 0 || order.is_basket_member())
+        && order.receivable() == receivable
 }
 
 /// Returns the conditions for an order's stored account, each with a description of its violation.

@@ -351,6 +351,7 @@ impl SeatAuditor {
         findings.check(
             order.status != OrderStatus::AwaitingPayment
                 || order.charge_task.is_some()
+                || order.is_basket_member()
                 || order.awaits_transfer(),
             || format!("{id} awaits payment, but nobody asks for it"),
         );

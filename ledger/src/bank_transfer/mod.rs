@@ -87,6 +87,10 @@ pub(crate) struct OpenTransfer {
     #[stored(since = 13)]
     #[serde(default)]
     pub(crate) mailbox: Option<CustomerKey>,
+    /// A basket counts as one of its buyer's open orders.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub(crate) is_basket_member: bool,
 }
 
 impl TransferDue<'_> {
@@ -135,7 +139,8 @@ impl Order {
     /// Returns whether the buyer chose to pay by bank transfer, whether or not the money has arrived.
     #[must_use]
     pub fn is_paid_by_transfer(&self) -> bool {
-        self.choice.gateway == BANK_TRANSFER_GATEWAY && self.amount_due() > 0
+        self.choice.gateway == BANK_TRANSFER_GATEWAY
+            && (self.amount_due() > 0 || (self.is_basket_member() && self.payment != PaymentStatus::Free))
     }
 
     /// Returns whether no gateway has the order's money, so that a person must pay its refunds.
@@ -171,7 +176,7 @@ impl Order {
     /// Returns the payment that would complete an [unpaid transfer](Self::is_unpaid_transfer), in minor units.
     #[must_use]
     pub fn transfer_shortfall(&self) -> i64 {
-        self.total - self.transfer_received()
+        self.amount_due() - self.transfer_received()
     }
 
     /// Returns the amount that the buyer has yet to transfer for this order or its invoice, in minor units.

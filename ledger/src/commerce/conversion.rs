@@ -46,7 +46,7 @@ impl Purchase {
 
 impl OrderAccount {
     /// Returns the account of an order that has no charge yet.
-    pub(super) fn unsold(order: &Order) -> Self {
+    pub(crate) fn unsold(order: &Order) -> Self {
         let line = |item, ticket, rate, price| Line {
             item,
             ticket,

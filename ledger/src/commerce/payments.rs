@@ -18,7 +18,7 @@ impl Purchase {
     pub(super) fn payments_due(&self, order: &Order) -> Vec<Payment> {
         let listed: Vec<Payment> =
             self.payments_of(order).filter(|payment| payment.due > 0).copied().collect();
-        if listed.is_empty() { vec![order.own_payment()] } else { listed }
+        if listed.is_empty() { vec![order.payment_of(order.amount_due())] } else { listed }
     }
 
     pub(super) fn payments_of<'p>(&'p self, order: &'p Order) -> impl Iterator<Item = &'p Payment> {
@@ -64,11 +64,11 @@ impl Order {
         }
     }
 
-    /// Returns the payment with which the order pays for itself. An invoice or transfer is due through the bank.
-    fn own_payment(&self) -> Payment {
+    /// Returns the payment with which the order collects `due`. An invoice or transfer is due through the bank.
+    pub(crate) fn payment_of(&self, due: i64) -> Payment {
         let is_paid_later = self.payment == PaymentStatus::Invoiced || self.is_paid_by_transfer();
         let tender = if is_paid_later { Tender::Bank } else { self.tender() };
-        Payment { order: self.id, tender, held: 0, due: self.amount_due() }
+        Payment { order: self.id, tender, held: 0, due }
     }
 }
 

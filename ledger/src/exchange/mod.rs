@@ -129,10 +129,13 @@ impl Hold {
 
 impl Order {
     /// Returns the part of the total that the order's own payment covers, in minor units. Replaced tickets pay for the
-    /// rest.
+    /// rest. Once a [basket](crate::basket) is sold, the payment of its first order also covers its members.
     #[must_use]
     pub fn amount_due(&self) -> i64 {
-        self.total - self.replacement().map_or(0, |replacement| replacement.credit)
+        if self.is_basket_member() {
+            return 0;
+        }
+        self.total + self.paid_for_members() - self.replacement().map_or(0, |replacement| replacement.credit)
     }
 
     /// Returns the exchange that the order was placed for, even if it is pending or has failed.

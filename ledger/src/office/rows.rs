@@ -20,6 +20,7 @@ use crate::accounting::periods::{GuestPeriod, GuestSeries, PeriodStarts};
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
 use crate::answers::AnswerChanges;
 use crate::bank_transfer::{OpenTransfer, PaymentEvents};
+use crate::basket::JoinedHold;
 use crate::campaigns::CampaignOrder;
 use crate::card_products::HeldCardMessage;
 use crate::commerce::{Purchase, Seller, StatementEntry, Transaction};
@@ -79,6 +80,7 @@ kinds! {
     5 Remove DeviceJob; // till, receipt number
     6 Remove Reservation; // performance, hold
     212 Remove PaymentLink; // performance, hold
+    213 Remove JoinedHold; // own office, hold
     7 KeepWithOrder DoorNote; // performance, order
     8 Keep AdmissionRules; // performance or own office, 0
     9 KeepWithOrder TicketAttendance; // performance, ticket

@@ -317,7 +317,7 @@ impl Reader<'_> {
         order.other_orders(|id| self.linked_order(id))
     }
 
-    fn linked_order(&self, id: OrderId) -> Result<Order, FatalError> {
+    pub(crate) fn linked_order(&self, id: OrderId) -> Result<Order, FatalError> {
         self.order(id)?.ok_or_else(|| {
             FatalError::contradiction(format!("{id} is part of a purchase, but does not exist"))
         })

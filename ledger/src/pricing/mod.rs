@@ -24,6 +24,7 @@ mod quantity_limits;
 mod refusal;
 mod replacements;
 mod rules;
+mod shared_fee;
 
 pub(crate) use calculation::TicketPrice;
 pub use calculation::{Basket, CodeDiscount, PriceList, SaleKind};
@@ -37,3 +38,4 @@ pub use rules::{
     AddOn, Donation, Fee, FeeScope, GroupDiscount, LineRefund, MAX_RULES, MAX_TEXT_CHARS, PayLater, Question,
     Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd,
 };
+pub(crate) use shared_fee::{FeePart, share_order_fee};

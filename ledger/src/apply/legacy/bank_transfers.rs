@@ -60,7 +60,7 @@ impl LedgerEntry<'_> {
             let Some(due) = order.transfer_due() else { continue };
             let due_at_ms = rescheduled_due_ms(due.due_at_ms, self.at.now_ms, starts_at_ms);
             if due_at_ms != due.due_at_ms {
-                let (instructions, mut hold) = (due.instructions.to_owned(), self.transfer_hold(&order)?);
+                let (instructions, mut hold) = (due.instructions.to_owned(), self.pending_hold(&order)?);
                 self.set_expiry(order.hold, &mut hold, due_at_ms);
                 self.save_hold(order.hold, &hold)?;
                 self.add_remark(
@@ -76,7 +76,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn post_withdrawal(&mut self, mut order: Order, cause: &Cause<'_>) -> CommandResult {
-        let hold = self.transfer_hold(&order)?;
+        let hold = self.pending_hold(&order)?;
         order.decline_transfer(WITHDRAWN_CODE);
         // The cast is safe: an order has at most 200 tickets.
         let tickets = order.tickets.len() as u16;
@@ -111,7 +111,7 @@ impl LedgerEntry<'_> {
         }
         let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
         let seats = match order.awaits_transfer() {
-            true => SeatAvailability::Held(self.transfer_hold(order)?),
+            true => SeatAvailability::Held(self.pending_hold(order)?),
             false => self.seat_availability(order, &places, came)?,
         };
         // If the seats are gone, any amount is returned.

@@ -183,9 +183,10 @@ impl Draft<'_> {
         tickets
     }
 
-    /// Returns `payer` and the orders that descend from it by exchanges.
+    /// Returns `payer`, the members of its basket, and the orders that descend from them by exchanges.
     pub(super) fn orders_paid_by(&self, payer: usize) -> Vec<usize> {
         let mut orders = vec![payer];
+        orders.extend(self.members_of(payer));
         for later in payer + 1..self.changes.len() {
             let replaced = self.order(later).replacement().map(|replacement| replacement.order);
             if orders.iter().any(|order| Some(self.order(*order).id) == replaced) {

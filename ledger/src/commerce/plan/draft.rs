@@ -30,7 +30,7 @@ pub(crate) struct Draft<'c> {
 /// The plan's changes to one order.
 #[derive(Default)]
 pub(super) struct OrderChange {
-    /// The part of the price that replaced tickets pay. It is negative for their order.
+    /// The part of the price that replaced tickets or a basket's first order pay. It is negative for their order.
     pub(super) exchange_credit: i64,
     /// The money with which a till settled a balance. Postings have it under `Bank`, like every manual settlement.
     pub(super) settled_at_till: i64,
@@ -213,6 +213,7 @@ impl<'c> Draft<'c> {
             changed.extend((has_content || change.is_edited).then_some((index, change.was_blocked)));
             transactions.extend(has_content.then_some(transaction));
         }
+        share_payment_status(&mut state.orders, &mut changed);
         debug_assert_eq!(transactions.iter().map(|transaction| transaction.balances.shared).sum::<i64>(), 0);
         // After a sale alone, the purchase can be derived from its order, unless the tickets are still pending.
         state.is_stored |= cause != TransactionCause::Sale || state.orders[0].is_paid_by_transfer();
@@ -229,6 +230,19 @@ impl<'c> Draft<'c> {
         if amount != 0 {
             let amount = Amount::new(amount, 0);
             self.changes[order].charges.push(Charge { kind, line: None, rate: TaxClass::None, amount });
+        }
+    }
+}
+
+/// Copies the payment status of a basket's first order to its members, and adds those that change to `changed`.
+fn share_payment_status(orders: &mut [Order], changed: &mut Vec<(usize, bool)>) {
+    let Some((first, others)) = orders.split_first_mut() else { return };
+    for (index, order) in (1..).zip(others) {
+        if order.is_basket_member() && order.payment != first.payment {
+            order.payment.clone_from(&first.payment);
+            if changed.iter().all(|change| change.0 != index) {
+                changed.push((index, order.is_blocked()));
+            }
         }
     }
 }

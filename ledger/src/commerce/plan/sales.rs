@@ -23,6 +23,12 @@ impl Draft<'_> {
             return Ok(TransactionCause::Sale);
         }
         (0..self.account(order).lines.len()).for_each(|line| self.set_sold((order, line), true));
+        for member in self.members_of(order) {
+            (0..self.account(member).lines.len()).for_each(|line| self.set_sold((member, line), true));
+            let total = self.order(member).total;
+            self.changes[member].exchange_credit = total;
+            self.changes[order].exchange_credit -= total;
+        }
         for payment in self.state.purchase.payments_due(self.order(order)) {
             self.collect(order, payment)?;
         }
@@ -30,6 +36,11 @@ impl Draft<'_> {
             return Ok(TransactionCause::Sale);
         };
         self.replace(order, &replacement).and(Ok(TransactionCause::Exchange))
+    }
+
+    /// Returns the members of the basket if `order` is its first order.
+    pub(super) fn members_of(&self, order: usize) -> Vec<usize> {
+        (1..self.changes.len()).filter(|other| order == 0 && self.order(*other).is_basket_member()).collect()
     }
 
     /// Books the amount that is due from one payment of a sale. Money through the bank arrives later.
@@ -143,8 +154,12 @@ impl Draft<'_> {
         refund: Option<i64>,
     ) -> Result<(), Refusal> {
         self.check_tickets(order, tickets)?;
-        let lines =
-            self.state.lines_ended_by(&tickets.iter().map(|ticket| (order, *ticket)).collect::<Vec<_>>());
+        let lines = if self.order(order).is_unpaid_transfer() && self.order(order).is_in_basket() {
+            // One transfer books the whole basket or nothing.
+            self.lines_where(|_order, line| line.is_sold)
+        } else {
+            self.state.lines_ended_by(&tickets.iter().map(|ticket| (order, *ticket)).collect::<Vec<_>>())
+        };
         if let Some(amount) = refund.filter(|amount| *amount != 0) {
             self.check_refund(amount, self.open_total(&lines))?;
         }

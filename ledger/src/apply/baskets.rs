@@ -1,0 +1,299 @@
+//! Joining holds to a [basket](crate::basket), and ordering them with one payment.
+
+use std::collections::BTreeSet;
+
+use super::orders::{check_account, check_buyer};
+use super::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::basket::{
+    BasketHold, BasketOrder, BasketRefusal, JoinedHold, MAX_HOLD_MS, MAX_HOLDS, MAX_TICKETS, PlacedBasket,
+    price_holds,
+};
+use crate::checkout::{OrderDetails, check_answer_keys};
+use crate::command::{Holder, Outcome, Secret};
+use crate::commerce::{OrderAccount, Payment, Purchase};
+use crate::error::FatalError;
+use crate::extended::{ExtendedOutcome, ExtendedRefusal};
+use crate::hold::{CustomerKey, Hold};
+use crate::ids::{HoldId, OfficeId};
+use crate::money::Money;
+use crate::office::rows::OfficeRows;
+use crate::order::{Order, OrderStatus};
+use crate::refusal::Refusal;
+use crate::terms::Terms;
+
+/// Like [`ExtendedCommandResult`], for one step of a basket's command.
+type BasketResult<T> = Result<Result<T, BasketRefusal>, ApplyError>;
+
+/// The results of a hold's checks that its order stores.
+struct CheckedHold {
+    more_customers: Vec<CustomerKey>,
+    details: Option<Box<OrderDetails>>,
+}
+
+impl LedgerEntry<'_> {
+    pub(super) fn join_holds(&mut self, listed: &[(HoldId, Secret)], extend: bool) -> ExtendedCommandResult {
+        let mut holds = match self.load_basket(listed)? {
+            Ok(holds) => holds,
+            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
+        };
+        let mut earliest_ms = u64::MAX;
+        let mut latest_ms = 0_u64;
+        let mut limit_ms = u64::MAX;
+        let mut extension_ms = if extend { u64::MAX } else { 0 };
+        for (id, hold) in &holds {
+            earliest_ms = earliest_ms.min(hold.expires_at_ms);
+            latest_ms = latest_ms.max(hold.expires_at_ms);
+            limit_ms = limit_ms.min(id.millis().saturating_add(MAX_HOLD_MS));
+            extension_ms = extension_ms.min(self.inventory(hold.performance)?.offer.terms.extension_ms);
+        }
+        let until_ms = latest_ms.saturating_add(extension_ms).min(limit_ms);
+        if extend && until_ms <= earliest_ms {
+            return Err(Refusal::NotExtendable.into());
+        }
+        // All checks passed; no rejection past this point.
+        for (id, hold) in holds.iter_mut().filter(|(_id, hold)| hold.expires_at_ms < until_ms) {
+            self.set_expiry(*id, hold, until_ms);
+        }
+        self.mark_basket(&mut holds)?;
+        Ok(Ok(ExtendedOutcome::Base(Outcome::Extended { expires_at_ms: until_ms.max(earliest_ms) })))
+    }
+
+    pub(super) fn order_holds(&mut self, request: &BasketOrder) -> ExtendedCommandResult {
+        let BasketOrder { buyer, payment, .. } = request;
+        let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
+        let mut holds = match self.load_basket(&listed)? {
+            Ok(holds) => holds,
+            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
+        };
+        self.check_sales_open(listed[0].0.partition())?;
+        check_buyer(buyer)?;
+        check_account(payment)?;
+        let mut terms = Vec::with_capacity(holds.len());
+        for (_id, hold) in &holds {
+            terms.push(self.inventory(hold.performance)?.offer.terms.clone());
+        }
+        // The stored holds keep their own order fees, because the buyer can order them separately after a decline.
+        let mut priced: Vec<Hold> =
+            holds.iter().map(|(_id, hold)| Hold { secret: listed[0].1, ..hold.clone() }).collect();
+        price_holds(Some(&*self.tables.offices), &mut priced, &terms)?;
+        let total = Money { amount: priced.iter().map(Hold::total).sum(), currency: terms[0].currency };
+        let due = total.amount;
+        let mut checked = match self.check_basket(request, &priced, &terms, due)? {
+            Ok(checked) => checked,
+            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
+        };
+        if let Some(checkout) = &payment.checkout {
+            checkout.check_amounts(total.amount, due, total.currency)?;
+        }
+
+        // All checks passed; no rejection past this point.
+        let payer = priced.iter().position(|hold| hold.total() > 0).unwrap_or(0);
+        holds[..=payer].rotate_right(1);
+        priced[..=payer].rotate_right(1);
+        checked[..=payer].rotate_right(1);
+        let mut orders = Vec::with_capacity(holds.len());
+        let mut metadata = None;
+        for (((id, _stored), hold), checked) in holds.iter().zip(&priced).zip(checked) {
+            let (order, purchase) =
+                self.draft_order(*id, hold, &checked.more_customers, buyer, payment, checked.details)?;
+            orders.push(order);
+            metadata = Some(purchase);
+        }
+        if orders.len() > 1 {
+            let payments = vec![orders[0].payment_of(due)];
+            self.open_purchase(&mut orders, payments)?;
+            // The gateway's metadata describes one order, so it cannot rebook this payment after a rollback.
+            metadata = None;
+        }
+        let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
+        let status = self.start_payment(orders, &mut holds, due, metadata)?;
+        if let Some(campaign) = &request.campaign {
+            for id in &ids {
+                self.attribute_order(*id, campaign)?;
+            }
+        }
+        let first_order = ids[0];
+        ids[..=payer].rotate_left(1);
+        Ok(Ok(ExtendedOutcome::BasketOrdered(PlacedBasket { first_order, orders: ids, status, total })))
+    }
+
+    /// Makes holds count as one open hold, and saves them. Each call creates a new basket, so that repeated calls cannot
+    /// grow one beyond its limits.
+    pub(super) fn mark_basket(&mut self, holds: &mut [(HoldId, Hold)]) -> Result<(), FatalError> {
+        let Some((_id, first)) = holds.first() else { return Ok(()) };
+        let basket = JoinedHold(self.next_id(first.performance));
+        for (id, hold) in holds {
+            hold.extended = true;
+            self.tables.offices.put_record(hold.performance.office().0, id.0, &basket)?;
+            self.save_hold(*id, hold)?;
+        }
+        Ok(())
+    }
+
+    /// Rejects another hold for a holder who has reached the limit of open holds. A basket counts as one.
+    pub(super) fn check_open_holds(&self, holder: Holder) -> Result<(), ApplyError> {
+        let max = self.limits.holds_per_holder_max;
+        if !self.memory.has_open_holds(holder, max) {
+            return Ok(());
+        }
+        let mut counted = BTreeSet::new();
+        for id in self.memory.holds_of(holder) {
+            let joined =
+                self.tables.offices.one::<JoinedHold>(OfficeId::for_venue(id.partition()).0, id.0)?;
+            counted.insert(joined.map_or(id.0, |basket| basket.0));
+            if counted.len() >= max as usize {
+                return Err(Refusal::TooManyHolds { max }.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes new orders one purchase, for which the first collects `payments`. The caller must save the orders.
+    pub(super) fn open_purchase(
+        &mut self,
+        orders: &mut [Order],
+        payments: Vec<Payment>,
+    ) -> Result<(), FatalError> {
+        let first_order = orders[0].id;
+        for order in &mut *orders {
+            order.purchase_part().first_order = first_order;
+        }
+        let accounts = orders.iter().map(OrderAccount::unsold).collect();
+        let purchase = Purchase { seller: self.seller_of(&orders[0])?, accounts, payments };
+        self.tables.offices.put_record(orders[0].performance.office().0, first_order.0, &purchase)
+    }
+
+    /// Loads the other orders that were placed together with `order`. A plain order needs no read.
+    pub(super) fn basket_members(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
+        if order.purchase.is_none() || order.replacement().is_some() {
+            return Ok(Vec::new());
+        }
+        let mut others = self.other_orders(order)?;
+        others.retain(|other| other.replacement().is_none());
+        Ok(others)
+    }
+
+    /// Returns the order whose checkout pays for `order`.
+    pub(super) fn payer_of(&self, order: Order) -> Result<Order, FatalError> {
+        if order.is_basket_member() { self.load_linked_order(order.purchase_id()) } else { Ok(order) }
+    }
+
+    /// Moves the expiry of every hold that awaits the payment of `first`.
+    pub(super) fn set_payment_expiry(&mut self, first: &Order, expires_at_ms: u64) -> Result<(), FatalError> {
+        let members = self.basket_members(first)?;
+        for order in
+            members.iter().chain([first]).filter(|order| order.status == OrderStatus::AwaitingPayment)
+        {
+            let mut hold = self.pending_hold(order)?;
+            self.set_expiry(order.hold, &mut hold, expires_at_ms);
+            self.save_hold(order.hold, &hold)?;
+        }
+        Ok(())
+    }
+
+    /// Loads open holds that one payment can cover. The result is never empty.
+    fn load_basket(&mut self, listed: &[(HoldId, Secret)]) -> BasketResult<Vec<(HoldId, Hold)>> {
+        if !(1..=MAX_HOLDS).contains(&listed.len()) {
+            return Ok(Err(BasketRefusal::HoldCount));
+        }
+        let venue = listed[0].0.partition();
+        let mut holds: Vec<(HoldId, Hold)> = Vec::with_capacity(listed.len());
+        let mut basket_currency = None;
+        let mut basket_seller = None;
+        for &(id, secret) in listed {
+            if id.partition() != venue {
+                return Ok(Err(BasketRefusal::PaidSeparately(id)));
+            }
+            if holds.iter().any(|(known, _hold)| *known == id) {
+                return Ok(Err(BasketRefusal::Duplicate(id)));
+            }
+            let hold = match self.load_unordered_hold(id, secret) {
+                Ok(hold) => hold,
+                Err(error) => return refuse_hold(id, error),
+            };
+            let Terms { currency, event, .. } = self.inventory(hold.performance)?.offer.terms;
+            // Until an event's seller is recorded, only the node can check it.
+            let seller = self.event_seller(venue, event)?.organization;
+            if hold.exchange.is_some()
+                || hold.is_reservation()
+                || *basket_currency.get_or_insert(currency) != currency
+                || seller.is_some_and(|seller| *basket_seller.get_or_insert(seller) != seller)
+            {
+                return Ok(Err(BasketRefusal::PaidSeparately(id)));
+            }
+            holds.push((id, hold));
+        }
+        if holds.iter().map(|(_id, hold)| hold.places.len()).sum::<usize>() > MAX_TICKETS {
+            return Ok(Err(BasketRefusal::TooManyTickets));
+        }
+        Ok(Ok(holds))
+    }
+
+    fn check_basket(
+        &mut self,
+        request: &BasketOrder,
+        holds: &[Hold],
+        terms: &[Terms],
+        due: i64,
+    ) -> BasketResult<Vec<CheckedHold>> {
+        if let Some(checkout) =
+            request.payment.checkout.as_ref().filter(|checkout| !checkout.answers.is_empty())
+        {
+            let questions: Vec<_> =
+                terms.iter().flat_map(|terms| &terms.rules().questions).cloned().collect();
+            check_answer_keys(&questions, &checkout.answers)?;
+        }
+        let mut checked = Vec::with_capacity(holds.len());
+        for (index, entry) in request.holds.iter().enumerate() {
+            match self.check_basket_hold(request, entry, &holds[index], &holds[..index], due) {
+                Ok(hold) => checked.push(hold),
+                Err(error) => return refuse_hold(entry.hold, error),
+            }
+        }
+        Ok(Ok(checked))
+    }
+
+    /// Runs the checks of a single order, as if the `earlier` holds were already ordered.
+    fn check_basket_hold(
+        &mut self,
+        request: &BasketOrder,
+        entry: &BasketHold,
+        hold: &Hold,
+        earlier: &[Hold],
+        due: i64,
+    ) -> Result<CheckedHold, ApplyError> {
+        let performance = hold.performance;
+        self.check_orderable(performance)?;
+        let same: Vec<&Hold> =
+            earlier.iter().filter(|other| other.performance == performance).chain([hold]).collect();
+        let more_customers =
+            self.check_buyer_limit(performance, &request.buyer, &hold.customers, hold.places.len())?;
+        let limit = self.inventory(performance)?.offer.terms.ticket_limit;
+        for customer in more_customers.iter().filter(|_customer| same.len() > 1) {
+            let uncounted = same.iter().filter(|other| !other.customers.contains(customer));
+            let tickets: usize = uncounted.map(|other| other.places.len()).sum();
+            let claimed = self.claims_against(performance, *customer, &request.buyer)?;
+            self.check_ticket_limit(performance, limit, *customer, claimed + tickets)?;
+        }
+        let tickets = same.iter().map(|other| other.places.len()).sum();
+        self.check_transfer(performance, (tickets, due), &request.buyer, &request.payment)?;
+
+        let mut form = request.payment.checkout.clone();
+        if form.is_some() || !entry.answers.is_empty() {
+            let questions = &self.inventory(performance)?.offer.terms.rules().questions;
+            let form = form.get_or_insert_default();
+            form.answers.retain(|answer| questions.iter().any(|question| question.key == answer.0));
+            form.answers = [entry.answers.as_slice(), form.answers.as_slice()].concat();
+        }
+        let details = self.check_form(performance, hold.pricing.as_deref(), None, form.as_deref())?;
+        Ok(CheckedHold { more_customers, details })
+    }
+}
+
+/// Names the hold in a refusal, and passes a fatal error on.
+fn refuse_hold<T>(hold: HoldId, error: ApplyError) -> BasketResult<T> {
+    match error {
+        ApplyError::Refused(refusal) => Ok(Err(BasketRefusal::Hold { hold, refusal })),
+        fatal @ ApplyError::Broken(_) => Err(fatal),
+    }
+}

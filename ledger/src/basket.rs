@@ -1,0 +1,199 @@
+//! Baskets: holds of one venue, seller and currency that are ordered together and paid once.
+//!
+//! Each hold becomes an ordinary order. The *first order* has the payment, with its refunds, disputes and receivable. The
+//! others are its *members*: they show the status of that payment, and share its money through the
+//! [purchase](crate::commerce::Purchase), which is stored at checkout.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::campaigns::Campaign;
+use crate::command::{PaymentChoice, Secret};
+use crate::commerce::read_other_orders;
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::{HoldId, OrderId};
+use crate::money::{Money, PostingAccount};
+use crate::office::rows::OfficeRows;
+use crate::order::{Buyer, Order, OrderStatus};
+use crate::pricing::SaleKind;
+pub(crate) use crate::pricing::{FeePart, share_order_fee};
+use crate::read::Reader;
+use crate::refusal::Refusal;
+use crate::terms::Terms;
+
+/// Maximum number of holds in a basket.
+pub const MAX_HOLDS: usize = 20;
+/// Maximum number of tickets in a basket.
+pub const MAX_TICKETS: usize = 200;
+/// A basket extends its holds until at most this long after the oldest was placed.
+pub const MAX_HOLD_MS: u64 = 30 * 60_000;
+
+/// Arguments of [`ExtendedCommand::OrderHolds`](crate::ExtendedCommand::OrderHolds).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct BasketOrder {
+    /// The holds. Every order gets the secret of the first one.
+    pub holds: Vec<BasketHold>,
+    /// The buyer of every order.
+    pub buyer: Buyer,
+    /// The amounts of its checkout cover the whole basket. Each of its answers goes to all holds that ask the question.
+    pub payment: PaymentChoice,
+    /// The campaign that the buyer came from.
+    pub campaign: Option<Box<Campaign>>,
+}
+
+/// One hold of a [`BasketOrder`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 3)]
+#[non_exhaustive]
+pub struct BasketHold {
+    /// Unique id of the hold.
+    pub hold: HoldId,
+    /// The hold's secret.
+    pub secret: Secret,
+    /// Keys of questions with their answers. They take precedence over those of the basket.
+    pub answers: Vec<(String, String)>,
+}
+
+/// The orders that a [`BasketOrder`] placed.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct PlacedBasket {
+    /// The order that has the payment: that of the first hold that is not free, if there is one.
+    pub first_order: OrderId,
+    /// The order of each hold.
+    pub orders: Vec<OrderId>,
+    /// The status of every order.
+    pub status: OrderStatus,
+    /// The sum of the orders' totals.
+    pub total: Money,
+}
+
+/// The reason why holds cannot be joined or ordered together. All of them keep their seats.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum BasketRefusal {
+    /// One hold fails a check that also applies to a single order.
+    #[error("{hold}: {refusal}")]
+    #[stored(since = 20, fields = 2)]
+    Hold {
+        /// The first hold that fails.
+        hold: HoldId,
+        /// The reason.
+        refusal: Refusal,
+    },
+    /// The basket is empty, or has more than [`MAX_HOLDS`].
+    #[error("a basket has between 1 and 20 holds")]
+    #[stored(since = 20)]
+    HoldCount,
+    /// The basket has more than [`MAX_TICKETS`].
+    #[error("a basket has at most 200 tickets")]
+    #[stored(since = 20)]
+    TooManyTickets,
+    /// The hold is listed twice.
+    #[error("{0} is listed twice")]
+    #[stored(since = 20)]
+    Duplicate(HoldId),
+    /// The hold has another venue, seller or currency than the first, or is for an exchange or a reservation.
+    #[error("{0} must be paid separately")]
+    #[stored(since = 20)]
+    PaidSeparately(HoldId),
+}
+
+/// The id of the basket that a hold was last joined to. Only an [extended](Hold::extended) hold can have this row.
+#[derive(Stored, Deserialize)]
+#[stored(since = 20)]
+pub(crate) struct JoinedHold(pub(crate) u128);
+
+impl BasketOrder {
+    /// Creates the request without optional data.
+    #[must_use]
+    pub const fn new(holds: Vec<BasketHold>, buyer: Buyer, payment: PaymentChoice) -> Self {
+        Self { holds, buyer, payment, campaign: None }
+    }
+}
+
+impl BasketHold {
+    /// Creates an entry without answers of its own.
+    #[must_use]
+    pub const fn new(hold: HoldId, secret: Secret) -> Self {
+        Self { hold, secret, answers: Vec::new() }
+    }
+}
+
+impl Order {
+    /// Returns whether the [first order](Self::purchase_id) of a basket pays for this one.
+    #[must_use]
+    pub fn is_basket_member(&self) -> bool {
+        self.purchase_id() != self.id && self.replacement().is_none()
+    }
+
+    /// Returns whether the order's checkout stored its purchase, as that of a basket does.
+    ///
+    /// The result needs no read, but is `false` for a first order that paid only for itself and has exchanges or till
+    /// payments. [`Reader::checkout_orders`] is exact.
+    #[must_use]
+    pub fn is_in_basket(&self) -> bool {
+        self.purchase.as_ref().is_some_and(|part| {
+            let has_no_other_use = part.till_payments.is_empty() && part.successors.is_empty();
+            part.replaces.is_none()
+                && (has_no_other_use || self.is_basket_member() || self.paid_for_members() > 0)
+        })
+    }
+
+    /// Returns the sum of the members' totals if this is the first order of a sold basket, and otherwise 0.
+    pub(crate) fn paid_for_members(&self) -> i64 {
+        let Some(sale) = self.purchase.as_ref().and_then(|_part| self.capture_posting()) else { return 0 };
+        let line = |account| sale.lines.iter().find(|line| line.0 == account).map_or(0_i64, |line| line.1);
+        if line(PostingAccount::Sales) < 0 { (-line(PostingAccount::Exchange)).max(0) } else { 0 }
+    }
+}
+
+impl Reader<'_> {
+    /// Prices holds as ordering them together does, with one order fee. The basket costs the sum of their totals.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
+    pub fn price_basket(&self, holds: &mut [Hold]) -> Result<(), FatalError> {
+        let mut terms = Vec::with_capacity(holds.len());
+        for hold in &*holds {
+            let missing =
+                || FatalError::contradiction(format!("{} is gone, but has a hold", hold.performance));
+            terms.push(self.performance(hold.performance)?.ok_or_else(missing)?.terms);
+        }
+        price_holds(self.open_office_table()?, holds, &terms)
+    }
+
+    /// Returns all orders that were placed together with `order`, starting with the one that has the payment.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn checkout_orders(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
+        let mut orders = Vec::new();
+        if order.purchase.is_some() && order.replacement().is_none() {
+            orders = read_other_orders(self.open_office_table()?, order, |id| self.linked_order(id))?;
+            orders.retain(|other| other.replacement().is_none());
+        }
+        orders.push(order.clone());
+        orders.sort_by_key(|other| (other.is_basket_member(), other.id));
+        Ok(orders)
+    }
+}
+
+/// See [`Reader::price_basket`]. `terms` has those of each hold's performance.
+pub(crate) fn price_holds(
+    rows: Option<&impl OfficeRows>,
+    holds: &mut [Hold],
+    terms: &[Terms],
+) -> Result<(), FatalError> {
+    let mut parts = Vec::with_capacity(holds.len());
+    for (hold, terms) in holds.iter_mut().zip(terms) {
+        if let Some(pricing) = hold.pricing.as_deref_mut() {
+            parts.push(FeePart { performance: hold.performance, terms, seats: &hold.places, pricing });
+        }
+    }
+    share_order_fee(rows, SaleKind::Online, &mut parts)
+}
