@@ -1,7 +1,7 @@
 //! Offering and holding [gift cards and passes](crate::card_products).
 
 use super::erased_tables::Erased;
-use super::holds::{ValidatedHold, check_may_hold};
+use super::holds::ValidatedHold;
 use super::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::card_products::{CardHoldRequest, CardProduct, HeldCardMessage, MESSAGE_CHARS_MAX};
 use crate::command::{AreaRequest, HoldRequest, Outcome, Selection};
@@ -40,7 +40,7 @@ impl LedgerEntry<'_> {
         let CardHoldRequest { product, holder, secret, amount, quantity, ref message } = *request;
         let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity }]);
         let request = HoldRequest { performance: product, holder, selection, secret, options: None };
-        check_may_hold(self.memory, *self.limits, &request)?;
+        self.check_may_hold(&request)?;
         let PricedSale { places, pricing } = self.price_cards(product, amount, quantity)?;
         // All checks passed; no rejection past this point.
         let now_ms = self.at.now_ms;

@@ -5,7 +5,7 @@
 
 use super::commit::SeatRelease;
 use super::history::Cause;
-use super::holds::{ValidatedHold, check_may_hold};
+use super::holds::ValidatedHold;
 use super::refunds::resolve_ticket_indices;
 use super::ticket_limits::key_difference;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
@@ -321,7 +321,7 @@ impl LedgerEntry<'_> {
         party: Party,
     ) -> Result<Vec<PricedSeat>, ApplyError> {
         let (now_ms, limits, steps) = (self.at.now_ms, *self.limits, self.steps);
-        check_may_hold(self.memory, limits, request)?;
+        self.check_may_hold(request)?;
         let inventory = self.inventory(request.performance)?;
         let offer = &inventory.offer;
         if party == Party::Buyer || offer.status == PerformanceStatus::Cancelled {

@@ -44,8 +44,7 @@ impl LedgerEntry<'_> {
     /// Validates a hold request and selects its seats.
     pub(super) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
         let (now_ms, limits) = (self.at.now_ms, *self.limits);
-        self.check_sales_open(request.performance.partition())?;
-        self.check_open_holds(request.holder)?;
+        self.check_may_hold(request)?;
         self.upgrade_counts(request.performance)?;
         let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
         let inventory = self.inventory(request.performance)?;
@@ -75,6 +74,12 @@ impl LedgerEntry<'_> {
             granted.customers.push(customer);
         }
         Ok(granted)
+    }
+
+    /// The checks of a hold that come before its performance is looked up.
+    pub(super) fn check_may_hold(&self, request: &HoldRequest) -> Result<(), ApplyError> {
+        self.check_sales_open(request.performance.partition())?;
+        self.check_open_holds(request.holder)
     }
 
     /// Creates the hold and marks its seats as held. The caller must save the hold.
