@@ -71,7 +71,7 @@ pub enum CardProductKind {
         max: i64,
     },
     /// A card for a number of admissions, which costs `visits * visit_value`.
-    #[stored(since = 20, fields = 3)]
+    #[stored(since = 20, fields = 4)]
     Pass {
         /// The number of admissions. It never changes, so a sale's price determines its value per visit.
         visits: u16,
@@ -79,6 +79,8 @@ pub enum CardProductKind {
         visit_value: i64,
         /// The most admissions that one pass pays for at one performance.
         per_performance: u16,
+        /// The highest ticket price that a visit covers; the holder pays the excess. `None` covers any price.
+        covers_up_to: Option<i64>,
     },
 }
 
@@ -100,6 +102,8 @@ pub enum InvalidProduct {
     VisitValue,
     /// The limit per performance is zero or above the number of visits.
     PerPerformance,
+    /// The covered price is below the value per visit, or too high.
+    CoversUpTo,
 }
 
 /// Arguments of [`ExtendedCommand::HoldCards`](crate::ExtendedCommand::HoldCards).
@@ -202,10 +206,12 @@ impl CardProduct {
                 let are_sold = suggested.iter().all(|amount| (min..=max).contains(amount));
                 require(are_sold && suggested.len() <= SUGGESTED_AMOUNTS_MAX, InvalidProduct::Suggested)
             }
-            CardProductKind::Pass { visits, visit_value, per_performance } => {
+            CardProductKind::Pass { visits, visit_value, per_performance, covers_up_to } => {
                 require((1..=VISITS_MAX).contains(&visits), InvalidProduct::Visits)?;
                 let values = 1..=CARD_VALUE_MAX / i64::from(visits);
                 require(values.contains(&visit_value), InvalidProduct::VisitValue)?;
+                let covered = covers_up_to.unwrap_or(visit_value);
+                require((visit_value..=CARD_VALUE_MAX).contains(&covered), InvalidProduct::CoversUpTo)?;
                 require((1..=visits).contains(&per_performance), InvalidProduct::PerPerformance)
             }
         }
