@@ -131,6 +131,12 @@ impl Order {
         self.purchase_id() != self.id && self.replacement().is_none()
     }
 
+    /// Returns the order that has the payment of this order's checkout.
+    #[must_use]
+    pub fn payer_id(&self) -> OrderId {
+        if self.is_basket_member() { self.purchase_id() } else { self.id }
+    }
+
     /// Returns whether the order's checkout stored its purchase, as that of a basket does.
     ///
     /// The result needs no read, but is `false` for a first order that paid only for itself and has exchanges or till

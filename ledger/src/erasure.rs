@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::commerce::Purchase;
 use crate::documents::{read_document, read_order_documents};
 use crate::error::FatalError;
 use crate::history::OrderAction;
@@ -268,10 +269,19 @@ impl Order {
     /// Returns the purchase's other orders that have the same buyer.
     pub(crate) fn copies_of_buyer(
         &self,
-        exchanges: Option<ExchangeOrders>,
+        rows: Option<&impl OfficeRows>,
         load: impl Fn(OrderId) -> Result<Option<Self>, FatalError>,
     ) -> Result<Vec<Self>, FatalError> {
-        let mut pending = exchanges.unwrap_or_default().0;
+        let mut pending: Vec<OrderId> = Vec::new();
+        if let Some(rows) = rows {
+            let office = self.performance.office().0;
+            if self.purchase.is_some()
+                && let Some(purchase) = rows.one::<Purchase>(office, self.first_order().0)?
+            {
+                pending.extend(purchase.accounts.iter().map(|account| account.order));
+            }
+            pending.extend(rows.one::<ExchangeOrders>(office, self.first_order().0)?.unwrap_or_default().0);
+        }
         pending.push(self.first_order());
         let (mut seen, mut copies) = (BTreeSet::new(), Vec::new());
         while let Some(id) = pending.pop() {
@@ -309,8 +319,7 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error.
     pub fn orders_erased_with(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
-        let exchanges = self.read_office_record(order.performance.office().0, order.first_order().0)?;
-        order.copies_of_buyer(exchanges, |id| self.order(id))
+        order.copies_of_buyer(self.open_office_table()?, |id| self.order(id))
     }
 
     /// Returns the data that stays if the buyer is erased at `now_ms`, from feature level 13 on.

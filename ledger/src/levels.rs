@@ -123,7 +123,7 @@ pub(crate) const IMPORT_GUARDS: Level = Level(20);
 /// From this feature level on, an order can have an extension record, and a reservation can have a payment link.
 pub const ORDER_EXTENSIONS: Level = Level(20);
 
-/// From this feature level on, several holds can be ordered with one payment, and a purchase can have 60 orders.
+/// From this feature level on, several holds can be ordered with one payment.
 pub const BASKETS: Level = Level(20);
 
 /// From this feature level on, each step that deletes a moved venue resumes at a stored cursor, and the keys of other

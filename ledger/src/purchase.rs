@@ -17,6 +17,8 @@ use crate::read::Reader;
 
 /// Maximum number of orders in a purchase: the first one, and one for each exchange.
 pub const MAX_ORDERS: usize = 20;
+/// Like [`MAX_ORDERS`], for a purchase that began with a [basket](crate::basket).
+pub const MAX_BASKET_ORDERS: usize = 60;
 
 /// An order's part of a purchase.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -116,6 +118,12 @@ impl Order {
     #[must_use]
     pub fn has_other_orders(&self) -> bool {
         self.purchase_id() != self.id || !self.successors().is_empty() || self.is_in_basket()
+    }
+
+    /// Returns whether the purchase of this order and the `others` has no room for another exchange.
+    pub(crate) fn is_purchase_full(&self, others: &[Self]) -> bool {
+        let has_basket = others.iter().chain([self]).any(Self::is_basket_member);
+        others.len() + 1 >= if has_basket { MAX_BASKET_ORDERS } else { MAX_ORDERS }
     }
 
     /// Returns whether only the purchase knows which of the order's extras are sold: one was refunded by itself, or has

@@ -207,8 +207,9 @@ impl LedgerEntry<'_> {
             && order.buyer.is_identified()
             && selects_buyer(&order, account, scope)
         {
-            let exchanges = self.tables.offices.one(order.performance.office().0, order.first_order().0)?;
-            for copy in order.copies_of_buyer(exchanges, |id| tables::read_order(&*self.tables.orders, id))? {
+            let load = |id| tables::read_order(&*self.tables.orders, id);
+            let copies = order.copies_of_buyer(Some(&*self.tables.offices), load)?;
+            for copy in copies {
                 let erasure = Erasure { scope: copy.buyer_erasure_scope(), invoices_before_ms };
                 self.erase_or_defer(copy, None, Some(erasure))?;
             }
@@ -484,7 +485,7 @@ impl LedgerEntry<'_> {
     fn clear_charge_email(&mut self, order: &Order) -> Result<(), FatalError> {
         let Some(number) = order.charge_task else { return Ok(()) };
         let (choice, email) = (order.choice.clone(), String::new());
-        let total = Money { amount: order.amount_due(), currency: order.currency };
+        let total = Money { amount: self.amount_due(order)?, currency: order.currency };
         let task = OutboxTask::Charge { order: order.id, total, choice, email, purchase: None };
         self.tables.outbox.insert(number, &task)?;
         Ok(())

@@ -1,7 +1,7 @@
 //! Changing an order's buyer, because someone else will attend or the e-mail address was mistyped.
 //!
 //! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
-//! codes.
+//! codes. The orders of a basket share one link, so they change together.
 
 use super::erased_tables::Erased;
 use super::history::Cause;
@@ -21,27 +21,38 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn change_buyer(&mut self, change: &BuyerChange) -> CommandResult {
-        let BuyerChange { order, buyer, secret, reason, by } = change;
-        self.upgrade_counts(self.load_order(*order)?.performance)?;
-        let mut order = self.load_order(*order)?;
+        self.upgrade_counts(self.load_order(change.order)?.performance)?;
+        let order = self.load_order(change.order)?;
         if order.status != OrderStatus::Booked {
             return Err(Refusal::NotBooked.into());
         }
-        check_buyer(buyer)?;
+        check_buyer(&change.buyer)?;
         if self.has_after_sales_rules() && order.former_secrets().count() >= MAX_BUYER_CHANGES {
             return Err(Refusal::HistoryFull.into());
         }
+        let mut orders = self.basket_members(&order)?;
+        orders.push(order);
         // A buyer can neither free their own limit this way, nor exceed that of another person.
-        let is_limited = self.counts_people() && by.is_none() && !order.customers.is_empty();
-        if is_limited {
-            self.check_buyer_limit(
-                order.performance,
-                buyer,
-                &order.customers,
-                order.valid_tickets().count(),
-            )?;
+        let is_limited = self.counts_people() && change.by.is_none();
+        for order in orders.iter().filter(|order| is_limited && !order.customers.is_empty()) {
+            let same = orders.iter().filter(|other| other.performance == order.performance);
+            let tickets = same.flat_map(Order::valid_tickets).count();
+            self.check_buyer_limit(order.performance, &change.buyer, &order.customers, tickets)?;
         }
         // All checks passed; no rejection past this point.
+        for order in orders {
+            self.replace_buyer(order, change, is_limited)?;
+        }
+        Ok(Outcome::Done)
+    }
+
+    fn replace_buyer(
+        &mut self,
+        mut order: Order,
+        change: &BuyerChange,
+        is_limited: bool,
+    ) -> Result<(), FatalError> {
+        let BuyerChange { buyer, secret, reason, by, .. } = change;
         let is_handed_over = by.is_some() && !order.buyer.email.eq_ignore_ascii_case(&buyer.email);
         if self.counts_people() && (is_handed_over || !order.buyer.is_identified()) {
             self.keep_erasure_of_buyer(&order)?;
@@ -70,9 +81,10 @@ impl LedgerEntry<'_> {
             ticket.offered = None;
             ticket.replace_code(epoch);
         }
-        self.notify_buyer(&order, OrderNotice::Booked)?;
-        self.save_order(&mut order)?;
-        Ok(Outcome::Done)
+        if order.status == OrderStatus::Booked {
+            self.notify_buyer(&order, OrderNotice::Booked)?;
+        }
+        self.save_order(&mut order)
     }
 
     /// Moves the order's live tickets from the previous buyer's ticket limit to the new buyer's. With

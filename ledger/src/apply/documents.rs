@@ -342,8 +342,9 @@ impl LedgerEntry<'_> {
     }
 
     fn payment_of(&self, order: &Order) -> Result<DocumentPayment, FatalError> {
-        let amount_due = order.open_amount();
-        let method = payment_method(order);
+        let payer = self.payer_of(order.clone())?;
+        let amount_due = self.open_share(order)?;
+        let method = if order.total == 0 { DocumentPaymentMethod::Free } else { payment_method(&payer) };
         let mut payment =
             DocumentPayment { method, amount_due, due_at_ms: None, bank_details: String::new() };
         if amount_due == 0 {
@@ -357,9 +358,24 @@ impl LedgerEntry<'_> {
             payment.due_at_ms = Some(self.at.now_ms.saturating_add(u64::from(pay_later.days) * DAY_MS));
         }
         if order.awaits_transfer() {
-            payment.due_at_ms = self.steps.transfer_due_ms(self, order)?;
+            payment.due_at_ms = self.steps.transfer_due_ms(self, &payer)?;
         }
         Ok(payment)
+    }
+
+    /// Returns the amount that the order's documents ask for. Those of a basket add up to the receivable of its first order.
+    fn open_share(&self, order: &Order) -> Result<i64, FatalError> {
+        let purchase = if order.is_in_basket() { read_purchase(&*self.tables.offices, order)? } else { None };
+        let Some(purchase) = purchase else { return Ok(order.open_amount()) };
+        let mut open = purchase.accounts[0].receivable;
+        for account in &purchase.accounts {
+            let share = open.min(account.open().gross());
+            if account.order == order.id {
+                return Ok(share);
+            }
+            open -= share;
+        }
+        Ok(open)
     }
 
     pub(super) fn transfer_due_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
@@ -395,9 +411,6 @@ pub(super) fn is_plain_sale(order: &Order) -> bool {
 }
 
 fn payment_method(order: &Order) -> DocumentPaymentMethod {
-    if order.total == 0 {
-        return DocumentPaymentMethod::Free;
-    }
     if order.amount_due() == 0 {
         return DocumentPaymentMethod::ExchangeCredit;
     }

@@ -24,7 +24,6 @@ use crate::office::till::{DoorNote, Till};
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::placement::OrderPlacement;
 use crate::pricing::{Pricing, PricingRefusal, SaleKind};
-use crate::purchase::MAX_ORDERS;
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party, Prohibition};
 use crate::terms::PerformanceStatus;
@@ -168,7 +167,7 @@ impl LedgerEntry<'_> {
         self.check_rules(&order, Action::Exchange, party, &chosen)?;
         self.steps.check_legacy_group(&order, party, &chosen)?;
         self.check_payment_arrived(&order)?;
-        if self.other_orders(&order)?.len() + 1 >= MAX_ORDERS {
+        if order.is_purchase_full(&self.other_orders(&order)?) {
             return Err(ExchangeRefusal::TooManyExchanges.into());
         }
         let used = self.used_among(&order, &chosen)?;

@@ -16,7 +16,7 @@ use crate::history::{Actor, OrderAction};
 use crate::ids::{OfficeId, OrderId};
 use crate::office::rows::OfficeRows;
 use crate::office::till::{self, Receipt, ReceiptEvent};
-use crate::order::{Order, OrderStatus};
+use crate::order::{Order, OrderStatus, PaymentStatus};
 use crate::refusal::Refusal;
 use crate::tables;
 
@@ -98,7 +98,8 @@ impl LedgerEntry<'_> {
         document: &Document,
         details: DocumentDetails,
     ) -> Result<DocumentDetails, FatalError> {
-        let paid_at = match self.last_value_date_ms(order)?.or_else(|| paid_at_ms(order)) {
+        let payer = self.payer_of(order.clone())?;
+        let paid_at = match self.last_value_date_ms(&payer)?.or_else(|| paid_at_ms(order)) {
             Some(at_ms) => Some((at_ms, self.utc_offset_s(order, document, at_ms)?)),
             None => None,
         };
@@ -267,7 +268,9 @@ impl LedgerEntry<'_> {
             .unwrap_or_else(|| Purchase::from_orders(Seller::default(), &orders))
             .payments;
         // A negative sum is a refund that was paid another way.
-        payments.retain(|payment| payment.held >= 0 && orders.iter().any(|paid| paid.id == payment.order));
+        payments.retain(|payment| {
+            payment.held >= 0 && orders.iter().any(|paid| paid.payer_id() == payment.order)
+        });
         let mut tenders: Vec<Tender> = payments.iter().map(|payment| payment.tender).collect();
         tenders.sort_unstable();
         tenders.dedup();
@@ -280,6 +283,11 @@ const fn may_be_paid(order: &Order) -> bool {
 }
 
 fn paid_at_ms(order: &Order) -> Option<u64> {
+    if order.is_basket_member()
+        && let PaymentStatus::Captured { at_ms } = order.payment
+    {
+        return Some(at_ms);
+    }
     if order.is_on_invoice() {
         let payments =
             order.remarks().filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::InvoicePaid(_)));

@@ -51,7 +51,7 @@ impl LedgerEntry<'_> {
             transactions.push(transaction);
         }
         // The sale of an unpaid order would not update its row.
-        if first.was_booked() || first.capture_posting().is_some() {
+        if first.was_booked() || first.is_in_basket() || first.capture_posting().is_some() {
             self.tables.offices.put_record(first.performance.office().0, first.id.0, &purchase)?;
         }
         Ok(transactions)

@@ -138,6 +138,10 @@ impl LedgerEntry<'_> {
             }
             totals.tally_order(order, &sales, 1);
         }
+        if order.is_in_basket() && before.is_none_or(|before| !before.was_booked()) {
+            // The sale of a basket saves each of its orders.
+            return Ok(());
+        }
         at_stake.into_iter().try_for_each(|(other, amount)| self.recount_at_stake(other, amount))
     }
 

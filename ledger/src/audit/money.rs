@@ -73,8 +73,9 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     check(order.balance(PostingAccount::Sales) == -valid, "the sales are not the price of its live tickets");
     check(order.balance(PostingAccount::Fees) <= 0, "its fees are negative");
     check(order.balance(PostingAccount::Chargebacks) >= 0, "a remainder after a chargeback is not refunded");
+    let billed = account.map_or(valid, |account| account.open().gross()) + order.paid_for_members();
     check(
-        (0..=account.map_or(valid, |account| account.open().gross())).contains(&order.receivable()),
+        (0..=billed).contains(&order.receivable()),
         "its receivable is negative or exceeds its valid tickets",
     );
     let is_waiting = refunds(|status| *status == RefundStatus::Held) > 0;

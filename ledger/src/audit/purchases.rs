@@ -1,17 +1,23 @@
 //! Verifies that the orders of a purchase agree with each other.
 
+use crate::commerce::read_other_orders;
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::PostingAccount;
+use crate::office::rows::OfficeRows;
 use crate::order::{GatewayRefundState, Order};
 
 /// Describes each inconsistency between an order and the other orders of its purchase.
-pub(super) fn find_violations(order: &Order, load: impl Fn(OrderId) -> Option<Order>) -> Vec<String> {
+pub(super) fn find_violations(
+    order: &Order,
+    rows: Option<&impl OfficeRows>,
+    load: impl Fn(OrderId) -> Option<Order>,
+) -> Vec<String> {
     let Some(part) = order.purchase.as_ref().filter(|_part| order.has_other_orders()) else {
         return Vec::new();
     };
     let missing = |id| FatalError::contradiction(format!("{id} does not exist"));
-    let others = match order.other_orders(|id| load(id).ok_or_else(|| missing(id))) {
+    let others = match read_other_orders(rows, order, |id| load(id).ok_or_else(|| missing(id))) {
         Ok(others) => others,
         Err(error) => return vec![format!("{}: its purchase cannot be read: {error}", order.id)],
     };
@@ -29,7 +35,11 @@ pub(super) fn find_violations(order: &Order, load: impl Fn(OrderId) -> Option<Or
     let credit: i64 = others.iter().chain([order]).map(|order| order.balance(PostingAccount::Exchange)).sum();
     let others_have = |state| others.iter().any(|other| other.has_gateway_state(state));
     let disputes = (others_have(GatewayRefundState::Disputed), others_have(GatewayRefundState::DisputeLost));
+    let follows_payment = !order.is_basket_member()
+        || find(order.purchase_id())
+            .is_some_and(|first| first.was_booked() == order.was_booked() && first.payment == order.payment);
     let checks = [
+        (follows_payment, "it was not paid and booked together with its basket"),
         (is_listed, "the order that it replaces does not list it"),
         (is_succeeded, "an exchange that it lists did not take place as recorded"),
         (credit == 0, "the exchange credit of its purchase does not sum to zero"),

@@ -311,7 +311,7 @@ impl SeatAuditor {
                 self.claim_seat(order.performance, ticket.place.place, by, findings, || id.to_string())?;
                 findings.report.tickets_valid += 1;
             }
-            for fault in purchases::find_violations(&order, |id| self.load_order(id)) {
+            for fault in purchases::find_violations(&order, self.offices.as_ref(), |id| self.load_order(id)) {
                 findings.add_violation(|| fault);
             }
             self.turnovers.add_order(&order, self.offices.as_ref(), findings);

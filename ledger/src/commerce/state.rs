@@ -71,9 +71,15 @@ impl PurchaseState {
         Ok(state)
     }
 
-    /// Returns the promo code that the purchase was made with.
-    pub(crate) fn code(&self) -> Option<&CodeUse> {
-        self.orders.first()?.pricing.as_ref()?.code.as_deref()
+    /// Returns the promo code that the tickets of `order` were first bought with.
+    pub(crate) fn code<'s>(&'s self, order: &'s Order) -> Option<&'s CodeUse> {
+        self.origin(order).pricing.as_ref()?.code.as_deref()
+    }
+
+    /// Returns the order that `order` descends from by exchanges, or else `order` itself.
+    pub(crate) fn origin<'s>(&'s self, order: &'s Order) -> &'s Order {
+        let chain = std::iter::successors(self.predecessor(order), |later| self.predecessor(later));
+        chain.take(self.orders.len()).last().unwrap_or(order)
     }
 
     /// Returns the order whose tickets `order` replaced.

@@ -75,7 +75,7 @@ impl DiscardedOrder {
     /// no claim.
     pub(crate) fn is_superseded_by(&self, stored: &Order) -> bool {
         OrderDigest::of(Some(stored)).sale != self.base.sale
-            && stored.intent.is_some()
+            && (stored.intent.is_some() || stored.is_basket_member())
             && !stored.is_paid_without_gateway()
             && was_sold(stored)
             && !stored.occupies_seats()

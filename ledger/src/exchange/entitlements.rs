@@ -42,7 +42,7 @@ pub(super) struct OldTicket {
     pub(super) code_discount: Option<i64>,
 }
 
-/// The promo code of a purchase. Only its first order can enter one.
+/// The promo code that the tickets were bought with. An exchange cannot enter another one.
 pub(super) struct PurchaseCode {
     pub(super) text: String,
     pub(super) event: EventId,
@@ -100,7 +100,7 @@ impl Entitlements {
             ended_add_ons,
             price: reversed.iter().map(|id| state.line(*id).price.gross()).sum(),
             open: reversed.iter().map(|id| state.line(*id).open().gross()).sum(),
-            code: rows.map(|rows| PurchaseCode::read(state, rows)).transpose()?.flatten(),
+            code: rows.map(|rows| PurchaseCode::read(state, order, rows)).transpose()?.flatten(),
             is_stored: state.is_stored,
             group: group_part(state, order, indices.len()),
         })
@@ -116,9 +116,14 @@ impl Terms {
 }
 
 impl PurchaseCode {
-    fn read(state: &PurchaseState, rows: &impl OfficeRows) -> Result<Option<Self>, FatalError> {
-        let Some(text) = state.code().map(|taken| taken.code.clone()) else { return Ok(None) };
-        let (venue, event) = (state.orders[0].performance.partition(), state.orders[0].event);
+    fn read(
+        state: &PurchaseState,
+        order: &Order,
+        rows: &impl OfficeRows,
+    ) -> Result<Option<Self>, FatalError> {
+        let Some(text) = state.code(order).map(|taken| taken.code.clone()) else { return Ok(None) };
+        let venue = order.performance.partition();
+        let event = state.origin(order).event;
         let definition = find_code(rows, venue, event, &text)?;
         let usage = rows.one(event_scope(venue, event), code_key(&text))?.unwrap_or_default();
         let active = definition.as_ref().filter(|code| code.applies_at(venue));
@@ -222,7 +227,7 @@ fn open_line(ordered: Option<&OrderLine>, line: &Line) -> OrderLine {
 /// Returns, for each ticket of `order`, the highest discount that the code gave it or its predecessors. It is `None` if
 /// the first of them had no use.
 fn code_discounts(state: &PurchaseState, order: &Order, steps: Steps) -> Vec<Option<i64>> {
-    let Some(taken) = state.code() else { return Vec::new() };
+    let Some(taken) = state.code(order) else { return Vec::new() };
     let own = (0..=u8::MAX).take(order.tickets.len()).map(|ticket| named_discount(state, order, ticket));
     let Some(old) = state.predecessor(order) else {
         // A use for access or fees may have the name of a tier instead.
@@ -243,7 +248,7 @@ fn code_discounts(state: &PurchaseState, order: &Order, steps: Steps) -> Vec<Opt
 /// Returns the discount of a ticket whose line names the purchase's code. It includes waived differences, but no
 /// inherited reductions.
 fn named_discount(state: &PurchaseState, order: &Order, ticket: u8) -> Option<i64> {
-    let taken = state.code()?;
+    let taken = state.code(order)?;
     let named = order.ticket_line(ticket).filter(|line| line.name == taken.code)?;
     Some(named.discount - state.purchase.account(order.id)?.sum_for_ticket(ticket, |line| line.inherited))
 }

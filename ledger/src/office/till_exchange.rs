@@ -21,7 +21,7 @@ use crate::ids::{OfficeId, OrderId, PerformanceId};
 use crate::levels;
 use crate::order::{Buyer, Order};
 use crate::pricing::{QuantityLimits, SaleKind};
-use crate::purchase::{MAX_ORDERS, TillMethod, TillPayment};
+use crate::purchase::{TillMethod, TillPayment};
 use crate::quote::RefundQuote;
 use crate::read::Reader;
 use crate::refusal::Refusal;
@@ -282,7 +282,7 @@ impl Reader<'_> {
                 return Err(ExchangeRefusal::OtherPerformance.into());
             }
             order.check_paid_for_exchange(&others, Steps::at(level))?;
-            if others.len() + 1 >= MAX_ORDERS {
+            if order.is_purchase_full(&others) {
                 return Err(ExchangeRefusal::TooManyExchanges.into());
             }
             if old.status == PerformanceStatus::Cancelled {

@@ -134,6 +134,7 @@ impl Pacer {
             _,
             ExtendedCommand::Ledger(
                 marquee_ledger::ExtendedCommand::Order(_)
+                | marquee_ledger::ExtendedCommand::OrderHolds(_)
                 | marquee_ledger::ExtendedCommand::WithCampaign { .. },
             ),
         ) = command

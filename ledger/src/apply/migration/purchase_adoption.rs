@@ -18,7 +18,7 @@ use crate::money::PostingAccount;
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, Ticket, TicketStatus};
 use crate::order_rows::OrderRows;
-use crate::purchase::MAX_ORDERS;
+use crate::purchase::{MAX_BASKET_ORDERS, MAX_ORDERS};
 use crate::tables;
 
 impl LedgerEntry<'_> {
@@ -36,7 +36,7 @@ impl LedgerEntry<'_> {
         }
         let outcome = match imports {
             [only] if record.is_some() || !rows.is_empty() => self.adopt_order(venue, only, record)?,
-            _ if !has_new_order && is_whole_purchase(venue, imports) => Outcome::Done,
+            _ if !has_new_order && is_whole_purchase(venue, imports, record) => Outcome::Done,
             _ => self.adopt_later_version(venue, imports, record)?,
         };
         for (import, rows) in imports.iter().zip(rows).filter(|_pair| has_new_order) {
@@ -91,7 +91,7 @@ impl LedgerEntry<'_> {
         imports: &[OrderImport],
         record: Option<&Purchase>,
     ) -> CommandResult {
-        if !is_whole_purchase(venue, imports) {
+        if !is_whole_purchase(venue, imports, record) {
             return Err(ExchangeRefusal::NotImportable.into());
         }
         let (mut shared, mut new) = (Vec::new(), Vec::new());
@@ -173,18 +173,29 @@ fn check_rows(rows: &[OrderRows]) -> Result<(), ApplyError> {
 }
 
 /// Returns whether the orders are the venue's, link to exactly each other, and have credit that sums to zero.
-fn is_whole_purchase(venue: u32, imports: &[OrderImport]) -> bool {
+fn is_whole_purchase(venue: u32, imports: &[OrderImport], record: Option<&Purchase>) -> bool {
     let orders = || imports.iter().map(|import| &import.order);
     let load = |id: OrderId| {
         let found = orders().find(|order| order.id == id);
         found.cloned().ok_or_else(|| FatalError::contradiction(format!("{id} is not imported")))
     };
-    imports.len() <= MAX_ORDERS
+    // Only the record lists the members of a basket.
+    let is_basket = orders().any(Order::is_in_basket);
+    let is_complete = |order: &Order| {
+        order.other_orders(load).is_ok_and(|others| {
+            if is_basket {
+                record.is_some_and(|record| record.accounts.len() == imports.len())
+            } else {
+                others.len() + 1 == imports.len()
+            }
+        })
+    };
+    let max_orders = if is_basket { MAX_BASKET_ORDERS } else { MAX_ORDERS };
+    imports.len() <= max_orders
         && imports.is_sorted_by(|one, next| one.order.id < next.order.id)
         && orders().map(|order| i128::from(order.balance(PostingAccount::Exchange))).sum::<i128>() == 0
         && orders().all(|order| {
-            [order.id.partition(), order.performance.partition()] == [venue; 2]
-                && order.other_orders(load).is_ok_and(|others| others.len() + 1 == imports.len())
+            [order.id.partition(), order.performance.partition()] == [venue; 2] && is_complete(order)
         })
 }
 

@@ -84,7 +84,7 @@ impl Draft<'_> {
         let is_share = line.is_sold
             && line.item == Item::Ticket
             && !ordered.name.is_empty()
-            && self.state.code().is_none_or(|taken| taken.code != ordered.name);
+            && self.state.code(self.order(id.0)).is_none_or(|taken| taken.code != ordered.name);
         if is_share { (ordered.discount - line.inherited).max(0) } else { 0 }
     }
 }

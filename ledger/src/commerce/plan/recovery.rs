@@ -256,7 +256,7 @@ impl Draft<'_> {
                 }
                 continue;
             }
-            if !(1..=order.total).contains(&refund.amount) {
+            if !(1..=order.total.max(self.state.purchase.amount_due(order))).contains(&refund.amount) {
                 return Err(Refusal::AmountMismatch);
             }
             if order.refunds.len() >= 2 * REFUNDS_MAX {

@@ -19,7 +19,7 @@ use marquee_ledger::commerce::Purchase;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::lost_payments::GatewayRefund;
 use marquee_ledger::order::{OrderStatus, RefundId};
-use marquee_ledger::purchase::MAX_ORDERS;
+use marquee_ledger::purchase::MAX_BASKET_ORDERS;
 use marquee_ledger::rollback::Rollback;
 use marquee_ledger::{Command, Order, OrderId, Request, levels};
 use marquee_payments::{GatewayError, IntentId, PaymentRecord, RefundStatus};
@@ -133,7 +133,7 @@ impl Outbox {
             self.fetch_accounts(&order).await?.map(|purchase| purchase.accounts).unwrap_or_default();
         let mut orders = vec![order];
         let mut seen = vec![first];
-        while seen.len() < MAX_ORDERS {
+        while seen.len() < MAX_BASKET_ORDERS {
             let mut members: Vec<OrderId> = accounts.iter().map(|account| account.order).collect();
             // Below feature level 15, only the exchange links name the members.
             members.extend(orders.iter().flat_map(Order::successors).map(|successor| successor.order));
