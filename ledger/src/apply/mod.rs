@@ -234,13 +234,15 @@ struct IdCounters {
 /// Reason for an early return from a command: a rejection or a fatal error.
 enum ApplyError {
     Refused(Refusal),
+    /// Only the handler of an [`ExtendedCommand`] may return this.
+    Extended(ExtendedRefusal),
     Broken(FatalError),
 }
 
 /// Result of a command handler.
 type CommandResult = Result<Outcome, ApplyError>;
 
-/// Result of an [`ExtendedCommand`]'s handler. `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
+/// Result of an [`ExtendedCommand`]'s handler. Both `?` and `Ok(Err(_))` can return a refusal.
 type ExtendedCommandResult = Result<ExtendedResult, ApplyError>;
 
 impl Ledger {
@@ -452,6 +454,7 @@ impl LedgerEntry<'_> {
         let result = match handler(self) {
             Ok(result) => result,
             Err(ApplyError::Refused(refusal)) => ExtendedResult::from_base(Err(refusal)),
+            Err(ApplyError::Extended(refusal)) => Err(refusal),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
         if !self.contested.is_empty() {
@@ -711,6 +714,12 @@ pub(crate) fn id_counter_from_memo(memo: &[u8]) -> Result<u64, FatalError> {
 impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
+    }
+}
+
+impl From<ExtendedRefusal> for ApplyError {
+    fn from(refusal: ExtendedRefusal) -> Self {
+        Self::Extended(refusal)
     }
 }
 

@@ -135,7 +135,8 @@ impl LedgerEntry<'_> {
         let cause = Cause::by(clerk.clone());
         match self.plan(order, PurchaseChange::PayOut { refund, cash_increment }, &cause) {
             Ok(plan) => self.commit(order, plan, SeatRelease::All, &cause).map(drop),
-            Err(ApplyError::Refused(_nothing_owed)) => Ok(()),
+            // Nothing is owed.
+            Err(ApplyError::Refused(_) | ApplyError::Extended(_)) => Ok(()),
             Err(ApplyError::Broken(error)) => Err(error),
         }
     }
