@@ -87,6 +87,7 @@ impl JournalRow {
                 channel: entry.channel,
                 is_connected: false,
                 first_order: None,
+                is_basket_member: false,
                 method: entry.method.into(),
             }),
             Self::Transaction(transaction) => transaction.order,
@@ -99,7 +100,7 @@ impl JournalRow {
     pub fn method(&self) -> Option<Method> {
         let chosen = self.order()?.method;
         let Self::Transaction(transaction) = self else { return Some(chosen) };
-        let (payments, shared) = (self.payments(), transaction.balances.shared);
+        let (payments, shared) = (self.payments(), transaction.exchange_credit());
         Some(match payments.first() {
             Some((first, _)) if payments.iter().all(|(method, _)| method == first) => *first,
             Some(_) => Method::Split,
@@ -194,7 +195,7 @@ impl JournalRow {
                 rest.entry(line.tax).or_default().net -= line.amount;
             }
         }
-        let credit = self.transaction().map(|transaction| (Method::Credit, transaction.balances.shared));
+        let credit = self.transaction().map(|transaction| (Method::Credit, transaction.exchange_credit()));
         let moved = self.movements().iter().filter_map(|movement| {
             Method::of_account(Account::of_tender(movement.tender)).map(|method| (method, movement.amount))
         });
@@ -374,6 +375,7 @@ mod tests {
             channel: Channel::Online,
             is_connected: false,
             first_order: None,
+            is_basket_member: false,
             method: Method::BankTransfer,
         });
         let (line, amount) = (Some((0, Item::Ticket)), Amount::new(10_000, 700));

@@ -21,9 +21,6 @@ use crate::order::{Order, OrderStatus};
 use crate::refusal::Refusal;
 use crate::terms::Terms;
 
-/// Like [`ExtendedCommandResult`], for one step of a basket's command.
-type BasketResult<T> = Result<Result<T, BasketRefusal>, ApplyError>;
-
 /// The results of a hold's checks that its order stores.
 struct CheckedHold {
     more_customers: Vec<CustomerKey>,
@@ -32,10 +29,7 @@ struct CheckedHold {
 
 impl LedgerEntry<'_> {
     pub(super) fn join_holds(&mut self, listed: &[(HoldId, Secret)], extend: bool) -> ExtendedCommandResult {
-        let mut holds = match self.load_basket(listed)? {
-            Ok(holds) => holds,
-            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
-        };
+        let mut holds = self.load_basket(listed)?;
         let mut earliest_ms = u64::MAX;
         let mut latest_ms = 0_u64;
         let mut limit_ms = u64::MAX;
@@ -61,10 +55,7 @@ impl LedgerEntry<'_> {
     pub(super) fn order_holds(&mut self, request: &BasketOrder) -> ExtendedCommandResult {
         let BasketOrder { buyer, payment, .. } = request;
         let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
-        let mut holds = match self.load_basket(&listed)? {
-            Ok(holds) => holds,
-            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
-        };
+        let mut holds = self.load_basket(&listed)?;
         self.check_sales_open(listed[0].0.partition())?;
         check_buyer(buyer)?;
         check_account(payment)?;
@@ -78,10 +69,7 @@ impl LedgerEntry<'_> {
         price_holds(Some(&*self.tables.offices), &mut priced, &terms)?;
         let total = Money { amount: priced.iter().map(Hold::total).sum(), currency: terms[0].currency };
         let due = total.amount;
-        let mut checked = match self.check_basket(request, &priced, &terms, due)? {
-            Ok(checked) => checked,
-            Err(refusal) => return Ok(Err(ExtendedRefusal::Basket(refusal))),
-        };
+        let mut checked = self.check_basket(request, &priced, &terms, due)?;
         if let Some(checkout) = &payment.checkout {
             checkout.check_amounts(total.amount, due, total.currency)?;
         }
@@ -97,13 +85,11 @@ impl LedgerEntry<'_> {
             let (order, purchase) =
                 self.draft_order(*id, hold, &checked.more_customers, buyer, payment, checked.details)?;
             orders.push(order);
-            metadata = Some(purchase);
+            metadata.get_or_insert(purchase);
         }
         if orders.len() > 1 {
             let payments = vec![orders[0].payment_of(due)];
             self.open_purchase(&mut orders, payments)?;
-            // The gateway's metadata describes one order, so it cannot rebook this payment after a rollback.
-            metadata = None;
         }
         let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
@@ -192,9 +178,9 @@ impl LedgerEntry<'_> {
     }
 
     /// Loads open holds that one payment can cover. The result is never empty.
-    fn load_basket(&mut self, listed: &[(HoldId, Secret)]) -> BasketResult<Vec<(HoldId, Hold)>> {
+    fn load_basket(&mut self, listed: &[(HoldId, Secret)]) -> Result<Vec<(HoldId, Hold)>, ApplyError> {
         if !(1..=MAX_HOLDS).contains(&listed.len()) {
-            return Ok(Err(BasketRefusal::HoldCount));
+            return Err(BasketRefusal::HoldCount.into());
         }
         let venue = listed[0].0.partition();
         let mut holds: Vec<(HoldId, Hold)> = Vec::with_capacity(listed.len());
@@ -202,15 +188,12 @@ impl LedgerEntry<'_> {
         let mut basket_seller = None;
         for &(id, secret) in listed {
             if id.partition() != venue {
-                return Ok(Err(BasketRefusal::PaidSeparately(id)));
+                return Err(BasketRefusal::PaidSeparately(id).into());
             }
             if holds.iter().any(|(known, _hold)| *known == id) {
-                return Ok(Err(BasketRefusal::Duplicate(id)));
+                return Err(BasketRefusal::Duplicate(id).into());
             }
-            let hold = match self.load_unordered_hold(id, secret) {
-                Ok(hold) => hold,
-                Err(error) => return refuse_hold(id, error),
-            };
+            let hold = self.load_unordered_hold(id, secret).map_err(|error| name_hold(id, error))?;
             let Terms { currency, event, .. } = self.inventory(hold.performance)?.offer.terms;
             // Until an event's seller is recorded, only the node can check it.
             let seller = self.event_seller(venue, event)?.organization;
@@ -219,14 +202,14 @@ impl LedgerEntry<'_> {
                 || *basket_currency.get_or_insert(currency) != currency
                 || seller.is_some_and(|seller| *basket_seller.get_or_insert(seller) != seller)
             {
-                return Ok(Err(BasketRefusal::PaidSeparately(id)));
+                return Err(BasketRefusal::PaidSeparately(id).into());
             }
             holds.push((id, hold));
         }
         if holds.iter().map(|(_id, hold)| hold.places.len()).sum::<usize>() > MAX_TICKETS {
-            return Ok(Err(BasketRefusal::TooManyTickets));
+            return Err(BasketRefusal::TooManyTickets.into());
         }
-        Ok(Ok(holds))
+        Ok(holds)
     }
 
     fn check_basket(
@@ -235,7 +218,7 @@ impl LedgerEntry<'_> {
         holds: &[Hold],
         terms: &[Terms],
         due: i64,
-    ) -> BasketResult<Vec<CheckedHold>> {
+    ) -> Result<Vec<CheckedHold>, ApplyError> {
         if let Some(checkout) =
             request.payment.checkout.as_ref().filter(|checkout| !checkout.answers.is_empty())
         {
@@ -245,12 +228,10 @@ impl LedgerEntry<'_> {
         }
         let mut checked = Vec::with_capacity(holds.len());
         for (index, entry) in request.holds.iter().enumerate() {
-            match self.check_basket_hold(request, entry, &holds[index], &holds[..index], due) {
-                Ok(hold) => checked.push(hold),
-                Err(error) => return refuse_hold(entry.hold, error),
-            }
+            let result = self.check_basket_hold(request, entry, &holds[index], &holds[..index], due);
+            checked.push(result.map_err(|error| name_hold(entry.hold, error))?);
         }
-        Ok(Ok(checked))
+        Ok(checked)
     }
 
     /// Runs the checks of a single order, as if the `earlier` holds were already ordered.
@@ -290,10 +271,17 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Names the hold in a refusal, and passes a fatal error on.
-fn refuse_hold<T>(hold: HoldId, error: ApplyError) -> BasketResult<T> {
-    match error {
-        ApplyError::Refused(refusal) => Ok(Err(BasketRefusal::Hold { hold, refusal })),
-        fatal @ ApplyError::Broken(_) => Err(fatal),
+impl From<BasketRefusal> for ApplyError {
+    fn from(refusal: BasketRefusal) -> Self {
+        Self::Extended(ExtendedRefusal::Basket(refusal))
+    }
+}
+
+/// Names the hold in a refusal that a single order can get too.
+fn name_hold(hold: HoldId, error: ApplyError) -> ApplyError {
+    if let ApplyError::Refused(refusal) = error {
+        BasketRefusal::Hold { hold, refusal }.into()
+    } else {
+        error
     }
 }

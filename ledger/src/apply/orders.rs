@@ -246,8 +246,14 @@ impl LedgerEntry<'_> {
         order: &mut Order,
         holds: &[(HoldId, Hold)],
         due: i64,
-        metadata: Option<Purchase>,
+        mut metadata: Option<Purchase>,
     ) -> Result<u64, FatalError> {
+        if let Some(metadata) = metadata.as_mut().filter(|_metadata| order.is_in_basket()) {
+            // One order's seats do not explain this payment, so the operator can refund it after a rollback, but not rebook it.
+            metadata.seats.clear();
+            metadata.pricing = None;
+            metadata.connected.clone_from(&order.choice.connected);
+        }
         self.add_claim(order, &holds[0].1)?;
         self.steps.record_charge_history(self, order)?;
         let task = OutboxTask::Charge {

@@ -90,6 +90,10 @@ pub struct OrderReference {
     #[stored(since = 15)]
     #[serde(default)]
     pub method: Method,
+    /// See [`Order::is_basket_member`].
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub is_basket_member: bool,
 }
 
 /// A change to the seller's income, and so to what the buyer owes. Income is positive.
@@ -324,6 +328,12 @@ impl Transaction {
         self.movements.iter().map(|movement| movement.amount).sum()
     }
 
+    /// Returns the shared money that reports list as exchange credit. A basket's member has its own payment method instead.
+    pub(crate) fn exchange_credit(&self) -> i64 {
+        let is_member = self.order.is_some_and(|order| order.is_basket_member);
+        if is_member && self.cause != TransactionCause::Exchange { 0 } else { self.balances.shared }
+    }
+
     /// Returns whether any amount changes. The journal omits other transactions, such as the sale of free tickets.
     #[must_use]
     pub fn has_amounts(&self) -> bool {
@@ -344,6 +354,7 @@ impl OrderReference {
             channel: order.journal_channel(),
             is_connected: order.choice.connected.is_some(),
             method: Method::chosen_for(order),
+            is_basket_member: order.is_basket_member(),
             first_order: purchase
                 .accounts
                 .first()

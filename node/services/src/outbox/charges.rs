@@ -290,15 +290,24 @@ impl Outbox {
 
     /// Describes an order for the gateway's hosted page. Boxed, because most charge tasks have no details.
     fn purchase_details(&self, order: OrderId) -> Option<Box<PurchaseDetails>> {
-        let order = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.order(order)?)).ok()??;
-        self.describe_purchase(&order)
+        let state = self.0.replica.snapshot().ok()?;
+        let ledger = state.ledger().ok()?;
+        let order = ledger.order(order).ok()??;
+        let orders = ledger.checkout_orders(&order).ok()?;
+        self.describe_purchase(&order, orders.len())
     }
 
-    pub(super) fn describe_purchase(&self, order: &Order) -> Option<Box<PurchaseDetails>> {
+    /// The title of a basket ends with the number of its other orders, as in `Hamlet (+2)`.
+    pub(super) fn describe_purchase(
+        &self,
+        order: &Order,
+        order_count: usize,
+    ) -> Option<Box<PurchaseDetails>> {
         let catalog = self.0.replica.catalog_cache().read();
         let performance = catalog.performance_or_draft(order.performance)?;
+        let title = catalog.event_or_draft(performance.event)?.facts.title.clone();
         Some(Box::new(PurchaseDetails {
-            title: catalog.event_or_draft(performance.event)?.facts.title.clone(),
+            title: if order_count > 1 { format!("{title} (+{})", order_count - 1) } else { title },
             starts_at_ms: performance.schedule.starts_at_ms,
             zone: catalog.time_zone(performance.venue),
             booking_number: BookingNumber::from(order.id).to_string(),

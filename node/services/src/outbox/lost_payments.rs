@@ -197,7 +197,9 @@ impl Outbox {
         rebooks: bool,
     ) -> Result<Option<Result<bool, Refusal>>, RecoveryError> {
         let replica = &self.0.replica;
-        let Some(mut purchase) = lost.purchase.clone() else { return Ok(None) };
+        let Some(mut purchase) = lost.purchase.clone().filter(|purchase| !purchase.seats.is_empty()) else {
+            return Ok(None);
+        };
         if !lost.is_bookable {
             return Ok(Some(Err(Refusal::UnknownPerformance)));
         }

@@ -93,12 +93,13 @@ impl Outbox {
             }
             let purchase = Box::pin(self.fetch_accounts(&order)).await;
             let purchase = purchase.map_err(|_failure| retry("the full node cannot read the purchase"))?;
+            let order_count = purchase.as_ref().map_or(1, |purchase| purchase.accounts.len());
             let amount = purchase.map_or_else(|| order.amount_due(), |purchase| purchase.amount_due(&order));
             if request.amount != to_gateway_money(Money { amount, currency: order.currency }) {
                 return Err(rejection("the amount is not the order's total"));
             }
             if request.method == HOSTED_PAGE_METHOD {
-                details = self.describe_purchase(&order).map(|details| *details);
+                details = self.describe_purchase(&order, order_count).map(|details| *details);
             }
         }
         if let RelayedCall::Refund(request, _metadata) = &call
