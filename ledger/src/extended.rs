@@ -10,13 +10,15 @@ use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::campaigns::Campaign;
 use crate::card_products::{CardHoldRequest, CardProduct};
 use crate::checkout::HoldResize;
-use crate::command::{Answer, Command, Outcome, Secret};
+use crate::command::{Answer, Command, Outcome, PlacedHold, Secret};
 use crate::commerce::{
     PaymentReversal, Purchase, RefundCommand, StatementCommand, StatementRefusal, TillSettlement,
 };
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
-use crate::ids::{AccountId, AllotmentId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PerformanceId};
+use crate::ids::{
+    AccountId, AllotmentId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId,
+};
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
 use crate::migration::{MergeStep, MoveDecision, OrderImport};
@@ -25,6 +27,7 @@ use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
 use crate::office::phone_orders::PaymentLinkRequest;
 use crate::order_rows::OrderRows;
+use crate::packages::{PackageAction, PackageCommand, PackageRefusal};
 use crate::placement::OrderPlacement;
 use crate::pricing::QuantityLimits;
 use crate::promo_codes::CodeEdit;
@@ -144,6 +147,9 @@ pub enum ExtendedCommand {
     /// Places a hold for gift cards or passes, which is then ordered like any other.
     #[stored(since = 20)]
     HoldCards(Box<CardHoldRequest>),
+    /// Defines, holds or renews a [package](crate::packages).
+    #[stored(since = 20)]
+    Package(Box<PackageCommand>),
     /// Changes the definition of a promo code. Its counters stay, and open holds keep their prices. Idempotent.
     #[stored(since = 15)]
     EditCode(Box<CodeEdit>),
@@ -242,6 +248,7 @@ impl ExtendedCommand {
             Self::UndoImport { import, .. } => Some(import.venue),
             Self::OfferCards { performance, .. } => Some(performance.partition()),
             Self::HoldCards(request) => Some(request.product.partition()),
+            Self::Package(command) => Some(command.package.partition()),
             Self::EditCode(edit) => Some(edit.partition),
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
@@ -287,6 +294,7 @@ impl ExtendedCommand {
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
+            | Self::Package(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
@@ -310,6 +318,7 @@ impl ExtendedCommand {
     #[must_use]
     pub fn erasure_to_repeat(&self) -> Option<Self> {
         match self {
+            Self::Package(command) => matches!(command.action, PackageAction::Erase(_)).then(|| self.clone()),
             Self::WithCreator { .. }
             | Self::Order(_)
             | Self::WithCampaign { .. }
@@ -362,6 +371,12 @@ pub enum ExtendedOutcome {
     /// The decision about a migration that is now in force.
     #[stored(since = 20)]
     MoveDecided(MoveDecision),
+    /// The package that was created or replaced.
+    #[stored(since = 20)]
+    PackageSaved(PackageId),
+    /// The holds of a complete set.
+    #[stored(since = 20)]
+    PackageHeld(Vec<(PerformanceId, PlacedHold)>),
     /// The import after one step of its undo.
     #[stored(since = 18)]
     ImportUndone(Box<ImportRecord>),
@@ -415,6 +430,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 15)]
     Statement(StatementRefusal),
+    /// See [`PackageRefusal`].
+    #[error(transparent)]
+    #[stored(since = 20)]
+    Package(PackageRefusal),
     /// See [`ImportRefusal`].
     #[error(transparent)]
     #[stored(since = 18)]

@@ -73,9 +73,13 @@ impl Hold {
     }
 
     pub(crate) fn into_outcome(self, id: HoldId, currency: Currency) -> Outcome {
+        Outcome::Held(self.into_placed(id, currency))
+    }
+
+    pub(crate) fn into_placed(self, id: HoldId, currency: Currency) -> PlacedHold {
         let total = Money { amount: self.total(), currency };
         let Self { places, expires_at_ms, pricing, exchange, .. } = self;
-        Outcome::Held(PlacedHold { hold: id, places, expires_at_ms, total, pricing, exchange })
+        PlacedHold { hold: id, places, expires_at_ms, total, pricing, exchange }
     }
 }
 

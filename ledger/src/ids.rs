@@ -131,6 +131,8 @@ id!(/** Id of a hall in a venue. */ HallId, "hal");
 id!(/** Id of an event: a movie, concert, play or match. */ EventId, "evt");
 id!(/** Id of a performance: one showing of an event in one hall. */ PerformanceId, "prf");
 id!(/** Id of a price list. All its bits are random, and it is looked up within its organization. */ PriceListId, "prl");
+id!(/** Id of a package of performances. The owner field is the venue's number. */ PackageId, "pkg");
+id!(/** Id of a subscriber's renewal. It is looked up within its package. */ RenewalId, "rnw");
 id!(/** Id of a hold: seats reserved for one customer until an expiry time. */ HoldId, "hld");
 id!(/** Id of an order. */ OrderId, "ord");
 id!(/** Id of an import of orders. It is looked up within its seller and venue. */ ImportId, "imp");

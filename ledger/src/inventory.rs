@@ -29,7 +29,7 @@ pub(crate) type SeatOwner = u128;
 pub(crate) const NO_OWNER: SeatOwner = 0;
 
 /// The seats and areas of one performance.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Inventory {
     pub(crate) offer: PerformanceRecord,
     pub(crate) plan: Arc<CompiledLayout>,
@@ -62,7 +62,7 @@ pub(crate) struct Inventory {
 }
 
 /// The seats and areas changed by the log entry being applied.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct PendingChanges {
     any: bool,
     seats: BTreeSet<SeatIndex>,

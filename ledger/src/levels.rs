@@ -161,3 +161,6 @@ pub const RECOVERED_EXTRAS: Level = Level(19);
 /// From this feature level on, a refund can name lines and starts with the payments that paid for them. A recorded payment
 /// can be reversed, a till can settle a balance, and an exchange's price includes all add-ons that it moves or ends.
 pub const PURCHASE_CORRECTIONS: Level = Level(20);
+
+/// From this feature level on, performances can be sold in [packages](crate::packages).
+pub const PACKAGES: Level = Level(20);

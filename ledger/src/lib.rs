@@ -104,6 +104,7 @@ pub mod order;
 pub mod order_extension;
 mod order_progress;
 pub mod order_rows;
+pub mod packages;
 pub mod person;
 pub mod placement;
 pub mod plural;
@@ -139,7 +140,7 @@ pub use extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRef
 pub use hold::Hold;
 pub use ids::{
     AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
-    PerformanceId, PriceListId, TicketId, TillId, VenueId,
+    PackageId, PerformanceId, PriceListId, RenewalId, TicketId, TillId, VenueId,
 };
 pub use journal::Journal;
 pub use layout::Layout;

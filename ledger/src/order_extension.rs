@@ -8,15 +8,18 @@ use serde::Deserialize;
 
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
+use crate::packages::PackageSale;
 use crate::read::Reader;
 
 /// An order's further fields. An order for which all have their default values has no row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 20, fields = 2)]
+#[stored(since = 20, fields = 3)]
 #[non_exhaustive]
 pub struct OrderExtension {
     /// For a phone order, the name of the clerk who sent its payment link.
     pub taken_by: Option<String>,
+    /// The set that the tickets were sold in.
+    pub package: Option<PackageSale>,
     /// The message that the buyer of gift cards or passes wrote for their recipient.
     pub card_message: String,
 }
@@ -29,7 +32,7 @@ impl OrderExtension {
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
     /// the text describes the buyer, and is also emptied whenever the buyer is erased.
     pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool) {
-        let Self { taken_by, card_message } = self;
+        let Self { taken_by, package: _, card_message } = self;
         clear(card_message, true);
         if let Some(name) = taken_by {
             clear(name, false);
@@ -38,15 +41,15 @@ impl OrderExtension {
 
     /// Returns the fields that the new order of an exchange inherits.
     pub(crate) fn for_exchange(self) -> Self {
-        let Self { taken_by, card_message: _ } = self;
-        Self { taken_by, card_message: String::new() }
+        let Self { taken_by, package, card_message: _ } = self;
+        Self { taken_by, package, card_message: String::new() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
     /// include the buyer's personal data.
     pub(crate) fn for_adoption(self) -> Self {
-        let Self { taken_by, card_message: _ } = self;
-        Self { taken_by, card_message: String::new() }
+        let Self { taken_by, package, card_message: _ } = self;
+        Self { taken_by, package, card_message: String::new() }
     }
 }
 

@@ -353,11 +353,13 @@ impl Order {
     }
 
     /// Returns whether the refund policy applies, so that the buyer can cancel and exchange online. A counter sale has a
-    /// placeholder instead (no share, with `halves_up`), unless it inherited the policy of the tickets that it replaced.
+    /// placeholder instead (no share, with `halves_up`), unless it is a package or inherited the policy of
+    /// the tickets that it replaced.
     #[must_use]
     pub fn has_online_terms(&self) -> bool {
         let policy = self.refund_policy;
         !self.is_paid_at_counter()
+            || self.is_package()
             || (self.replacement().is_some() && (policy.share_basis_points > 0 || !policy.halves_up))
     }
 

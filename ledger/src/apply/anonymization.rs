@@ -249,6 +249,9 @@ impl LedgerEntry<'_> {
         let erases_buyer = selects_buyer(&order, account, scope);
         if erases_buyer && scope != ErasureScope::Expired {
             self.mark_erased_reference(&order)?;
+            if order.is_package() {
+                self.erase_renewals_of(&order)?;
+            }
         }
         let is_unconditional = account.is_none() && erasure.is_none();
         let retained = if erases_buyer && !is_unconditional {

@@ -59,6 +59,7 @@ impl LedgerEntry<'_> {
         self.check_sales_open(listed[0].0.partition())?;
         check_buyer(buyer)?;
         check_account(payment)?;
+        let sets = self.check_complete_sets(&holds)?;
         let mut terms = Vec::with_capacity(holds.len());
         for (_id, hold) in &holds {
             terms.push(self.inventory(hold.performance)?.offer.terms.clone());
@@ -91,6 +92,7 @@ impl LedgerEntry<'_> {
             let payments = vec![orders[0].payment_of(due)];
             self.open_purchase(&mut orders, payments)?;
         }
+        self.record_ordered_sets(sets, &orders)?;
         let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
         if let Some(campaign) = &request.campaign {

@@ -159,6 +159,7 @@ impl LedgerEntry<'_> {
         {
             return Err(ExchangeRefusal::OtherPerformance.into());
         }
+        order.check_exchange_event(self.inventory(performance)?.offer.terms.event)?;
         let mut chosen = resolve_ticket_indices(&order, tickets)?;
         let is_own = |index: &usize| order.tickets[*index].gift.is_none();
         if tickets.is_empty() && chosen.iter().any(is_own) {
@@ -190,7 +191,8 @@ impl LedgerEntry<'_> {
     }
 
     /// Makes a new order the replacement of another order's tickets. It keeps their refund terms within a performance,
-    /// and otherwise gets the stricter deadline and share. Does not change the old order.
+    /// and otherwise gets the stricter deadline and share, except that a package follows its current performance.
+    /// Does not change the old order.
     pub(in crate::apply) fn join_purchase(
         &mut self,
         order: &mut Order,
@@ -211,7 +213,7 @@ impl LedgerEntry<'_> {
                 // Distinguishes the policy from the placeholder. A share of 0 has nothing to round.
                 order.refund_policy.halves_up = false;
             }
-        } else {
+        } else if !order.is_package() {
             let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
             restrict_refund_terms(order, &old, starts_at_ms);
         }
@@ -292,7 +294,7 @@ impl LedgerEntry<'_> {
         if party != Party::Buyer {
             return Ok(());
         }
-        if !self.inventory(order.performance)?.offer.terms.rules().allows_exchange {
+        if !order.offers_exchange(self.inventory(order.performance)?.offer.terms.rules()) {
             return Err(ExchangeRefusal::NotAllowed.into());
         }
         Ok(order.check_cancellation_deadline(self.at.now_ms)?)

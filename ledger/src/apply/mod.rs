@@ -94,6 +94,7 @@ mod office;
 mod on_sales;
 mod order_recovery;
 mod orders;
+mod packages;
 mod party_seating;
 mod payments;
 mod performances;
@@ -214,6 +215,7 @@ pub struct LedgerEntry<'a> {
     waitlisted: BTreeSet<PerformanceId>,
     /// The performances with waiting seat claims that the current command may have changed.
     contested: BTreeSet<PerformanceId>,
+    package_changes: packages::PackageChanges,
     released_claims: Vec<stock::ReleasedClaim>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
     sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
@@ -323,6 +325,7 @@ impl Ledger {
             changes: Vec::new(),
             waitlisted: BTreeSet::new(),
             contested: BTreeSet::new(),
+            package_changes: packages::PackageChanges::default(),
             released_claims: Vec::new(),
             sold_out_before: BTreeMap::new(),
             tells_programs: level >= levels::WEBHOOKS,
@@ -457,6 +460,9 @@ impl LedgerEntry<'_> {
             Err(ApplyError::Extended(refusal)) => Err(refusal),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
+        if !self.package_changes.is_empty() {
+            self.finish_package_changes()?;
+        }
         if !self.contested.is_empty() {
             self.fill_seat_claims()?;
         }
@@ -637,6 +643,7 @@ impl LedgerEntry<'_> {
             }
             ExtendedCommand::OfferCards { performance, product } => self.offer_cards(*performance, product),
             ExtendedCommand::HoldCards(request) => self.hold_cards(request).map(from_base),
+            ExtendedCommand::Package(command) => self.apply_package_command(command).map(Ok),
             ExtendedCommand::EditCode(edit) => self.edit_code(edit).map(from_base),
             ExtendedCommand::LimitQuantities { performance, limits } => {
                 self.limit_quantities(*performance, limits).map(from_base)

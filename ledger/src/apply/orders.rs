@@ -32,6 +32,11 @@ impl LedgerEntry<'_> {
 
     fn order_hold(&mut self, request: &OrderPlacement, id: HoldId, secret: Secret) -> CommandResult {
         let hold = self.load_unordered_hold(id, secret)?;
+        if hold.is_package() {
+            return Err(
+                Refusal::Invalid("the holds of a package must be bought in one purchase".to_owned()).into()
+            );
+        }
         self.check_sales_open(hold.performance.partition())?;
         if hold.exchange.is_none() {
             check_buyer(&request.buyer)?;
@@ -328,7 +333,7 @@ pub(super) fn new_order(
 ) -> Order {
     let ticket = |place| Ticket::new(place, TicketStatus::Pending);
     let marketing = payment.marketing.map(|choice| MarketingChoice { at_ms: now_ms, ..choice });
-    Order {
+    let mut order = Order {
         id,
         performance: purchase.performance,
         event: terms.event,
@@ -359,7 +364,9 @@ pub(super) fn new_order(
         pricing: purchase.pricing.clone(),
         details: None,
         purchase: None,
-    }
+    };
+    order.apply_package_terms(terms);
+    order
 }
 
 pub(super) fn check_buyer(buyer: &Buyer) -> Result<(), Refusal> {

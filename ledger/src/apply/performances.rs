@@ -401,7 +401,7 @@ fn check_append_only(what: &str, before: &[String], after: &[String]) -> Result<
     )))
 }
 
-fn seat_names(layout: &Layout) -> Vec<(&str, &str, &str)> {
+pub(super) fn seat_names(layout: &Layout) -> Vec<(&str, &str, &str)> {
     let section = |row: &crate::layout::Row| layout.sections[usize::from(row.section)].as_str();
     let rows = layout.rows.iter();
     rows.flat_map(|row| {

@@ -115,7 +115,11 @@ impl LedgerEntry<'_> {
         let (options, previous) = (Some(&request.options), hold.pricing.as_deref());
         let priced = PriceRequest { performance: hold.performance, kind, options, previous };
         let own = PricedHold { holder: hold.holder, id: Some(request.hold) };
-        let pricing = self.price_seats_of(Some(own), Some(request.hold), priced, &mut seats)?;
+        let pricing = if hold.is_package() {
+            Some(self.reprice_package_hold(request.hold, &hold, &request.options, &mut seats)?)
+        } else {
+            self.price_seats_of(Some(own), Some(request.hold), priced, &mut seats)?
+        };
         self.check_access_kept(request.hold, &hold, pricing.as_deref())?;
 
         // All checks passed; no rejection past this point.

@@ -30,6 +30,7 @@ impl LedgerEntry<'_> {
                 let venue = group_scope(performance.partition());
                 self.tables.offices.delete_record::<Waitlist>(venue, performance.0)?;
                 self.free_sandbox_seats(*performance)?;
+                self.reset_sandbox_renewals(*performance)?;
                 self.reset_sandbox_counters(*performance)?;
             }
             RemovalStep::OfficeRows(keys) => {

@@ -94,6 +94,9 @@ impl LedgerEntry<'_> {
         self.rewind_retention_cursor(order)?;
         self.update_documents(order)?;
         self.write_order(order)?;
+        if order.is_package() {
+            self.package_changes.orders.insert(order.id);
+        }
         self.changes.push(Change::Order { order: order.id, status: order.status });
         Ok(())
     }
@@ -136,6 +139,9 @@ impl LedgerEntry<'_> {
         self.release_stock(id, hold)?;
         self.steps.unmark_declined(self, id, hold)?;
         self.forget_held_back(id, hold)?;
+        if hold.is_package() {
+            self.end_package_hold(id, hold)?;
+        }
         self.delete_card_message(id, hold)?;
         if hold.extended {
             self.tables.offices.delete_record::<JoinedHold>(hold.performance.office().0, id.0)?;

@@ -27,6 +27,7 @@ mod incremental;
 mod migrations;
 mod money;
 mod offices;
+mod packages;
 mod promo_codes;
 mod purchases;
 mod sales_totals;

@@ -2,7 +2,7 @@
 
 use redb::ReadableTable;
 
-use super::{Findings, documents, imported_orders, stock, waitlists};
+use super::{Findings, documents, imported_orders, packages, stock, waitlists};
 use crate::documents::{Document, OrderDocuments};
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
@@ -12,6 +12,7 @@ use crate::migration::venue_from_key;
 use crate::office::door::Visitors;
 use crate::office::rows::{OfficeRecord, OpenAllotment};
 use crate::office::till::{ReceiptEvent, Session, Till};
+use crate::packages::{Package, Renewal};
 use crate::read::Reader;
 use crate::record;
 use crate::stock::Stock;
@@ -31,6 +32,7 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
             | OpenAllotment::KIND
             | Document::KIND
             | OrderDocuments::KIND
+            | Renewal::KIND
             | Stock::KIND
             | OrderOrigin::KIND
             | OldBarcode::KIND
@@ -53,6 +55,8 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
                 item,
                 &record::decode(bytes.value())?,
             ),
+            Package::KIND => Ok(packages::check_shares(&record::decode(bytes.value())?)),
+            Renewal::KIND => packages::check_renewal(ledger, &record::decode(bytes.value())?),
             Visitors::KIND => check_attendance(ledger, PerformanceId(scope)),
             Stock::KIND => stock::check(ledger, rows, PerformanceId(scope), &record::decode(bytes.value())?),
             Waitlist::KIND => waitlists::check_counts(ledger, rows, PerformanceId(item)),

@@ -24,7 +24,7 @@ use crate::apply::legacy::Steps;
 use crate::command::HoldRequest;
 use crate::history::Actor;
 use crate::hold::Hold;
-use crate::ids::{AccountId, OrderId, TicketId};
+use crate::ids::{AccountId, EventId, OrderId, TicketId};
 use crate::money::PostingAccount;
 use crate::order::{Order, OrderStatus, PaymentStatus};
 use crate::pricing::SalesRules;
@@ -194,7 +194,7 @@ impl Order {
     /// performance, and `used` lists the tickets that were used for entry. The order needs its current deadlines.
     #[must_use]
     pub fn exchangeable_by_buyer(&self, rules: &SalesRules, used: &[usize], now_ms: u64) -> Vec<usize> {
-        if !rules.allows_exchange
+        if !self.offers_exchange(rules)
             || self.check_cancellation_deadline(now_ms).is_err()
             || self.has_unpaid_invoice()
             || self.owes_returned_money()
@@ -205,6 +205,21 @@ impl Order {
             self.permits(Action::Exchange, Party::Buyer, *index, used.contains(index)).is_ok()
         };
         (0..self.tickets.len()).filter(is_allowed).collect()
+    }
+
+    /// Returns whether the buyer may exchange at all. A subscriber always may, since they cannot return tickets for money.
+    pub(crate) fn offers_exchange(&self, rules: &SalesRules) -> bool {
+        rules.allows_exchange || self.is_package()
+    }
+
+    /// Rejects an exchange that would carry a package's price to another event.
+    pub(crate) fn check_exchange_event(&self, event: EventId) -> Result<(), Refusal> {
+        if self.is_package() && event != self.event {
+            return Err(Refusal::Invalid(
+                "a season ticket can only be exchanged within its event".to_owned(),
+            ));
+        }
+        Ok(())
     }
 
     /// Returns whether the order's invoice prevents an exchange. A written-off remainder does not, because it is

@@ -8,6 +8,8 @@
 //!    An add-on that the new performance does not offer ends as in a cancellation.
 //! 5. The open amount of the old lines pays for the new ones. The seller refunds any surplus. A buyer gets only so
 //!    much of it that canceling the new tickets leaves the seller what canceling the old ones would have.
+//!
+//! The ticket of a package keeps its lines instead, and pays any increase in the regular price.
 
 use std::cmp::Reverse;
 
@@ -17,6 +19,7 @@ use super::lines::{renumber, set_amount, waive};
 use super::source::{ExchangeSource, ExchangeTerms};
 use crate::command::PricedSeat;
 use crate::history::Actor;
+use crate::office::counter_pricing::at_configured_price;
 use crate::pricing::{
     Basket, CodeUse, Fee, FeeScope, InheritedPrice, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal,
 };
@@ -134,6 +137,9 @@ impl<'e> ExchangePricer<'e> {
             && seat.category == order.tickets[index].place.category
         {
             Similarity::Reseating
+        } else if order.is_package() {
+            let has_same_category = seat.category == order.tickets[index].place.category;
+            if has_same_category { Similarity::SameValue } else { Similarity::SameType }
         } else if terms.event == order.event
             && list_price == old.lines[0].list_price
             && !self.loses_group_discount(old)
@@ -171,6 +177,9 @@ impl<'e> ExchangePricer<'e> {
     }
 
     fn price_tickets(&self, pairs: &[Pair<'_>]) -> Result<Pricing, PricingRefusal> {
+        if self.source.order.is_package() {
+            return Ok(self.price_package_tickets(pairs));
+        }
         if pairs.iter().all(|pair| pair.similarity == Similarity::Reseating) {
             return self.price_pairs(pairs, false);
         }
@@ -185,6 +194,26 @@ impl<'e> ExchangePricer<'e> {
                 Ok(if earns_discount { together } else { separate })
             }
         }
+    }
+
+    /// A cheaper seat refunds nothing. It keeps the list price, so that changing back is free.
+    fn price_package_tickets(&self, pairs: &[Pair<'_>]) -> Pricing {
+        let (old_terms, terms) = (&self.source.terms, self.exchange.terms);
+        let mut pricing =
+            Pricing { tax: terms.rules().tax, priced_at_ms: self.exchange.now_ms, ..Pricing::default() };
+        for (index, pair) in (0..=u8::MAX).zip(pairs) {
+            let mut lines: Vec<OrderLine> =
+                pair.old.lines.iter().map(|line| renumber(self.at_new_rate(line), index)).collect();
+            let old_seat = &self.source.order.tickets[usize::from(pair.old.state.index)].place;
+            let configured = at_configured_price(old_terms, old_seat).map_or(0, |seat| seat.price);
+            let covered = old_terms.price_list().regular_price(configured).max(lines[0].list_price);
+            let increase = (terms.price_list().regular_price(pair.seat.price) - covered).max(0);
+            let amount = lines[0].amount() + increase;
+            lines[0].list_price += increase;
+            set_amount(&mut lines[0], amount);
+            pricing.lines.extend(lines);
+        }
+        pricing
     }
 
     /// Returns the lines of the tickets. With `regroups`, equal seats give up their lines and count toward the group

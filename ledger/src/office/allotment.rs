@@ -373,6 +373,7 @@ impl CounterSale {
             details: None,
             purchase: None,
         };
+        order.apply_package_terms(terms);
         order.add_till_payments(self.payments.clone());
         order
     }

@@ -39,6 +39,7 @@ use crate::migration::{ClaimRecord, TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
 use crate::order_extension::OrderExtension;
+use crate::packages::{Package, PackageHold, Renewal, Subscription};
 use crate::person::{CountedByMailbox, FormerLimit};
 use crate::promo_codes::{CodeUsage, DeclinedHold, EventCodes, HeldBackSeats, PromoCode, ReturnedUses};
 use crate::record;
@@ -153,6 +154,10 @@ kinds! {
     175 Remove HeldCardMessage; // performance, hold
     170 Keep Stock; // performance, 0
     171 Remove StockClaim; // performance, hold or order
+    240 Keep Package; // `group_scope`, package
+    241 Remove PackageHold; // performance, hold
+    242 Remove Subscription; // package, first order of the set
+    243 Keep Renewal; // package, renewal
     60 Keep PromoCode; // `event_scope`, `code_key`
     61 Remove CodeUsage; // `event_scope`, `code_key`
     105 Keep Seller; // own office, event

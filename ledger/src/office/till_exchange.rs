@@ -273,6 +273,7 @@ impl Reader<'_> {
         let available = &source.replaced().available(rows, query.performance)?;
         let order = &source.order;
         let price = || -> Result<PricedExchange, Refusal> {
+            order.check_exchange_event(new.terms.event)?;
             if query.reservation.is_some() || query.options.is_some() {
                 return Err(ExchangeRefusal::FixedPrice.into());
             }

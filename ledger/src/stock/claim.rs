@@ -122,8 +122,11 @@ impl<'s> ClaimedSale<'s> {
         StockClaim { live: vec![true; tiers.len()], tiers, add_ons, is_sold: false, outlives_tickets: false }
     }
 
-    /// Returns the tier that lowered a ticket's price. A comp has none.
+    /// Returns the tier that lowered a ticket's price. A comp or package has none.
     fn tier_of(&self, index: usize, configured: i64, available: &QuantityLimits) -> Option<&'s Tier> {
+        if self.pricing.is_package() {
+            return None;
+        }
         let is_ticket =
             |line: &&OrderLine| matches!(line.kind, LineKind::Ticket(own) if usize::from(own) == index);
         let (line, list) = (self.pricing.lines.iter().find(is_ticket)?, self.terms.price_list());

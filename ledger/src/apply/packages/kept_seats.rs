@@ -1,0 +1,135 @@
+//! Killing and reviving the seats of renewals.
+
+use super::sales::CheckedPackage;
+use crate::apply::performances::killed_by;
+use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::change::SeatStatus;
+use crate::command::SeatOrArea;
+use crate::error::FatalError;
+use crate::hold::Hold;
+use crate::ids::{HoldId, PerformanceId};
+use crate::inventory::Inventory;
+use crate::layout::SeatIndex;
+use crate::packages::{KeptSeats, PackageDate, Renewal, RenewalStatus};
+use crate::tables::{self, KillRecord};
+
+const RENEWAL_REASON: &str = "Kept for season ticket renewals";
+
+impl LedgerEntry<'_> {
+    /// Frees the seats and earlier holds of a sale's renewal. If the renewal is still open when the command ends, the
+    /// seats that the sale did not take are killed again.
+    pub(in crate::apply) fn take_kept_seats(&mut self, sale: &CheckedPackage) -> Result<(), FatalError> {
+        let Some(renewal) = &sale.renewal else { return Ok(()) };
+        for (id, hold) in self.renewal_holds(renewal)? {
+            self.free_hold(id, &hold)?;
+        }
+        self.package_changes.renewals.insert((renewal.package, renewal.id));
+        self.revive_kept_seats(renewal)
+    }
+
+    /// Stores new renewals and kills their free seats. Their seat numbers are those of the first of `dates`.
+    pub(super) fn add_renewals(
+        &mut self,
+        dates: &[PackageDate],
+        mut renewals: Vec<Renewal>,
+    ) -> Result<(), FatalError> {
+        for date in dates {
+            let performance = date.performance;
+            let has_same_map = date.seat_map() == dates[0].seat_map();
+            let kill = self.next_id(performance);
+            let inventory = self.inventory_mut(performance)?;
+            let mut killed: Vec<SeatIndex> = Vec::new();
+            for renewal in &mut renewals {
+                let is_free =
+                    |seat: &SeatIndex| has_same_map && inventory.status(*seat) == Some(SeatStatus::Free);
+                let (seats, taken): (Vec<SeatIndex>, Vec<SeatIndex>) =
+                    renewal.numbered_seats().into_iter().partition(is_free);
+                inventory.transition_seats(
+                    seats.iter().copied().map(SeatOrArea::Seat),
+                    FREE_SEAT,
+                    killed_by(kill),
+                )?;
+                killed.extend(&seats);
+                renewal.conflicts.extend(taken.into_iter().map(|seat| (performance, seat)));
+                renewal.kept.push(KeptSeats { performance, kill, seats });
+            }
+            killed.sort_unstable();
+            let record = self.renewal_kill(performance, killed);
+            self.save_kill(kill, &record)?;
+        }
+        renewals
+            .iter()
+            .try_for_each(|renewal| self.tables.offices.put_record(renewal.package.0, renewal.id.0, renewal))
+    }
+
+    /// Kills the free seats of an open renewal, and revives those of any other.
+    pub(super) fn update_kept_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
+        if renewal.status != RenewalStatus::Open {
+            return self.revive_kept_seats(renewal);
+        }
+        for kept in &renewal.kept {
+            let Some(inventory) = self.memory.inventory(&self.tables, kept.performance, self.at.index)?
+            else {
+                continue;
+            };
+            let mut seats = kept.seats.clone();
+            seats.retain(|seat| inventory.status(*seat) == Some(SeatStatus::Free));
+            if !seats.is_empty() {
+                let record = self.renewal_kill(kept.performance, seats);
+                self.restore_kills(kept.performance, vec![(kept.kill, record)])?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn revive_kept_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
+        for kept in &renewal.kept {
+            let Some(mut kill) = tables::read_record::<KillRecord>(&*self.tables.kills, kept.kill)? else {
+                continue;
+            };
+            kill.seats.retain(|seat| !kept.seats.contains(seat));
+            self.save_kill(kept.kill, &kill)?;
+            revive(self.inventory_mut(kept.performance)?, kept)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a copy of an inventory as [`take_kept_seats`](Self::take_kept_seats) would leave it.
+    pub(super) fn inventory_for_subscriber(
+        &mut self,
+        performance: PerformanceId,
+        renewal: Option<&Renewal>,
+    ) -> Result<Inventory, ApplyError> {
+        let mut inventory = self.inventory(performance)?.clone();
+        let Some(renewal) = renewal else { return Ok(inventory) };
+        for kept in renewal.kept.iter().filter(|kept| kept.performance == performance) {
+            revive(&mut inventory, kept)?;
+        }
+        for (id, hold) in self.renewal_holds(renewal)? {
+            if hold.performance == performance {
+                inventory.transition_seats(without_prices(&hold.places), held_by(id), FREE_SEAT)?;
+            }
+        }
+        Ok(inventory)
+    }
+
+    pub(super) fn renewal_holds(&self, renewal: &Renewal) -> Result<Vec<(HoldId, Hold)>, FatalError> {
+        let mut holds = Vec::new();
+        for id in &renewal.holds {
+            holds.extend(tables::read_hold(&*self.tables.holds, id.0)?.map(|hold| (*id, hold)));
+        }
+        Ok(holds)
+    }
+
+    fn renewal_kill(&self, performance: PerformanceId, seats: Vec<SeatIndex>) -> KillRecord {
+        KillRecord { performance, reason: RENEWAL_REASON.to_owned(), at_ms: self.at.now_ms, seats }
+    }
+}
+
+/// Frees the kept seats that their kill still owns.
+fn revive(inventory: &mut Inventory, kept: &KeptSeats) -> Result<(), FatalError> {
+    let mut seats = kept.seats.clone();
+    seats.retain(|seat| inventory.owner(*seat) == Some(kept.kill));
+    inventory.transition_seats(seats.into_iter().map(SeatOrArea::Seat), killed_by(kept.kill), FREE_SEAT)
+}

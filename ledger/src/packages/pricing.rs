@@ -1,0 +1,218 @@
+//! The shares of a package's prices, and the price of a complete set. Every channel uses these pure functions.
+
+use super::{
+    MAX_SERIES_DATES, Package, PackageDefinition, PackageKind, PackagePrice, PackageRefusal, count_distinct,
+};
+use crate::basket::{BasketRefusal, MAX_TICKETS};
+use crate::command::{PricedSeat, SeatOrArea};
+use crate::extended::ExtendedRefusal;
+use crate::ids::{HallId, PerformanceId};
+use crate::office::counter_pricing::{PricedSale, at_configured_price};
+use crate::pricing::{Basket, SaleKind, split_price};
+use crate::refusal::Refusal;
+use crate::tables::PerformanceRecord;
+use crate::terms::{PRICE_MAX, PerformanceStatus, Terms};
+
+/// A performance of a package.
+pub(crate) struct PackageDate {
+    pub(crate) performance: PerformanceId,
+    pub(crate) terms: Terms,
+    /// Whether a new subscriber still gets this performance.
+    remains: bool,
+    categories: Vec<String>,
+}
+
+/// A complete set. The lists are parallel.
+#[derive(Default)]
+pub(crate) struct PricedSet {
+    pub(crate) dates: Vec<(PerformanceId, PricedSale)>,
+    pub(crate) shares: Vec<Vec<i64>>,
+}
+
+impl PackageDate {
+    pub(crate) fn new(
+        performance: PerformanceId,
+        record: &PerformanceRecord,
+        categories: Vec<String>,
+        now_ms: u64,
+    ) -> Self {
+        let terms = record.terms.clone();
+        let remains = record.status == PerformanceStatus::Scheduled
+            && now_ms < terms.starts_at_ms.min(terms.sales_end_ms());
+        Self { performance, terms, remains, categories }
+    }
+
+    /// Returns the performances that remain, earliest first.
+    pub(crate) fn remaining(mut dates: Vec<Self>) -> Vec<Self> {
+        dates.retain(|date| date.remains);
+        dates.sort_by_key(|date| date.terms.starts_at_ms);
+        dates
+    }
+
+    pub(crate) const fn seat_map(&self) -> (HallId, u32) {
+        (self.terms.hall, self.terms.layout_version)
+    }
+
+    /// Returns a single ticket of the price's category and type, if the performance sells one. Its seat is arbitrary.
+    pub(super) fn single_ticket(&self, price: &PackagePrice) -> Option<PricedSeat> {
+        let category = key_index(&self.categories, &price.category)?;
+        let concession = key_index(&self.terms.concessions, &price.ticket_type)?;
+        at_configured_price(
+            &self.terms,
+            &PricedSeat { place: SeatOrArea::Area(0), category, concession, price: 0 },
+        )
+        .ok()
+    }
+}
+
+impl PackageDefinition {
+    /// Splits each price: that of a series in proportion to the single prices, and that of a choice evenly. `dates`
+    /// are the definition's performances.
+    pub(crate) fn derive_shares(&self, dates: &[PackageDate]) -> Result<Vec<Vec<i64>>, PackageRefusal> {
+        if dates.len() != self.performances.len()
+            || dates.iter().any(|date| date.terms.is_undated())
+            || count_distinct(dates.iter().map(|date| date.terms.currency)) != 1
+        {
+            return Err(PackageRefusal::InvalidPerformances);
+        }
+        let events = count_distinct(dates.iter().map(|date| date.terms.event));
+        match self.kind {
+            PackageKind::Series => check_one_seat_map(dates.iter().filter(|date| date.remains))?,
+            PackageKind::Choice { min_events }
+                if (2..=events.min(MAX_SERIES_DATES)).contains(&usize::from(min_events)) => {}
+            PackageKind::Choice { .. } => return Err(PackageRefusal::InvalidMinimum),
+        }
+        let step = dates[0].terms.currency.price_step();
+        let split = |price: &PackagePrice| -> Option<Vec<i64>> {
+            let mut singles = dates.iter().map(|date| date.single_ticket(price).map(|ticket| ticket.price));
+            let weights = match self.kind {
+                PackageKind::Series => singles.collect::<Option<Vec<i64>>>()?,
+                PackageKind::Choice { min_events } => {
+                    singles.any(|single| single.is_some()).then(|| vec![1; usize::from(min_events)])?
+                }
+            };
+            let is_valid = (0..=PRICE_MAX).contains(&price.amount) && price.amount % step == 0;
+            is_valid.then(|| split_price(price.amount, &weights, step))
+        };
+        self.prices.iter().map(split).collect::<Option<Vec<_>>>().ok_or(PackageRefusal::InvalidPrices)
+    }
+}
+
+impl Package {
+    /// Checks that the `chosen` seats are a complete set, and prices them. A series has one entry, which is repeated
+    /// at all `remaining` performances.
+    pub(crate) fn price_set(
+        &self,
+        remaining: &[PackageDate],
+        chosen: &[(PerformanceId, Vec<PricedSeat>)],
+        kind: SaleKind,
+        now_ms: u64,
+    ) -> Result<PricedSet, ExtendedRefusal> {
+        let mut dates = Vec::new();
+        for (performance, seats) in chosen {
+            let date = self.find_date(remaining, *performance).map_err(ExtendedRefusal::Base)?;
+            let with_price = |seat: &PricedSeat| {
+                Some((seat.place, self.price_index(date, seat.category, seat.concession)?))
+            };
+            let seats: Option<Vec<(SeatOrArea, usize)>> = seats.iter().map(with_price).collect();
+            dates.push((date, seats.ok_or(ExtendedRefusal::Base(Refusal::UnknownPrice))?));
+        }
+        self.check_complete(&dates)?;
+        if self.is_series() {
+            check_one_seat_map(remaining.iter())?;
+            dates = remaining.iter().map(|date| (date, dates[0].1.clone())).collect();
+        }
+        if dates.iter().map(|(_date, seats)| seats.len()).sum::<usize>() > MAX_TICKETS {
+            return Err(ExtendedRefusal::Basket(BasketRefusal::TooManyTickets));
+        }
+        let basket = Basket { at_ms: now_ms, kind, ..Basket::default() };
+        let mut set = PricedSet::default();
+        for (position, (date, seats)) in dates.iter().enumerate() {
+            let (sale, shares) =
+                self.price_date(date, position, seats, &basket).map_err(ExtendedRefusal::Base)?;
+            set.dates.push((date.performance, sale));
+            set.shares.push(shares);
+        }
+        Ok(set)
+    }
+
+    pub(crate) fn find_date<'d>(
+        &self,
+        remaining: &'d [PackageDate],
+        id: PerformanceId,
+    ) -> Result<&'d PackageDate, Refusal> {
+        if !self.definition.performances.contains(&id) {
+            return Err(Refusal::UnknownPerformance);
+        }
+        remaining.iter().find(|date| date.performance == id).ok_or(Refusal::SaleOver)
+    }
+
+    /// Returns the position of the package's price for a category and concession of `date`.
+    pub(crate) fn price_index(&self, date: &PackageDate, category: u8, concession: u8) -> Option<usize> {
+        let category = date.categories.get(usize::from(category))?;
+        let ticket_type = date.terms.concessions.get(usize::from(concession))?;
+        self.definition
+            .prices
+            .iter()
+            .position(|price| price.category == *category && price.ticket_type == *ticket_type)
+    }
+
+    /// Prices the performance at `position` of a set, and also returns the seats' shares. Each seat comes with its
+    /// [price index](Self::price_index).
+    pub(super) fn price_date(
+        &self,
+        date: &PackageDate,
+        position: usize,
+        seats: &[(SeatOrArea, usize)],
+        basket: &Basket<'_>,
+    ) -> Result<(PricedSale, Vec<i64>), Refusal> {
+        let definition = &self.definition;
+        let part = match definition.kind {
+            PackageKind::Series => definition.performances.iter().position(|id| *id == date.performance),
+            PackageKind::Choice { min_events } => position.checked_rem(usize::from(min_events)),
+        };
+        let part = part.filter(|_part| date.terms.currency == self.currency).ok_or(Refusal::UnknownPrice)?;
+        let mut places = Vec::new();
+        let mut shares = Vec::new();
+        for &(place, price) in seats {
+            let single = date.single_ticket(&definition.prices[price]).ok_or(Refusal::UnknownPrice)?;
+            places.push(PricedSeat { place, ..single });
+            shares.push(self.shares[price][part]);
+        }
+        let pricing = date.terms.price_list().price_shares(&definition.name, &mut places, &shares, basket)?;
+        Ok((PricedSale { places, pricing: Some(Box::new(pricing)) }, shares))
+    }
+
+    fn check_complete(
+        &self,
+        dates: &[(&PackageDate, Vec<(SeatOrArea, usize)>)],
+    ) -> Result<(), PackageRefusal> {
+        let ticket_types = dates.iter().map(|(_date, seats)| {
+            let mut types: Vec<&String> =
+                seats.iter().map(|(_place, price)| &self.definition.prices[*price].ticket_type).collect();
+            types.sort_unstable();
+            types
+        });
+        let is_complete = match self.definition.kind {
+            PackageKind::Series => dates.len() == 1,
+            PackageKind::Choice { min_events } => {
+                count_distinct(dates.iter().map(|(date, _seats)| date.terms.event)) >= usize::from(min_events)
+                    && count_distinct(dates.iter().map(|(date, _seats)| date.performance)) == dates.len()
+                    && count_distinct(ticket_types) == 1
+            }
+        };
+        if is_complete { Ok(()) } else { Err(PackageRefusal::Incomplete) }
+    }
+}
+
+pub(super) fn key_index(keys: &[String], key: &str) -> Option<u8> {
+    u8::try_from(keys.iter().position(|known| known == key)?).ok()
+}
+
+fn check_one_seat_map<'d>(dates: impl Iterator<Item = &'d PackageDate>) -> Result<(), PackageRefusal> {
+    if count_distinct(dates.map(PackageDate::seat_map)) > 1 {
+        Err(PackageRefusal::SeatMapsDiffer)
+    } else {
+        Ok(())
+    }
+}

@@ -1,0 +1,205 @@
+//! Reading packages, renewals and series barcodes. Every query fails on a storage error or a corrupt record.
+
+use std::collections::BTreeSet;
+use std::collections::btree_map::{BTreeMap, Entry};
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket, Subscription};
+use crate::change::SeatStatus;
+use crate::command::PricedSeat;
+use crate::error::FatalError;
+use crate::ids::{HoldId, PackageId, PerformanceId, RenewalId};
+use crate::office::rows::{OfficeRows, group_scope};
+use crate::order::Order;
+use crate::pricing::{Basket, SaleKind};
+use crate::read::{Availability, Reader};
+
+/// A package as a new subscriber can buy it at one time.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct PackageOffer {
+    /// The stored package.
+    pub package: Package,
+    /// The remaining performances, earliest first.
+    pub dates: Vec<PerformanceId>,
+    /// The prices at which a complete set is still possible.
+    pub prices: Vec<OfferPrice>,
+    /// Number of sets that were sold and not canceled.
+    pub subscriptions: u32,
+}
+
+/// The online price of one seat, in minor units with tax and ticket fees. For a choice, it is that of the cheapest events.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct OfferPrice {
+    /// Key of the price category.
+    pub category: String,
+    /// Key of the concession.
+    pub ticket_type: String,
+    /// The price in the package.
+    pub amount: i64,
+    /// The current price of the same tickets without the package.
+    pub singles: i64,
+}
+
+impl Reader<'_> {
+    /// Returns a package.
+    pub fn package(&self, id: PackageId) -> Result<Option<Package>, FatalError> {
+        self.read_office_record(group_scope(id.partition()), id.0)
+    }
+
+    /// Returns all packages of a venue.
+    pub fn packages(&self, venue: u32) -> Result<Vec<Package>, FatalError> {
+        let rows = self.with_office_table(|rows| rows.all::<Package>(group_scope(venue)))?;
+        Ok(rows.into_iter().map(|(_id, package)| package).collect())
+    }
+
+    /// Returns the remaining performances and current prices of a package.
+    pub fn package_offer(&self, package: Package, now_ms: u64) -> Result<PackageOffer, FatalError> {
+        let dates = self.remaining_dates(&package, now_ms)?;
+        let prices = (0..package.shares.len())
+            .filter_map(|index| offer_price(&package, &dates, index, now_ms))
+            .collect();
+        let subscriptions = self.subscription_count(package.id)?;
+        Ok(PackageOffer {
+            package,
+            dates: dates.iter().map(|date| date.performance).collect(),
+            prices,
+            subscriptions,
+        })
+    }
+
+    /// Returns the number of a package's sets that were sold and not canceled.
+    pub fn subscription_count(&self, id: PackageId) -> Result<u32, FatalError> {
+        Ok(self.with_office_table(|rows| rows.items_between::<Subscription>(id.0, 0, u128::MAX))?.len()
+            as u32)
+    }
+
+    /// Merges the availability of performances with one seat map: a seat is free only if it is free at all of them.
+    pub fn series_availability(&self, dates: &[PerformanceId]) -> Result<Option<Availability>, FatalError> {
+        let mut merged: Option<Availability> = None;
+        for id in dates {
+            let Some(date) = self.availability(*id)? else { continue };
+            let all = merged.get_or_insert_with(|| Availability { seq: 0, ..date.clone() });
+            all.seq += date.seq;
+            for (status, own) in all.statuses.iter_mut().zip(date.statuses) {
+                if *status == SeatStatus::Free {
+                    *status = own;
+                }
+            }
+            all.areas.iter_mut().zip(date.areas).for_each(|(free, own)| *free = own.min(*free));
+        }
+        Ok(merged)
+    }
+
+    /// Returns the set that an open hold belongs to.
+    pub fn package_hold(
+        &self,
+        performance: PerformanceId,
+        id: HoldId,
+    ) -> Result<Option<PackageHold>, FatalError> {
+        self.read_office_record(performance.0, id.0)
+    }
+
+    /// Returns a renewal.
+    pub fn renewal(&self, package: PackageId, id: RenewalId) -> Result<Option<Renewal>, FatalError> {
+        self.read_office_record(package.0, id.0)
+    }
+
+    /// Returns up to `limit` renewals in ascending order of id, starting after the cursor `after`.
+    pub fn renewals(
+        &self,
+        package: PackageId,
+        after: Option<RenewalId>,
+        limit: usize,
+    ) -> Result<Vec<Renewal>, FatalError> {
+        let first = after.map_or(0, |id| id.0.saturating_add(1));
+        let rows = self.with_office_table(|rows| rows.some::<Renewal>(package.0, first, limit))?;
+        Ok(rows.into_iter().map(|(_id, renewal)| renewal).collect())
+    }
+
+    /// See [`PackageSale::barcode`](super::PackageSale::barcode).
+    pub fn series_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, FatalError> {
+        if !order.is_package() {
+            return Ok(None);
+        }
+        Ok(self.order_extension(order.id)?.package.and_then(|sale| sale.barcode(order, index)))
+    }
+
+    /// Returns the series barcode of each of an order's tickets, including those that no longer admit.
+    pub fn series_tickets(&self, order: &Order) -> Result<Vec<SeriesTicket>, FatalError> {
+        if !order.is_package() || !order.was_booked() {
+            return Ok(Vec::new());
+        }
+        let Some(sale) = self.order_extension(order.id)?.package else { return Ok(Vec::new()) };
+        Ok((0..=u8::MAX).map_while(|index| sale.series_ticket(order, index)).collect())
+    }
+
+    /// Verifies a series barcode, and returns its ticket for a performance.
+    pub fn ticket_by_series_barcode(
+        &self,
+        performance: PerformanceId,
+        barcode: &str,
+    ) -> Result<Option<SeriesTicket>, FatalError> {
+        let Some(first) = SeriesTicket::first_ticket(barcode) else { return Ok(None) };
+        let orders = self.order_extension(first.order())?.package.map(|sale| sale.orders).unwrap_or_default();
+        let Some((_date, id)) = orders.into_iter().find(|(date, _order)| *date == performance) else {
+            return Ok(None);
+        };
+        let Some(order) = self.order(id)? else { return Ok(None) };
+        // Hashes are compared in constant time.
+        let scanned = blake3::hash(barcode.as_bytes());
+        Ok(self
+            .series_tickets(&order)?
+            .into_iter()
+            .find(|ticket| blake3::hash(ticket.barcode.as_bytes()) == scanned))
+    }
+
+    fn remaining_dates(&self, package: &Package, now_ms: u64) -> Result<Vec<PackageDate>, FatalError> {
+        let mut categories: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        let mut dates = Vec::new();
+        for id in &package.definition.performances {
+            let Some(record) =
+                self.performance_record(*id)?.filter(|record| now_ms < record.terms.starts_at_ms)
+            else {
+                continue;
+            };
+            let map = (record.terms.hall, record.terms.layout_version);
+            if let Entry::Vacant(entry) = categories.entry(map) {
+                entry.insert(self.layout(map.0, map.1)?.map(|layout| layout.categories).unwrap_or_default());
+            }
+            dates.push(PackageDate::new(*id, &record, categories[&map].clone(), now_ms));
+        }
+        Ok(PackageDate::remaining(dates))
+    }
+}
+
+fn offer_price(package: &Package, dates: &[PackageDate], index: usize, now_ms: u64) -> Option<OfferPrice> {
+    let price = &package.definition.prices[index];
+    let mut sold: Vec<(&PackageDate, PricedSeat)> =
+        dates.iter().filter_map(|date| Some((date, date.single_ticket(price)?))).collect();
+    let mut needed = dates.len().max(1);
+    if let PackageKind::Choice { min_events } = package.definition.kind {
+        let mut events = BTreeSet::new();
+        sold.sort_by_key(|(_date, single)| single.price);
+        sold.retain(|(date, _single)| events.insert(date.terms.event));
+        needed = min_events.into();
+    }
+    let mut offer = OfferPrice {
+        category: price.category.clone(),
+        ticket_type: price.ticket_type.clone(),
+        amount: 0,
+        singles: 0,
+    };
+    for (position, (date, single)) in sold.get(..needed)?.iter().enumerate() {
+        let (sale, _shares) =
+            package.price_date(date, position, &[(single.place, index)], &Basket::default()).ok()?;
+        offer.amount += sale.places[0].price;
+        offer.singles += date.terms.price_list().ticket_price(single.price, now_ms, SaleKind::Online);
+    }
+    Some(offer)
+}
