@@ -9,6 +9,7 @@ use crate::bank_transfer::BankPayment;
 use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::campaigns::Campaign;
 use crate::card_products::{CardHoldRequest, CardProduct};
+use crate::cards::{CardCommand, CardRefusal, CardState, CreditSource};
 use crate::checkout::HoldResize;
 use crate::command::{Answer, Command, Outcome, PlacedHold, Secret};
 use crate::commerce::{
@@ -221,6 +222,17 @@ pub enum ExtendedCommand {
     /// Records or reverses money that concerns no order, such as a payout. Idempotent.
     #[stored(since = 15)]
     Statement(Box<StatementCommand>),
+    /// Issues, imports or changes gift cards and passes.
+    #[stored(since = 20)]
+    Card(Box<CardCommand>),
+    /// Refunds into a new card instead of money. Parts that cards paid return to those cards.
+    #[stored(since = 20, fields = 2)]
+    RefundToCredit {
+        /// The cancellation, refund or debt.
+        source: Box<CreditSource>,
+        /// Generates the new card's code.
+        secret: Secret,
+    },
     /// Takes back a bank payment that was recorded by mistake. Issued tickets stay valid.
     #[stored(since = 20)]
     ReversePayment(Box<PaymentReversal>),
@@ -236,6 +248,8 @@ impl ExtendedCommand {
         match self {
             Self::WithCreator { office, .. } => Some(office.partition()),
             Self::Statement(command) => Some(command.venue),
+            Self::Card(command) => Some(command.venue),
+            Self::RefundToCredit { source, .. } => Some(source.order().partition()),
             Self::ResizeHold(resize) => Some(resize.repricing.hold.partition()),
             Self::Discarded(command) => Some(command.venue()),
             Self::RemoveSandboxSales(_) | Self::DecideMove { .. } => None,
@@ -298,6 +312,8 @@ impl ExtendedCommand {
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
+            | Self::Card(_)
+            | Self::RefundToCredit { .. }
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
@@ -339,6 +355,8 @@ impl ExtendedCommand {
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
             | Self::Refund(_)
+            | Self::Card(_)
+            | Self::RefundToCredit { .. }
             | Self::ImportOrders(_)
             | Self::UndoImport { .. }
             | Self::ResizeHold(_)
@@ -368,6 +386,12 @@ pub enum ExtendedOutcome {
     /// The result of [`ExtendedCommand::OrderHolds`].
     #[stored(since = 20)]
     BasketOrdered(PlacedBasket),
+    /// The card after a [`CardCommand`].
+    #[stored(since = 20)]
+    Card(Box<CardState>),
+    /// Whether each card of an import was new.
+    #[stored(since = 20)]
+    CardsImported(Vec<bool>),
     /// The decision about a migration that is now in force.
     #[stored(since = 20)]
     MoveDecided(MoveDecision),
@@ -438,6 +462,15 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 18)]
     Import(ImportRefusal),
+    /// A card cannot pay or be changed.
+    #[error("{reason}")]
+    #[stored(since = 20, fields = 2)]
+    Card {
+        /// The card's position in the payment or import.
+        index: u16,
+        /// The reason.
+        reason: CardRefusal,
+    },
     /// The amount of a payment reversal is not between 1 and this maximum, in minor units.
     #[error("at most {0} minor units of the recorded payments can be reversed")]
     #[stored(since = 20)]

@@ -164,3 +164,6 @@ pub const PURCHASE_CORRECTIONS: Level = Level(20);
 
 /// From this feature level on, performances can be sold in [packages](crate::packages).
 pub const PACKAGES: Level = Level(20);
+
+/// From this feature level on, [cards](crate::cards) hold balances and pay for orders.
+pub const CARDS: Level = Level(20);

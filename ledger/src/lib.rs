@@ -65,6 +65,7 @@ pub mod buyer_correction;
 mod cache;
 pub mod campaigns;
 pub mod card_products;
+pub mod cards;
 pub mod change;
 pub mod checkout;
 pub mod command;

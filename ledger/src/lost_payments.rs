@@ -175,7 +175,7 @@ const FIRST_EXTRA_MARKER: u8 = 253;
 /// such an index, so earlier releases ignore it.
 pub(crate) const fn extra_marker(item: Item) -> Option<u8> {
     match item {
-        Item::Ticket | Item::TicketFee => None,
+        Item::Ticket | Item::TicketFee | Item::StoredValue => None,
         Item::OrderFee => Some(FIRST_EXTRA_MARKER),
         Item::AddOn => Some(254),
         Item::Donation => Some(255),

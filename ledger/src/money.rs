@@ -116,7 +116,7 @@ pub enum PostingAccount {
     /// The unpaid part of an invoice.
     #[stored(since = 9)]
     Receivable,
-    /// Money that moved without the gateway or a till: invoice payments, and refunds that were paid another way.
+    /// Money that moved without the gateway or a till: invoice payments, gift cards, and refunds that were paid another way.
     #[stored(since = 9)]
     Bank,
     /// The amount that banks charged back, minus the tickets and refunds that it paid for.

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use crate::answers::AnswerChange;
 use crate::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::campaigns::Campaign;
+use crate::cards::Card;
 use crate::documents::{InvoiceRequest, WaitingInvoice};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
@@ -50,6 +51,10 @@ pub struct OrderRows {
     #[stored(since = 20)]
     #[serde(default)]
     pub(crate) extension: OrderExtension,
+    /// The cards that the order funded.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub(crate) cards: Vec<Card>,
 }
 
 impl Reader<'_> {
@@ -62,7 +67,10 @@ impl Reader<'_> {
         let returned: ReturnedUses = self.read_office_record(office, id.0)?.unwrap_or_default();
         let mut answer_changes = self.answer_changes(id)?;
         answer_changes.iter_mut().for_each(|change| change.reason.clear());
+        let funded = self.order(id)?.map(|order| self.cards_of_purchase(&order, 0)).transpose()?;
+        let cards = funded.into_iter().flatten().map(|state| state.card);
         Ok(OrderRows {
+            cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
             extension: self.order_extension(id)?.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),

@@ -93,6 +93,12 @@ accounts! {
     PaidElsewhere = "paid_elsewhere" since 18,
     /// Revenue from imported orders, with tax. The other system has already reported it.
     ImportedSales = "imported_sales" since 18,
+    /// The balances of gift cards, credit and passes, which the seller owes to their holders.
+    StoredValue = "gift_cards" since 20,
+    /// The expense for cards that staff issued without a payment.
+    CardGrants = "gift_cards_granted" since 20,
+    /// The income from balances that will never be spent.
+    ExpiredCards = "gift_cards_expired" since 20,
 }
 
 /// A payment method. It extends the exhaustive [`PaymentMethod`].
@@ -127,6 +133,9 @@ pub enum Method {
     /// To the ticketing system from which the order was imported.
     #[stored(since = 18)]
     Elsewhere,
+    /// From a gift card, credit or pass.
+    #[stored(since = 20)]
+    StoredValue,
 }
 
 impl Account {
@@ -136,12 +145,15 @@ impl Account {
         self.nearest_base().is_some_and(JournalAccount::is_revenue)
     }
 
-    /// Returns the account that an [entry](super::JournalEntry) uses, where another system counts as a reseller.
+    /// Returns the account that an [entry](super::JournalEntry) uses, where another system counts as a reseller, and
+    /// the balance of a card as money owed to a buyer.
     pub(super) fn nearest_base(self) -> Option<JournalAccount> {
         if self == Self::PaidElsewhere {
             Some(JournalAccount::Resellers)
         } else if self == Self::ImportedSales {
             Some(JournalAccount::Tickets)
+        } else if self == Self::StoredValue {
+            Some(JournalAccount::RefundsOwed)
         } else {
             self.base()
         }
@@ -162,6 +174,7 @@ impl Account {
             Tender::Conversion => Self::CurrencyConversion,
             Tender::Suspense => Self::Suspense,
             Tender::Elsewhere => Self::PaidElsewhere,
+            Tender::StoredValue => Self::StoredValue,
         }
     }
 
@@ -172,7 +185,13 @@ impl Account {
                 Some((_, Item::TicketFee | Item::OrderFee)) => Self::BookingFees,
                 Some((_, Item::AddOn)) => Self::AddOns,
                 Some((_, Item::Donation)) => Self::Donations,
+                Some((_, Item::StoredValue)) => Self::StoredValue,
             },
+            ChargeKind::Retained | ChargeKind::Reduction
+                if matches!(charge.line, Some((_, Item::StoredValue))) =>
+            {
+                Self::StoredValue
+            }
             ChargeKind::Retained => Self::CancellationFees,
             ChargeKind::Reduction => Self::Goodwill,
             ChargeKind::BadDebt => Self::BadDebts,
@@ -181,6 +200,8 @@ impl Account {
             ChargeKind::DisputeFee => Self::DisputeFees,
             ChargeKind::Commission => Self::Commissions,
             ChargeKind::CashDifference => Self::DrawerDifferences,
+            ChargeKind::CardGrant => Self::CardGrants,
+            ChargeKind::CardExpiry => Self::ExpiredCards,
         }
     }
 }
@@ -197,6 +218,7 @@ impl Method {
         Self::BankTransfer,
         Self::Reseller,
         Self::Elsewhere,
+        Self::StoredValue,
     ];
 
     /// Returns the name that exports and the API use.
@@ -206,6 +228,7 @@ impl Method {
             Self::BankTransfer => "bank_transfer",
             Self::Reseller => "reseller",
             Self::Elsewhere => "paid_elsewhere",
+            Self::StoredValue => "gift_card",
             Self::Gateway | Self::Cash | Self::Card | Self::Split | Self::Invoice | Self::Credit => {
                 self.base().name()
             }
@@ -245,6 +268,7 @@ impl Method {
             (Account::Bank, Self::BankTransfer),
             (Account::Resellers, Self::Reseller),
             (Account::PaidElsewhere, Self::Elsewhere),
+            (Account::StoredValue, Self::StoredValue),
         ];
         methods.into_iter().find_map(|(listed, method)| (listed == account).then_some(method))
     }
@@ -256,7 +280,7 @@ impl Method {
             Self::Card => PaymentMethod::Card,
             Self::Split => PaymentMethod::Split,
             Self::Invoice | Self::BankTransfer | Self::Reseller | Self::Elsewhere => PaymentMethod::Invoice,
-            Self::Credit => PaymentMethod::Credit,
+            Self::Credit | Self::StoredValue => PaymentMethod::Credit,
         }
     }
 }

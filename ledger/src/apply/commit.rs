@@ -112,7 +112,7 @@ impl LedgerEntry<'_> {
         change: PurchaseChange<'_>,
         cause: &Cause<'_>,
     ) -> Result<Plan, ApplyError> {
-        let state = match matches!(change, PurchaseChange::Sale) {
+        let mut state = match matches!(change, PurchaseChange::Sale) {
             true => self.load_purchase_for_sale(order)?,
             false => self.load_purchase(order)?,
         };
@@ -127,6 +127,9 @@ impl LedgerEntry<'_> {
         change: PurchaseChange<'_>,
         cause: &Cause<'_>,
     ) -> Result<Plan, ApplyError> {
+        if matches!(change, PurchaseChange::Sale) {
+            state.purchase.card_payments.extend(self.reserved_cards(order)?);
+        }
         let (now_ms, epoch) = (self.at.now_ms, self.rollback_epoch(order.id.partition()));
         let imported_rate = match state.predecessor(order) {
             Some(old) => self.imported_rate(old)?,
@@ -139,6 +142,7 @@ impl LedgerEntry<'_> {
             epoch,
             steps: self.steps,
             imported_rate,
+            credit: self.credit.map(|(card, _secret)| card),
         };
         Ok(plan(state, order.id, change, context)?)
     }
@@ -171,6 +175,9 @@ impl LedgerEntry<'_> {
         }
         self.store_refund_tax(&transactions, &refunds, &cause.actor)?;
         if is_stored {
+            if purchase.has_cards() {
+                self.update_cards(&purchase, &orders, (&cause.actor).into())?;
+            }
             self.tables.offices.put_record(order.performance.office().0, orders[0].id.0, &purchase)?;
         }
         for refund in refunds.iter().filter(|refund| refund.order != order.id) {

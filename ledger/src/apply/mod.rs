@@ -64,7 +64,9 @@ mod bank_transfers;
 mod baskets;
 mod buyer_changes;
 mod campaigns;
+mod card_balances;
 mod card_products;
+mod cards;
 mod code_access;
 mod code_returns;
 mod commit;
@@ -131,11 +133,11 @@ use self::legacy::Steps;
 pub(crate) use self::office::RESERVATION_HOLDER;
 use crate::cache::LedgerCache;
 use crate::change::Change;
-use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey};
+use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey, Secret};
 use crate::error::FatalError;
 use crate::extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use crate::history::Actor;
-use crate::ids::PerformanceId;
+use crate::ids::{CardId, PerformanceId};
 use crate::journal::{ChainLink, Journal, KeyLookup, hash_command};
 use crate::levels;
 use crate::limits::{self, Limits};
@@ -608,6 +610,10 @@ impl LedgerEntry<'_> {
         match command {
             ExtendedCommand::WithCreator { office, command, creator, team_version } => {
                 self.enroll_with_creator(*office, command, *creator, *team_version)
+            }
+            ExtendedCommand::Card(command) => self.apply_card_command(command),
+            ExtendedCommand::RefundToCredit { source, secret } => {
+                self.refund_to_credit(source, *secret).map(from_base)
             }
             ExtendedCommand::Statement(command) => self.apply_statement(command),
             ExtendedCommand::PauseSales { venue, lost_since_ms } => {

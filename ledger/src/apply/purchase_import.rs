@@ -2,7 +2,7 @@
 
 use super::LedgerEntry;
 use crate::bank_transfer::PaymentEvents;
-use crate::commerce::{self, Purchase, Transaction, TransactionCause};
+use crate::commerce::{self, Initiator, Purchase, Transaction, TransactionCause};
 use crate::documents::read_order_documents;
 use crate::error::FatalError;
 use crate::lost_payments::TaskHistories;
@@ -52,6 +52,7 @@ impl LedgerEntry<'_> {
         }
         // The sale of an unpaid order would not update its row.
         if first.was_booked() || first.is_in_basket() || first.capture_posting().is_some() {
+            self.update_cards(&purchase, &orders, Initiator::System)?;
             self.tables.offices.put_record(first.performance.office().0, first.id.0, &purchase)?;
         }
         Ok(transactions)
@@ -60,6 +61,7 @@ impl LedgerEntry<'_> {
     /// Stores the rows of an adopted order, whose promo code uses must be counted already.
     pub(super) fn import_order_rows(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
         self.import_returned_uses(order, rows)?;
+        self.adopt_cards(order, &rows.cards)?;
         self.import_answer_changes(order, &rows.answer_changes)?;
         if self.load_extension(order.id)?.is_empty() {
             self.save_extension(order.id, &rows.extension)?;

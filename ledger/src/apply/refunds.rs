@@ -240,6 +240,7 @@ impl LedgerEntry<'_> {
         cause: &Cause<'_>,
     ) -> Result<Refunded, ApplyError> {
         let plan = self.plan(order, change, cause)?;
+        self.check_card_refund(order, &plan)?;
         // All checks passed; no rejection past this point.
         let refunded = Refunded::by(&plan, order);
         self.commit(order, plan, seats, cause)?;

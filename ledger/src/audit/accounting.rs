@@ -140,7 +140,7 @@ fn sum_rows(
 }
 
 /// A venue that is not sold here may be mid-migration and missing some rows.
-fn is_sold(ledger: &Reader<'_>, venue: u32) -> bool {
+pub(super) fn is_sold(ledger: &Reader<'_>, venue: u32) -> bool {
     ledger.migration_state(venue).is_ok_and(|state| state.is_selling())
 }
 

@@ -11,6 +11,7 @@
 //! - `stock`: the counters of tiers and add-ons, from the claims of holds and orders.
 //! - `purchases`: the links, credit and disputes between the orders of a purchase.
 //! - `accounting`: the accounting journal, from the orders' lines and payments.
+//! - `cards`: the balances of gift cards and passes, from their histories and the journal.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //! - `imported_orders`: the indexes of references and old barcodes.
@@ -20,6 +21,7 @@
 //! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
 mod accounting;
+mod cards;
 mod documents;
 mod hash_chain;
 mod imported_orders;
@@ -103,6 +105,7 @@ pub fn audit(
     seat_ownership::check(state, &names, &mut findings)?;
     offices::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     accounting::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
+    cards::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     Ok(findings.report)
 }
 

@@ -19,7 +19,7 @@ impl Purchase {
     #[must_use]
     pub fn from_orders(seller: Seller, orders: &[Order]) -> Self {
         let accounts = orders.iter().map(OrderAccount::from_order).collect();
-        let mut purchase = Self { seller, accounts, payments: Vec::new() };
+        let mut purchase = Self::new(seller, accounts, Vec::new());
         for order in orders {
             for payment in order.posted_till_payments() {
                 purchase.add_movement(order, &payment.into());
@@ -63,6 +63,7 @@ impl OrderAccount {
         let mut lines = Vec::with_capacity(order.lines().len());
         for ordered in order.lines() {
             let (item, ticket) = match ordered.kind {
+                LineKind::Ticket(index) if order.is_card_sale() => (Item::StoredValue, Some(index)),
                 LineKind::Ticket(index) => (Item::Ticket, Some(index)),
                 LineKind::TicketFee(index) => (Item::TicketFee, Some(index)),
                 LineKind::OrderFee => (Item::OrderFee, None),

@@ -28,6 +28,7 @@ impl Purchase {
         };
         self.accounts.len() == orders.len()
             && self.payments.iter().all(is_valid)
+            && self.has_consistent_cards()
             && self.accounts.iter().all(|account| (-AMOUNT_MAX..=AMOUNT_MAX).contains(&account.cash_rounding))
             && orders.iter().zip(&derived.accounts).all(|(order, expected)| {
                 self.accounts[0].order == order.purchase_id()

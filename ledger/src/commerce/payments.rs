@@ -32,6 +32,7 @@ impl PurchaseState {
     pub(super) fn funds_by_tender(&self, order: &Order) -> Vec<(Tender, i64)> {
         let mut parts: Vec<(Tender, i64)> =
             self.purchase.payments_of(order).map(|payment| (payment.tender, payment.held)).collect();
+        parts.retain(|(tender, _held)| *tender != Tender::StoredValue);
         // A bank transfer needs a person, so it comes last.
         parts.sort_by_key(|(tender, _held)| *tender == Tender::Bank);
         let mut rest = self.funds(order).max(0);
@@ -55,6 +56,7 @@ impl Order {
             }
             Tender::Bank
             | Tender::Elsewhere
+            | Tender::StoredValue
             | Tender::Safe
             | Tender::Operator
             | Tender::Host

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use super::{Amount, Item, Seller, Tender};
 use crate::accounting::TaxClass;
+use crate::cards::{CardPayment, CardRefund};
 use crate::ids::OrderId;
 use crate::lost_payments::extra_marker;
 use crate::order::Order;
@@ -21,6 +22,14 @@ pub struct Purchase {
     pub accounts: Vec<OrderAccount>,
     /// The payments, oldest first.
     pub payments: Vec<Payment>,
+    /// The parts that cards paid, oldest first.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub card_payments: Vec<CardPayment>,
+    /// The refunds that went to cards, oldest first.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub card_refunds: Vec<CardRefund>,
 }
 
 /// The sums of one order's charges, and what the buyer has not paid of them. No amount is negative.
@@ -112,6 +121,10 @@ pub struct Payment {
 }
 
 impl Purchase {
+    pub(crate) const fn new(seller: Seller, accounts: Vec<OrderAccount>, payments: Vec<Payment>) -> Self {
+        Self { seller, accounts, payments, card_payments: Vec::new(), card_refunds: Vec::new() }
+    }
+
     /// Returns the account of one of the purchase's orders.
     #[must_use]
     pub fn account(&self, order: OrderId) -> Option<&OrderAccount> {

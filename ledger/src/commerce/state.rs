@@ -32,7 +32,7 @@ impl PurchaseState {
     /// Returns a purchase without any order.
     #[must_use]
     pub const fn empty(seller: Seller) -> Self {
-        let purchase = Purchase { seller, accounts: Vec::new(), payments: Vec::new() };
+        let purchase = Purchase::new(seller, Vec::new(), Vec::new());
         Self { purchase, orders: Vec::new(), used: Vec::new(), is_stored: false, surrendered: Vec::new() }
     }
 
@@ -115,10 +115,13 @@ impl PurchaseState {
             .any(|(performance, _line)| sold(Item::Ticket).all(|(other, _ticket)| other != performance))
     }
 
-    /// Returns what the payments of `order` can still refund. It is negative if a bank charged back refunded money.
+    /// Returns what the payments of `order` can still refund as money. It is negative if a bank charged back refunded
+    /// money.
     #[must_use]
     pub fn funds(&self, order: &Order) -> i64 {
-        self.purchase.payments_of(order).map(|payment| payment.held).sum::<i64>() - order.owed()
+        let cards = self.purchase.card_payments.iter().filter(|payment| payment.order == order.id);
+        let on_cards: i64 = cards.map(|payment| self.purchase.unrefunded(payment)).sum();
+        self.purchase.payments_of(order).map(|payment| payment.held).sum::<i64>() - order.owed() - on_cards
     }
 }
 

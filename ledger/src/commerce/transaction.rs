@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::{Amount, Purchase};
 use crate::accounting::{Channel, Method, TaxClass};
 use crate::history::Actor;
-use crate::ids::{AccountId, EventId, OrderId, OrganizationId, PerformanceId, TillId};
+use crate::ids::{AccountId, CardId, EventId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::money::Currency;
 use crate::named_enum::named;
 use crate::order::Order;
@@ -121,7 +121,7 @@ pub struct Movement {
     /// Minor units. Money that the seller receives is positive.
     pub amount: i64,
     /// The gateway's id for the payment, the reseller's name, or the reference of a statement entry or imported order.
-    /// Otherwise empty.
+    /// For stored value, the card's id. Otherwise empty.
     pub reference: String,
     /// The cash that entered the drawer beyond `amount`, because of cash rounding. May be negative.
     #[stored(since = 15)]
@@ -205,6 +205,10 @@ named! {
         /// Payments, refunds or reductions were adopted from another history, after a restore or takeover.
         Import = "import",
     }
+    since 20 {
+        /// A card was issued, imported or written off without an order.
+        CardAdjustment = "gift_card_adjustment",
+    }
 }
 
 named! {
@@ -232,6 +236,12 @@ named! {
         /// A surplus in a drawer. A shortage is negative.
         CashDifference = "cash_difference",
     }
+    since 20 {
+        /// A card that staff issued without a payment. Negative.
+        CardGrant = "gift_card_grant",
+        /// The balance of a card that will never be spent.
+        CardExpiry = "gift_card_expiry",
+    }
 }
 
 named! {
@@ -248,6 +258,10 @@ named! {
         AddOn = "add_on",
         /// A donation.
         Donation = "donation",
+    }
+    since 20 {
+        /// A gift card or pass. All its charges change the seller's liability, and none is revenue.
+        StoredValue = "gift_card",
     }
 }
 
@@ -283,6 +297,10 @@ named! {
     since 18 {
         /// Another ticketing system collected the money of an [imported order](crate::imported_orders).
         Elsewhere = "paid_elsewhere",
+    }
+    since 20 {
+        /// The balance of a [gift card, credit or pass](crate::cards).
+        StoredValue = "gift_card",
     }
 }
 
@@ -369,6 +387,11 @@ impl Movement {
     #[must_use]
     pub const fn new(tender: Tender, amount: i64) -> Self {
         Self { tender, amount, reference: String::new(), rounding: 0 }
+    }
+
+    /// Creates a movement that lowers a card's balance by `amount`.
+    pub(crate) fn of_card(card: CardId, amount: i64) -> Self {
+        Self { reference: card.to_string(), ..Self::new(Tender::StoredValue, amount) }
     }
 }
 

@@ -10,6 +10,7 @@ use super::{
     plan,
 };
 use crate::apply::legacy::Steps;
+use crate::cards::CardRefund;
 use crate::command::CancellingParty;
 use crate::error::FatalError;
 use crate::hold::Hold;
@@ -43,6 +44,8 @@ pub struct RefundPreview {
     pub retained: Vec<(String, i64)>,
     /// The part of the quote's `fee` that repays the group discount of the remaining tickets.
     pub withheld_discount: i64,
+    /// The parts of the quote's `amount` that go to cards. They are not among the `payouts`.
+    pub cards: Vec<CardRefund>,
 }
 
 impl<'o> PurchaseView<'o> {
@@ -178,7 +181,9 @@ impl<'o> PurchaseView<'o> {
         let account = self.account().cloned().unwrap_or_else(|| OrderAccount::from_order(self.order));
         (0..=u16::MAX)
             .zip(account.lines)
-            .filter(|(_index, line)| line.item != Item::Ticket && line.open().gross() > 0)
+            .filter(|(_index, line)| {
+                !matches!(line.item, Item::Ticket | Item::StoredValue) && line.open().gross() > 0
+            })
             .map(|(index, line)| (index, line.open().gross()))
             .collect()
     }
@@ -251,7 +256,7 @@ impl RefundPreview {
     fn from_quote(quote: RefundQuote) -> Self {
         let mut payouts = Vec::new();
         add_to(&mut payouts, quote.payout, quote.amount);
-        Self { quote, payouts, retained: Vec::new(), withheld_discount: 0 }
+        Self { quote, payouts, retained: Vec::new(), withheld_discount: 0, cards: Vec::new() }
     }
 
     fn from_plan(plan: &Plan, withheld_discount: i64) -> Self {
@@ -269,7 +274,7 @@ impl RefundPreview {
                 }
             }
         }
-        Self { quote: plan.quote, payouts, retained, withheld_discount }
+        Self { quote: plan.quote, payouts, retained, withheld_discount, cards: plan.card_refunds.clone() }
     }
 }
 

@@ -23,6 +23,7 @@ use crate::bank_transfer::{OpenTransfer, PaymentEvents};
 use crate::basket::JoinedHold;
 use crate::campaigns::CampaignOrder;
 use crate::card_products::HeldCardMessage;
+use crate::cards::{Card, CardEntry, CardOfCode, ReservedCards};
 use crate::commerce::{Purchase, Seller, StatementEntry, Transaction};
 use crate::discarded::DiscardedChange;
 use crate::documents::{
@@ -158,6 +159,10 @@ kinds! {
     241 Remove PackageHold; // performance, hold
     242 Remove Subscription; // package, first order of the set
     243 Keep Renewal; // package, renewal
+    160 Remove Card; // own office, card
+    161 Remove CardOfCode; // own office, `CardKey`
+    162 Remove CardEntry; // own office, `history_key`
+    163 Remove ReservedCards; // own office, order
     60 Keep PromoCode; // `event_scope`, `code_key`
     61 Remove CodeUsage; // `event_scope`, `code_key`
     105 Keep Seller; // own office, event

@@ -157,6 +157,7 @@ impl ConfinedSender<'_> {
             ExtendedQuery::LatestReviews(_) | ExtendedQuery::Providers(_) => true,
             ExtendedQuery::EndpointCreators(_)
             | ExtendedQuery::Books(_)
+            | ExtendedQuery::Cards(_)
             | ExtendedQuery::GuestPeriods(_)
             | ExtendedQuery::Chargebacks(_)
             | ExtendedQuery::PaymentPage(_)

@@ -159,7 +159,11 @@ impl Draft<'_> {
     fn tickets_to_charge_back(&self, payer: usize, mut amount: i64) -> Vec<TicketIndex> {
         let (paid_for, mut values) = (self.orders_paid_by(payer), BTreeMap::<TicketIndex, i64>::new());
         for id in self.lines_where(|order, line| line.is_sold && paid_for.contains(&order)) {
-            let is_unused = |ticket: &u8| !self.state.used.contains(&self.order(id.0).id.ticket(*ticket));
+            let is_unused = |ticket: &u8| {
+                let ticket = self.order(id.0).id.ticket(*ticket);
+                // The chargeback of a surcharge does not take back the visit.
+                !self.state.used.contains(&ticket) && self.state.purchase.pass_payment(ticket).is_none()
+            };
             if let Some(ticket) = self.line(id).ticket.filter(is_unused) {
                 *values.entry((id.0, ticket.into())).or_default() += self.line(id).open().gross();
             }

@@ -4,6 +4,7 @@
 
 use super::{ChangeContext, Effect, Plan, PlannedRefund};
 use crate::accounting::TaxClass;
+use crate::cards::CardRefund;
 use crate::change::OrderNotice;
 use crate::commerce::{
     Amount, Balances, Charge, ChargeKind, Line, Movement, OrderAccount, OrderReference, PurchaseState,
@@ -22,6 +23,7 @@ pub(crate) struct Draft<'c> {
     pub(super) context: ChangeContext<'c>,
     pub(super) quote: RefundQuote,
     pub(super) refunds: Vec<PlannedRefund>,
+    pub(super) card_refunds: Vec<CardRefund>,
     pub(super) changes: Vec<OrderChange>,
     pub(super) requeues_refund: bool,
     effects: Vec<(usize, Effect)>,
@@ -72,6 +74,7 @@ impl<'c> Draft<'c> {
             context,
             quote,
             refunds: Vec::new(),
+            card_refunds: Vec::new(),
             changes,
             requeues_refund: false,
             effects: Vec::new(),
@@ -174,7 +177,8 @@ impl<'c> Draft<'c> {
     }
 
     pub(super) fn finish(self, cause: TransactionCause) -> Plan {
-        let Self { mut state, context, quote, refunds, changes, requeues_refund, effects } = self;
+        let Self { mut state, context, quote, refunds, card_refunds, changes, requeues_refund, effects } =
+            self;
         let (at_ms, purchase) = (context.now_ms, &state.purchase);
         let (mut transactions, mut changed) = (Vec::new(), Vec::new());
         for (index, (order, change)) in state.orders.iter_mut().zip(changes).enumerate() {
@@ -217,7 +221,8 @@ impl<'c> Draft<'c> {
         debug_assert_eq!(transactions.iter().map(|transaction| transaction.balances.shared).sum::<i64>(), 0);
         // After a sale alone, the purchase can be derived from its order, unless the tickets are still pending.
         state.is_stored |= cause != TransactionCause::Sale || state.orders[0].is_paid_by_transfer();
-        Plan { state, transactions, refunds, quote, changed, effects, requeues_refund }
+        state.is_stored |= state.purchase.has_cards();
+        Plan { state, transactions, refunds, card_refunds, quote, changed, effects, requeues_refund }
     }
 
     fn charge_line(&mut self, id: LineId, kind: ChargeKind, amount: Amount) {
@@ -265,7 +270,10 @@ fn add_postings(order: &mut Order, transaction: &Transaction, exchange_credit: i
     };
     let (sales, fees) =
         (charged(&[ChargeKind::Sale, ChargeKind::Reversal]), charged(&[ChargeKind::Retained]));
-    let by_bank = transaction.movements.iter().filter(|movement| movement.tender == Tender::Bank);
+    let by_bank = transaction
+        .movements
+        .iter()
+        .filter(|movement| matches!(movement.tender, Tender::Bank | Tender::StoredValue));
     let bank = by_bank.map(|movement| movement.amount).sum::<i64>() + settled_at_till;
     let Balances { receivable, charged_back, owed, shared } = transaction.balances;
     // Beside a sale or reversal, the `Exchange` account has only the credit. Other shared money gets its own posting.

@@ -70,7 +70,7 @@ impl PurchaseState {
         self.lines_where(|order, line| {
             line.is_sold
                 && match line.item {
-                    Item::Ticket | Item::TicketFee => is_chosen(order, line),
+                    Item::Ticket | Item::TicketFee | Item::StoredValue => is_chosen(order, line),
                     Item::AddOn => !has_ticket(self.orders[order].performance),
                     Item::OrderFee | Item::Donation => kept.is_empty(),
                 }
@@ -117,7 +117,7 @@ impl Draft<'_> {
     ) -> Vec<i64> {
         let mut shares = vec![0; lines.len()];
         for current in 0..=lines.iter().copied().map(&rank).max().unwrap_or(0) {
-            let limit = |id: &LineId| if rank(*id) == current { self.line(*id).open().gross() } else { 0 };
+            let limit = |id: &LineId| if rank(*id) == current { self.open_money(*id) } else { 0 };
             let added = self
                 .spread(amount - shares.iter().sum::<i64>(), &lines.iter().map(limit).collect::<Vec<_>>());
             shares.iter_mut().zip(added).for_each(|(share, added)| *share += added);
@@ -137,6 +137,7 @@ impl Draft<'_> {
                 (Item::TicketFee | Item::OrderFee | Item::AddOn, true) => 2,
                 (Item::Ticket | Item::TicketFee | Item::OrderFee | Item::AddOn, false) => 3,
                 (Item::Donation, _) => 4,
+                (Item::StoredValue, _) => 5,
             });
         for (id, share) in lines.iter().zip(&shares) {
             self.add_reduction(*id, self.line(*id).open().part(*share));
@@ -173,14 +174,20 @@ impl Draft<'_> {
         })
     }
 
-    /// Reverses `lines`, of which the seller keeps `retained`. Returns the amount by which the charges fall.
+    /// Reverses `lines`, of which the seller keeps `retained`. Visits return to their passes under any refund policy.
+    /// Returns the amount by which the charges fall, without the value of those visits.
     pub(super) fn reverse(&mut self, lines: &[LineId], retained: &[i64]) -> i64 {
-        let mut released = 0;
+        let mut released = -self.return_visits(lines);
         for (id, retained) in lines.iter().zip(retained) {
             let line = *self.line(*id);
+            let retained = if self.pass_payment(*id).is_some() {
+                self.open_money(*id).min(*retained)
+            } else {
+                *retained
+            };
             self.set_sold(*id, false);
             self.add_reduction(*id, -line.reduced);
-            self.add_retained(*id, line.open().part(*retained));
+            self.add_retained(*id, line.open().part(retained));
             self.quote.price += line.price.gross();
             self.quote.already_returned += line.reduced.gross();
             self.quote.fee += retained;

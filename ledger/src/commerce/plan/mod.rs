@@ -3,11 +3,12 @@
 //! 1. A reversal returns at most a line's open amount. A reduction lowers that amount.
 //! 2. An exchange is a reversal plus a sale.
 //! 3. Money that is due to the buyer first settles what the buyer has not paid. The rest is refunded from the payments,
-//!    starting with those that paid for the order.
+//!    starting with those that paid for the order, and among them with gift cards.
 //! 4. A chargeback never causes a refund.
 //!
 //! Whether the party may make the change is decided by the [rules](crate::rules).
 
+mod cards;
 mod disputes;
 mod draft;
 mod groups;
@@ -21,10 +22,11 @@ pub(crate) use self::draft::{Draft, LineId};
 pub(crate) use self::lines::TicketIndex;
 use super::{PurchaseState, Tender, Transaction, TransactionCause};
 use crate::apply::legacy::Steps;
+use crate::cards::CardRefund;
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::history::Actor;
-use crate::ids::OrderId;
+use crate::ids::{CardId, OrderId};
 use crate::lost_payments::{GatewayRefund, PurchaseHistory};
 use crate::order::{GatewayRefundState, RefundId};
 use crate::pricing::Percent;
@@ -135,6 +137,8 @@ pub struct ChangeContext<'c> {
     pub(crate) steps: Steps,
     /// If the change exchanges imported tickets, the tax rate of their performance.
     pub(crate) imported_rate: Option<Percent>,
+    /// The new card that takes refunds instead of money.
+    pub(crate) credit: Option<CardId>,
 }
 
 /// The result of a change.
@@ -145,8 +149,10 @@ pub struct Plan {
     pub state: PurchaseState,
     /// One transaction for each order whose money or lines change.
     pub transactions: Vec<Transaction>,
-    /// The refunds that the change grants, by payment.
+    /// The refunds of money that the change grants, by payment.
     pub refunds: Vec<PlannedRefund>,
+    /// The refunds that the change pays to cards. They count toward the quote's `amount`.
+    pub card_refunds: Vec<CardRefund>,
     /// The totals of a cancellation, exchange or reduction.
     pub quote: RefundQuote,
     /// The indices of the orders that change, each with whether its tickets were blocked before.
@@ -259,7 +265,7 @@ impl<'c> ChangeContext<'c> {
     /// Creates a context without a reason, as for a quote.
     #[must_use]
     pub const fn new(actor: &'c Actor, now_ms: u64) -> Self {
-        Self { actor, now_ms, reason: "", epoch: 0, steps: Steps::CURRENT, imported_rate: None }
+        Self { actor, now_ms, reason: "", epoch: 0, steps: Steps::CURRENT, imported_rate: None, credit: None }
     }
 
     /// Creates the context of a quote or till receipt in a group that runs `steps`.
@@ -270,9 +276,11 @@ impl<'c> ChangeContext<'c> {
 }
 
 impl Plan {
-    /// Returns the new refund from the payment of `order`, if there is one.
+    /// Returns the new refund from the payment of `order`, if there is one. Money takes precedence over cards.
     #[must_use]
     pub fn refund_of(&self, order: OrderId) -> Option<RefundId> {
-        self.refunds.iter().find(|refund| refund.order == order).map(|refund| refund.id)
+        let to_card =
+            self.card_refunds.iter().rfind(|refund| refund.order == order).map(|refund| refund.refund);
+        self.refunds.iter().find(|refund| refund.order == order).map(|refund| refund.id).or(to_card)
     }
 }

@@ -51,6 +51,15 @@ impl Draft<'_> {
 
     /// Refunds `amount` for `order` from the payments of `payers`, and then from the purchase's others, newest first.
     pub(super) fn refund_from(&mut self, payers: &[usize], order: usize, mut amount: i64, reason: &str) {
+        // No card has paid for a card.
+        if !self.order(order).is_card_sale() {
+            amount = self.refund_to_cards(payers, order, amount, reason);
+        }
+        self.refund_money(payers, order, amount, reason);
+    }
+
+    /// Like [`refund_from`](Self::refund_from), but gift cards get only what the other payments cannot refund.
+    fn refund_money(&mut self, payers: &[usize], order: usize, mut amount: i64, reason: &str) {
         let mut parts = vec![0_i64; self.changes.len()];
         let others = (0..self.changes.len()).rev().filter(|other| !payers.contains(other));
         for payer in payers.iter().copied().chain(others) {
@@ -65,6 +74,10 @@ impl Draft<'_> {
             if payer != order {
                 self.add_remark(order, OrderAction::RefundedThrough { order: id, amount: part }, reason);
             }
+        }
+        if amount > 0 {
+            let all: Vec<usize> = (0..self.changes.len()).collect();
+            amount = self.refund_to_cards(&all, order, amount, reason);
         }
         // The rest pays for tickets at the venue's new owner.
         self.add_forfeited(order, amount);
@@ -81,6 +94,11 @@ impl Draft<'_> {
 
     /// Refunds `amount` from the payments of `payer`, whose funds must cover it. Tenders with the same payout share a refund.
     fn request_refund(&mut self, payer: usize, mut amount: i64, reason: &str) {
+        if let Some(card) = self.context.credit {
+            let id = self.push_refund(payer, amount, RefundStatus::PaidOtherwise, reason);
+            self.pay_as_credit(payer, id, card, amount);
+            return;
+        }
         let order = self.order(payer);
         // The gateway may reject any refund of a payment that was charged back, so one transfer returns both parts.
         let needs_repayment = amount > self.gateway_funds(payer);
@@ -138,6 +156,7 @@ impl Draft<'_> {
 
     /// Notifies the buyer of the new refunds, except for the order whose own notice names its refund.
     pub(super) fn announce_refunds(&mut self, except: Option<usize>) {
+        self.announce_card_refunds(except);
         for (payer, refund) in
             self.new_refunds().into_iter().filter(|(payer, _refund)| Some(*payer) != except)
         {
@@ -147,6 +166,7 @@ impl Draft<'_> {
 
     /// Notifies the buyer of the new refunds, which return money that was already announced or disputed.
     pub(super) fn announce_sent_refunds(&mut self) {
+        self.announce_card_refunds(None);
         for (payer, PlannedRefund { id: refund, payout, .. }) in self.new_refunds() {
             match payout {
                 Payout::Gateway => self.notify(payer, OrderNotice::RefundSent { refund }),
@@ -232,7 +252,8 @@ impl Draft<'_> {
         if tender == Tender::Bank {
             excess -= self.context.steps.undo_recovered_reductions(self, order, excess);
         }
-        self.refund(order, excess, if is_sold { OVERPAID_REASON } else { reason });
+        let payers = self.context.steps.payers_of(self, order);
+        self.refund_money(&payers, order, excess, if is_sold { OVERPAID_REASON } else { reason });
         Ok(())
     }
 
@@ -349,7 +370,10 @@ impl Draft<'_> {
 
     pub(super) fn pay_otherwise(&mut self, payer: usize, id: RefundId) -> Result<(), Refusal> {
         let amount = self.mark_paid_otherwise(payer, id)?;
-        self.move_money(payer, Movement::new(Tender::Bank, -amount));
+        match self.context.credit {
+            Some(card) => self.pay_as_credit(payer, id, card, amount),
+            None => self.move_money(payer, Movement::new(Tender::Bank, -amount)),
+        }
         Ok(())
     }
 

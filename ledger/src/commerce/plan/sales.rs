@@ -29,6 +29,7 @@ impl Draft<'_> {
             self.changes[member].exchange_credit = total;
             self.changes[order].exchange_credit -= total;
         }
+        self.debit_cards(order);
         for payment in self.state.purchase.payments_due(self.order(order)) {
             self.collect(order, payment)?;
         }
@@ -244,7 +245,8 @@ impl Draft<'_> {
         let lines = self.lines_where(|other, line| other == order && is_chosen(line));
         let forfeited = if tickets.is_empty() { self.account(order).forfeited } else { 0 };
         let funds: i64 = self.state.orders.iter().map(|payer| self.state.funds(payer)).sum();
-        let max = funds.min(self.open_total(&lines) + forfeited);
+        let open: i64 = lines.iter().map(|id| self.open_money(*id)).sum();
+        let max = (funds + self.gift_card_funds()).min(open + forfeited);
         let amount = amount.unwrap_or(max);
         self.check_refund(amount, max)?;
         self.check_refund_count()?;
@@ -268,7 +270,7 @@ impl Draft<'_> {
         if lines.last().ok_or(Refusal::EmptySelection)?.1 >= self.account(order).lines.len() {
             return Err(Refusal::UnknownTicket);
         }
-        let max = self.open_total(&lines);
+        let max: i64 = lines.iter().map(|id| self.open_money(*id)).sum();
         let amount = amount.unwrap_or(max);
         self.check_refund(amount, max)?;
         self.check_refund_count()?;

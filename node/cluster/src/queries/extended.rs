@@ -75,6 +75,7 @@ extended_queries! {
     CustomerTotals(super::customers::IndexedCustomerTotals),
     SessionCredential(super::accounts::SessionCredentialQuery),
     ClerkOffices(super::branches::ClerkOfficesQuery),
+    Cards(super::cards::CardsQuery),
     Books(super::books::BooksQuery),
     GuestPeriods(super::books::GuestPeriodsQuery),
     LatestReviews(super::reviews::LatestReviewsQuery),

@@ -1,0 +1,270 @@
+//! Keeping [cards](crate::cards) in step with the purchases that sell them, spend them and refund to them.
+
+use super::cards::{CardCause, missing};
+use super::{ApplyError, CommandResult, LedgerEntry};
+use crate::card_products::CardProductKind;
+use crate::cards::{
+    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardStatus, CreditSource, PassTerms, RENEWAL_MS,
+    ReservedCards, Visit, secret_of_sale,
+};
+use crate::command::Secret;
+use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
+use crate::debts::{DebtAction, DebtSettlement};
+use crate::error::FatalError;
+use crate::exchange::ExchangeRefusal;
+use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
+use crate::office::rows::OfficeRows;
+use crate::order::Order;
+use crate::refusal::Refusal;
+use crate::rules::Prohibition;
+
+impl LedgerEntry<'_> {
+    /// Lets the checkout of `payer` spend the parts of `split` for one item, which becomes the order `covered`. The sale
+    /// debits them. If that has to wait, call [`hold_balances`](Self::hold_balances).
+    pub(super) fn reserve_cards(
+        &mut self,
+        payer: &mut Order,
+        split: &CardSplit,
+        item: usize,
+        covered: (OrderId, PerformanceId),
+    ) -> Result<(), FatalError> {
+        for part in split.parts_of(item) {
+            payer.purchase_part();
+            let mut payments = self.reserved_cards(payer)?;
+            let visit = |index: &u8| Visit { performance: covered.1, ticket: covered.0.ticket(*index) };
+            let visits = part.tickets.iter().map(visit);
+            if let Some(payment) = payments.iter_mut().find(|payment| payment.card == part.card) {
+                payment.amount += part.amount;
+                payment.visits.extend(visits);
+            } else {
+                payments.push(CardPayment {
+                    order: payer.id,
+                    card: part.card,
+                    suffix: part.suffix.clone(),
+                    amount: part.amount,
+                    visits: visits.collect(),
+                });
+            }
+            self.tables.offices.put_record(
+                payer.performance.office().0,
+                payer.id.0,
+                &ReservedCards(payments),
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Keeps other buyers from spending the order's reserved amounts while it awaits payment.
+    pub(super) fn hold_balances(&mut self, payer: &Order) -> Result<(), FatalError> {
+        for payment in self.reserved_cards(payer)? {
+            let mut card = self.load_card(payment.card)?.ok_or_else(|| missing(payment.card))?;
+            card.reservations.push(payment);
+            self.save_card(&card)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn reserved_cards(&self, payer: &Order) -> Result<Vec<CardPayment>, FatalError> {
+        ReservedCards::read(&*self.tables.offices, payer)
+    }
+
+    /// Returns whether the order's cards can still pay their parts. A card that expires during the payment can.
+    pub(super) fn can_debit_cards(&self, payer: &Order) -> Result<bool, FatalError> {
+        for payment in self.reserved_cards(payer)? {
+            let Some(state) = self.card_rows().get(payment.card)? else { return Ok(false) };
+            let card = &state.card;
+            let can_pay = if card.reservations.contains(&payment) {
+                matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Expired)
+                    && card.balance >= payment.amount
+            } else {
+                let visited: Vec<&Visit> = card.counted_visits().chain(&payment.visits).collect();
+                let is_allowed = |visit: &Visit| {
+                    let count = visited.iter().filter(|other| other.performance == visit.performance).count();
+                    card.pass.is_some_and(|pass| count <= usize::from(pass.per_performance))
+                };
+                state.status == CardStatus::Active
+                    && state.available >= payment.amount
+                    && card.suffix() == payment.suffix
+                    && payment.visits.iter().all(is_allowed)
+            };
+            if !can_pay {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    pub(super) fn refund_to_credit(&mut self, source: &CreditSource, secret: Secret) -> CommandResult {
+        self.with_credit(source.order().partition(), secret, |entry| match source {
+            CreditSource::Cancellation(cancellation) => entry.cancel_tickets(cancellation, true, None),
+            CreditSource::Refund(command) => entry.apply_refund_command(command),
+            CreditSource::Debt(order, refund, by) => entry.settle_debt(&DebtSettlement {
+                order: *order,
+                action: DebtAction::PaidOtherwise(*refund),
+                reason: String::new(),
+                by: *by,
+            }),
+        })
+    }
+
+    /// Runs `refund`, and pays the money that it refunds into one new card.
+    pub(super) fn with_credit<T>(
+        &mut self,
+        venue: u32,
+        secret: Secret,
+        refund: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let id = self.next_card_id(venue);
+        self.credit = Some((id, secret));
+        let result = refund(self);
+        self.credit = None;
+        result
+    }
+
+    /// Rejects taking back sold cards whose value is spent or reserved.
+    pub(super) fn check_cards_unspent(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
+        if !order.is_card_sale() {
+            return Ok(());
+        }
+        for line in self.order_account(order)?.lines {
+            let Some(index) = line.ticket.filter(|index| tickets.contains(&usize::from(*index))) else {
+                continue;
+            };
+            let state = self.card_rows().get(CardId::sold_as(order.id.ticket(index)))?;
+            if state.is_some_and(|state| state.available < line.open().gross()) {
+                return Err(Prohibition::TicketUsed.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Rejects a refund by staff that takes a part of a sold card, or one that is spent.
+    pub(super) fn check_card_refund(&self, order: &Order, plan: &Plan) -> Result<(), ApplyError> {
+        let Some(account) = plan.state.purchase.account(order.id).filter(|_account| order.is_card_sale())
+        else {
+            return Ok(());
+        };
+        let mut tickets = Vec::new();
+        for (before, after) in self.order_account(order)?.lines.iter().zip(&account.lines) {
+            if before != after {
+                if after.open().gross() > 0 {
+                    return Err(Refusal::AmountMismatch.into());
+                }
+                tickets.extend(after.ticket.map(usize::from));
+            }
+        }
+        self.check_cards_unspent(order, &tickets)
+    }
+
+    /// Rejects the exchange of tickets that a pass paid for, because it would turn their visits into money.
+    pub(super) fn check_no_visits(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
+        if order.purchase.is_some()
+            && let Some(purchase) = read_purchase(&*self.tables.offices, order)?
+            && tickets.iter().any(|index| purchase.pass_payment(order.id.ticket(*index as u8)).is_some())
+        {
+            return Err(ExchangeRefusal::NotAllowed.into());
+        }
+        Ok(())
+    }
+
+    /// Applies the difference between the stored purchase and `purchase` to their cards. The caller must journal that
+    /// difference, and store `purchase` afterward. `orders` start with the purchase's first order.
+    pub(super) fn update_cards(
+        &mut self,
+        purchase: &Purchase,
+        orders: &[Order],
+        by: Initiator,
+    ) -> Result<(), FatalError> {
+        let office = orders[0].performance.office().0;
+        let stored: Option<Purchase> = self.tables.offices.one(office, orders[0].id.0)?;
+        let mut changes = purchase.card_totals();
+        for (key, amount) in stored.iter().flat_map(Purchase::card_totals) {
+            *changes.entry(key).or_default() -= amount;
+        }
+        for ((mut event, id, order), amount) in changes.into_iter().filter(|change| change.1 != 0) {
+            let order = orders.iter().find(|known| known.id == order).unwrap_or(&orders[0]);
+            let mut card = match self.load_card(id)? {
+                Some(card) if event != CardEvent::Issued || card.order.is_some() => card,
+                earlier => self.open_card(id, event, order, purchase, earlier.as_ref())?,
+            };
+            if event == CardEvent::Spent {
+                card.reservations.retain(|payment| payment.order != order.id);
+                self.tables.offices.delete_record::<ReservedCards>(office, order.id.0)?;
+            } else if event == CardEvent::Refunded
+                && card.expires_at_ms.is_some_and(|at_ms| at_ms <= self.at.now_ms)
+            {
+                card.expires_at_ms = Some(self.at.now_ms.saturating_add(RENEWAL_MS));
+            } else if event == CardEvent::Issued && amount < 0 {
+                event = CardEvent::Withdrawn;
+            }
+            card.visits.retain(|visit| purchase.account(visit.ticket.order()).is_none());
+            let payments = purchase.card_payments.iter().filter(|payment| payment.card == id);
+            let visits = payments.flat_map(|payment| payment.visits.iter().copied());
+            card.visits.extend(visits.filter(|visit| is_sold(purchase, visit.ticket)));
+            self.change_card(&mut card, event, amount, CardCause { order: Some(order.id), by, reason: "" })?;
+        }
+        Ok(())
+    }
+
+    /// Gives the cards that an adopted order funded the codes and terms that they had in the other history.
+    pub(super) fn adopt_cards(&mut self, order: &Order, cards: &[Card]) -> Result<(), FatalError> {
+        for other in cards {
+            let is_own = |card: &Card| card.order == Some(order.id) && !card.is_replaced;
+            let Some(mut card) = self.load_card(other.id)?.filter(is_own) else { continue };
+            if !self.is_code_taken(card.id.partition(), &other.credential)? {
+                card.credential.clone_from(&other.credential);
+                card.secret = other.secret;
+                card.is_replaced = other.is_replaced;
+                self.save_code(&card)?;
+            }
+            card.is_blocked |= other.is_blocked;
+            self.save_card(&card)?;
+        }
+        Ok(())
+    }
+
+    /// Creates the card that `order` funds. An adopted purchase can spend a card that this history lacks. That gets a
+    /// blocked placeholder, which is the `earlier` card if its sale is adopted later.
+    fn open_card(
+        &mut self,
+        id: CardId,
+        event: CardEvent,
+        order: &Order,
+        purchase: &Purchase,
+        earlier: Option<&Card>,
+    ) -> Result<Card, FatalError> {
+        let secret = self
+            .credit
+            .filter(|credit| credit.0 == id)
+            .map_or_else(|| secret_of_sale(order.secret, id), |credit| credit.1);
+        let mut card =
+            Card::new(id, purchase.seller.organization, order.currency, CardOrigin::Credit, secret);
+        if event != CardEvent::Issued {
+            return Ok(Card { origin: CardOrigin::Issued, is_blocked: true, ..card });
+        }
+        card.order = Some(order.id);
+        if let Some(earlier) = earlier {
+            card.balance = earlier.balance;
+            card.shortfall = earlier.shortfall;
+            card.entries = earlier.entries;
+            card.visits.clone_from(&earlier.visits);
+        }
+        if let Some(ticket) = TicketId(id.0).index().and_then(|index| order.tickets.get(usize::from(index)))
+            && let Some(product) = self.card_product(order.performance)?
+        {
+            card.origin = CardOrigin::Sold;
+            card.expires_at_ms = product.expires_at_ms(self.at.now_ms);
+            if let CardProductKind::Pass { visits, per_performance, covers_up_to, .. } = product.kind {
+                let visit_value = ticket.place.price / i64::from(visits);
+                card.pass = Some(PassTerms { visit_value, per_performance, covers_up_to });
+            }
+        }
+        self.save_code(&card)?;
+        Ok(card)
+    }
+}
+
+fn is_sold(purchase: &Purchase, ticket: TicketId) -> bool {
+    let mut lines = purchase.account(ticket.order()).into_iter().flat_map(|account| &account.lines);
+    lines.any(|line| line.is_sold && line.item == Item::Ticket && line.ticket == ticket.index())
+}

@@ -1,0 +1,184 @@
+//! The changes that staff make to cards, and the reasons why a card is refused.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::{CardCredential, CardStatus, MAX_VISITS, PassTerms};
+use crate::command::{Cancellation, Secret};
+use crate::commerce::RefundCommand;
+use crate::ids::{AccountId, CardId, OrderId, OrganizationId};
+use crate::money::Currency;
+use crate::order::RefundId;
+use crate::terms::PRICE_MAX;
+
+/// Arguments of [`ExtendedCommand::Card`](crate::ExtendedCommand::Card).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 5)]
+#[non_exhaustive]
+pub struct CardCommand {
+    /// The venue's number.
+    pub venue: u32,
+    /// The acting organization. Another seller's card counts as unknown.
+    pub seller: OrganizationId,
+    /// The change.
+    pub action: CardAction,
+    /// Free text for the card's history.
+    pub reason: String,
+    /// The acting account or API key.
+    pub by: AccountId,
+}
+
+/// A change to cards. The proposing node generates each secret at random.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum CardAction {
+    /// Issues a card at the seller's expense.
+    #[stored(since = 20, fields = 2)]
+    Issue(CardTerms, Secret),
+    /// Adds cards that another system sold. Skips each code that the venue has ever had.
+    #[stored(since = 20)]
+    Import(Vec<ImportedCard>),
+    /// Blocks or unblocks a card. Idempotent.
+    #[stored(since = 20, fields = 2)]
+    SetBlocked(CardId, bool),
+    /// Gives a card a new code, and unblocks it. The old code stops working.
+    #[stored(since = 20, fields = 2)]
+    Replace(CardId, Secret),
+    /// Ends a card's validity, and books its balance as income.
+    #[stored(since = 20)]
+    Expire(CardId),
+}
+
+/// The value and validity of a new card.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct CardTerms {
+    /// Currency of the balance.
+    pub currency: Currency,
+    /// The balance in minor units. For a pass, it is the number of visits times their value.
+    pub amount: i64,
+    /// See [`Card::pass`](super::Card::pass).
+    pub pass: Option<PassTerms>,
+    /// See [`Card::expires_at_ms`](super::Card::expires_at_ms).
+    pub expires_at_ms: Option<u64>,
+}
+
+/// A card that another system sold.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 2)]
+#[non_exhaustive]
+pub struct ImportedCard {
+    /// The card's code and PIN.
+    pub credential: CardCredential,
+    /// The remaining value.
+    pub terms: CardTerms,
+}
+
+/// The refund that [`ExtendedCommand::RefundToCredit`](crate::ExtendedCommand::RefundToCredit) pays into a new card.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum CreditSource {
+    /// Like [`Command::Cancel`](crate::Command::Cancel).
+    #[stored(since = 20)]
+    Cancellation(Cancellation),
+    /// Like [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund).
+    #[stored(since = 20)]
+    Refund(RefundCommand),
+    /// A [debt](crate::debts::Debt), with the account that settles it.
+    #[stored(since = 20, fields = 3)]
+    Debt(OrderId, RefundId, AccountId),
+}
+
+/// The reason why a card was refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum CardRefusal {
+    /// The venue has no such card, or the PIN is wrong or missing.
+    #[error("the code or PIN is wrong")]
+    #[stored(since = 20)]
+    Unknown,
+    /// The card has a newer code.
+    #[error("the code was replaced")]
+    #[stored(since = 20)]
+    Replaced,
+    /// The card is not active.
+    #[error("the card is not active")]
+    #[stored(since = 20)]
+    Unusable(CardStatus),
+    /// The card belongs to another seller at the venue, or has another currency.
+    #[error("the card is for another seller or currency")]
+    #[stored(since = 20)]
+    NotAccepted,
+    /// The sale has only cards, or it is an exchange and the card is a pass.
+    #[error("the card cannot pay for these items")]
+    #[stored(since = 20)]
+    NotApplicable,
+    /// The pass has already paid for its limit of visits to the performance.
+    #[error("the pass allows {0} visits per performance")]
+    #[stored(since = 20)]
+    VisitLimit(u16),
+    /// The payment or import has too many cards.
+    #[error("there are too many cards")]
+    #[stored(since = 20)]
+    TooMany,
+    /// An amount, the terms of a pass or the length of the reason is out of range.
+    #[error("an amount, the terms of a pass or the length of the reason is out of range")]
+    #[stored(since = 20)]
+    Invalid,
+    /// The venue already has a card with a preprinted code.
+    #[error("the code is already in use")]
+    #[stored(since = 20)]
+    CodeTaken,
+}
+
+impl CardCommand {
+    /// Creates a command without a reason.
+    #[must_use]
+    pub const fn new(venue: u32, seller: OrganizationId, action: CardAction, by: AccountId) -> Self {
+        Self { venue, seller, action, reason: String::new(), by }
+    }
+}
+
+impl CardTerms {
+    /// Creates the terms of a gift card that never expires.
+    #[must_use]
+    pub const fn new(currency: Currency, amount: i64) -> Self {
+        Self { currency, amount, pass: None, expires_at_ms: None }
+    }
+
+    /// Returns whether all amounts are possible prices above zero, and a pass has a whole number of visits.
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        let is_price =
+            |amount: i64| (1..=PRICE_MAX).contains(&amount) && amount % self.currency.price_step() == 0;
+        is_price(self.amount)
+            && self.pass.is_none_or(|pass| {
+                is_price(pass.visit_value)
+                    && self.amount % pass.visit_value == 0
+                    && self.amount / pass.visit_value <= MAX_VISITS
+                    && pass.per_performance > 0
+                    && pass.covers_up_to.is_none_or(|price| is_price(price) && price >= pass.visit_value)
+            })
+    }
+}
+
+impl ImportedCard {
+    /// Creates one row of an import.
+    #[must_use]
+    pub const fn new(credential: CardCredential, terms: CardTerms) -> Self {
+        Self { credential, terms }
+    }
+}
+
+impl CreditSource {
+    /// Returns the order that is refunded.
+    #[must_use]
+    pub const fn order(&self) -> OrderId {
+        match self {
+            Self::Cancellation(cancellation) => cancellation.order,
+            Self::Refund(command) => command.order(),
+            Self::Debt(order, _refund, _by) => *order,
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! Dividing a sale among cards and one other payment. Quotes and orders use the same rule, online and at a till.
+//!
+//! 1. Passes pay first, for the most expensive tickets. Each such ticket is repriced to the visit's value plus its
+//!    surcharge. Fees stay.
+//! 2. Gift cards pay in the order in which they were entered, for anything but cards.
+//! 3. Gift cards pay less if the rest would be below the gateway's minimum.
+
+use std::cmp::Reverse;
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::{CardCredential, CardRefusal, CardRows, CardState, CardStatus, MAX_CARDS_PER_PAYMENT, PassTerms};
+use crate::command::PricedSeat;
+use crate::error::FatalError;
+use crate::extended::ExtendedRefusal;
+use crate::ids::{CardId, EventId, PerformanceId};
+use crate::money::Currency;
+use crate::office::rows::OfficeRows;
+use crate::pricing::{LineKind, Pricing};
+
+/// The parts that cards pay of a sale. Amounts are in minor units.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 2)]
+#[non_exhaustive]
+pub struct CardSplit {
+    /// One part for each card and each item that it pays for. A card that is not needed has none.
+    pub parts: Vec<CardPart>,
+    /// The amount that is left for the other payment.
+    pub rest: i64,
+}
+
+/// The amount that one card pays for one hold, or for one order at a till.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 5)]
+#[non_exhaustive]
+pub struct CardPart {
+    /// The index of the hold or order in the sale.
+    pub item: u16,
+    /// The card that pays.
+    pub card: CardId,
+    /// See [`Card::suffix`](super::Card::suffix).
+    pub suffix: String,
+    /// Minor units.
+    pub amount: i64,
+    /// The indices of the tickets that a pass pays for. Empty for other cards.
+    pub tickets: Vec<u8>,
+}
+
+/// The priced seats that will become one order. A pass changes their prices.
+pub(crate) struct SaleItem<'s> {
+    pub(crate) performance: PerformanceId,
+    pub(crate) event: EventId,
+    pub(crate) places: &'s mut [PricedSeat],
+    pub(crate) pricing: &'s mut Pricing,
+    /// For an exchange, the part of the price that the replaced tickets pay.
+    pub(crate) exchange_credit: Option<i64>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct SplitRules {
+    pub(crate) currency: Currency,
+    /// The least that the other payment can be, or 0.
+    pub(crate) minimum_charge: i64,
+    /// Whether PINs are checked.
+    pub(crate) is_online: bool,
+}
+
+impl<R: OfficeRows> CardRows<'_, R> {
+    /// Divides `items`, which have one venue and seller, among the `entered` cards. Writes nothing.
+    pub(crate) fn split(
+        &self,
+        entered: &[CardCredential],
+        items: &mut [SaleItem<'_>],
+        rules: SplitRules,
+    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+        let refuse = |index, reason| Ok(Err(ExtendedRefusal::Card { index, reason }));
+        if entered.len() > MAX_CARDS_PER_PAYMENT {
+            return refuse(0, CardRefusal::TooMany);
+        }
+        let mut split = CardSplit::default();
+        let mut cards: Vec<CardState> = Vec::new();
+        for (index, credential) in (0..).zip(entered) {
+            let state = match self.find_usable(credential, items, rules)? {
+                Ok(state) if cards.iter().any(|known| known.card.id == state.card.id) => continue,
+                Ok(state) => state,
+                Err(reason) => return refuse(index, reason),
+            };
+            if let Some(pass) = state.card.pass
+                && let Err(reason) = split.add_visits(&state, pass, items)
+            {
+                return refuse(index, reason);
+            }
+            cards.push(state);
+        }
+        cards.retain(|state| state.card.pass.is_none());
+        split.add_gift_cards(&cards, items, rules.minimum_charge);
+        Ok(Ok(split))
+    }
+
+    fn find_usable(
+        &self,
+        entered: &CardCredential,
+        items: &[SaleItem<'_>],
+        rules: SplitRules,
+    ) -> Result<Result<CardState, CardRefusal>, FatalError> {
+        let Some(item) = items.iter().find(|item| !item.event.is_card_product()) else {
+            return Ok(Err(CardRefusal::NotApplicable));
+        };
+        let venue = item.performance.partition();
+        let seller = self.rows.event_seller(venue, item.event)?.organization;
+        Ok(self.find(venue, entered, rules.is_online)?.and_then(|state| {
+            if state.status != CardStatus::Active {
+                Err(CardRefusal::Unusable(state.status))
+            } else if state.card.seller != seller || state.card.currency != rules.currency {
+                Err(CardRefusal::NotAccepted)
+            } else if state.card.pass.is_some() && item.exchange_credit.is_some() {
+                Err(CardRefusal::NotApplicable)
+            } else {
+                Ok(state)
+            }
+        }))
+    }
+}
+
+impl CardSplit {
+    /// Returns the sum that cards pay for one item.
+    #[must_use]
+    pub fn paid_for(&self, item: usize) -> i64 {
+        self.parts_of(item).map(|part| part.amount).sum()
+    }
+
+    pub(crate) fn parts_of(&self, item: usize) -> impl Iterator<Item = &CardPart> {
+        self.parts.iter().filter(move |part| usize::from(part.item) == item)
+    }
+
+    fn add_visits(
+        &mut self,
+        state: &CardState,
+        pass: PassTerms,
+        items: &mut [SaleItem<'_>],
+    ) -> Result<(), CardRefusal> {
+        let mut visited: Vec<PerformanceId> =
+            state.card.counted_visits().map(|visit| visit.performance).collect();
+        let mut available = state.available;
+        let mut is_limited = false;
+        for (index, item) in
+            items.iter_mut().enumerate().filter(|(_index, item)| !item.event.is_card_product())
+        {
+            let mut lines: Vec<_> = item.pricing.lines.iter_mut().filter(|line| line.amount() > 0).collect();
+            lines.sort_by_key(|line| Reverse(line.amount()));
+            let mut tickets = Vec::new();
+            for line in lines {
+                let LineKind::Ticket(ticket) = line.kind else { continue };
+                if available < pass.visit_value
+                    || self.parts_of(index).any(|part| part.tickets.contains(&ticket))
+                {
+                    continue;
+                }
+                if visited.iter().filter(|id| **id == item.performance).count()
+                    >= usize::from(pass.per_performance)
+                {
+                    is_limited = true;
+                    break;
+                }
+                let surcharge = pass.covers_up_to.map_or(0, |covered| (line.amount() - covered).max(0));
+                let price = pass.visit_value + surcharge;
+                item.places[usize::from(ticket)].price += price - line.amount();
+                line.list_price = price + line.discount;
+                line.net = line.tax_rate.map_or(price, |rate| rate.net_of(price));
+                line.tax = price - line.net;
+                available -= pass.visit_value;
+                visited.push(item.performance);
+                tickets.push(ticket);
+            }
+            self.add_part(index, state, pass.visit_value * tickets.len() as i64, tickets);
+        }
+        if is_limited && available == state.available {
+            return Err(CardRefusal::VisitLimit(pass.per_performance));
+        }
+        Ok(())
+    }
+
+    fn add_gift_cards(&mut self, cards: &[CardState], items: &[SaleItem<'_>], minimum_charge: i64) {
+        let mut payable = Vec::with_capacity(items.len());
+        for (index, item) in items.iter().enumerate() {
+            let due = item.pricing.total() - item.exchange_credit.unwrap_or(0) - self.paid_for(index);
+            self.rest += due;
+            payable.push(if item.event.is_card_product() { 0 } else { due });
+        }
+        let available: i64 = cards.iter().map(|state| state.available).sum();
+        let mut total = available.min(payable.iter().sum());
+        if (1..minimum_charge).contains(&(self.rest - total)) {
+            total = (self.rest - minimum_charge).max(0);
+        }
+        self.rest -= total;
+        for state in cards {
+            let mut share = state.available.min(total);
+            total -= share;
+            for (index, due) in payable.iter_mut().enumerate() {
+                let amount = share.min(*due);
+                share -= amount;
+                *due -= amount;
+                self.add_part(index, state, amount, Vec::new());
+            }
+        }
+    }
+
+    fn add_part(&mut self, item: usize, state: &CardState, amount: i64, tickets: Vec<u8>) {
+        if amount > 0 {
+            let suffix = state.card.suffix().to_owned();
+            // The cast is safe: a sale has few items.
+            self.parts.push(CardPart { item: item as u16, card: state.card.id, suffix, amount, tickets });
+        }
+    }
+}

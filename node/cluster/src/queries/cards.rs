@@ -1,0 +1,139 @@
+//! Queries of a venue's gift cards, credit and passes.
+
+use marquee_ledger::cards::{CardCredential, CardEntry, CardRefusal, CardState};
+use marquee_ledger::ids::CardId;
+use marquee_ledger::{OrderId, OrganizationId};
+use serde::{Deserialize, Serialize};
+
+use super::ReadQuery;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// The number of cards that a list reads at a time.
+const BATCH: usize = 200;
+/// The number of batches that one query examines.
+const BATCHES_MAX: usize = 100;
+/// The number of history entries that a query returns.
+const HISTORY_MAX: usize = 500;
+
+/// Reads cards of one venue. The caller must check their seller.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CardsQuery {
+    venue: u32,
+    selection: CardSelection,
+    now_ms: u64,
+}
+
+/// The cards that a [`CardsQuery`] reads.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum CardSelection {
+    /// One card with its history.
+    Id(CardId),
+    /// The card that has a code, with its history.
+    Code {
+        /// The code and PIN.
+        entered: CardCredential,
+        /// Whether the PIN is checked.
+        is_online: bool,
+    },
+    /// The cards that an order's purchase sold or issued as credit.
+    PurchaseCards(OrderId),
+    /// A seller's cards, newest first.
+    List {
+        /// The organization that owes the balances.
+        seller: OrganizationId,
+        /// The last characters of the code, or empty for all cards.
+        suffix: String,
+        /// The `next` of the previous page.
+        before: Option<CardId>,
+        /// The most cards to return.
+        limit: usize,
+    },
+    /// No cards, but whether an import would skip each of these codes.
+    Known(Vec<CardCredential>),
+}
+
+/// The result of a [`CardsQuery`]. A page of a list can be empty without being the last.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CardsPage {
+    /// The selected cards.
+    pub cards: Vec<CardState>,
+    /// The latest entries of a single card, newest first.
+    pub history: Vec<CardEntry>,
+    /// The reason why a code has no card.
+    pub refusal: Option<CardRefusal>,
+    /// See [`CardSelection::Known`].
+    pub known: Vec<bool>,
+    /// The cursor of a list's next page, if there is one.
+    pub next: Option<CardId>,
+}
+
+impl CardsQuery {
+    /// Creates the query for the venue with this number. `now_ms` decides which cards have expired.
+    #[must_use]
+    pub const fn new(venue: u32, selection: CardSelection, now_ms: u64) -> Self {
+        Self { venue, selection, now_ms }
+    }
+}
+
+impl ReadQuery for CardsQuery {
+    type Answer = CardsPage;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.venue]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<CardsPage, Failure> {
+        let Self { venue, selection, now_ms } = self;
+        let ledger = state.ledger()?;
+        let mut page = CardsPage::default();
+        let has_history = matches!(selection, CardSelection::Id(_) | CardSelection::Code { .. });
+        match selection {
+            CardSelection::Id(id) => page.cards.extend(ledger.card(id, now_ms)?),
+            CardSelection::Code { entered, is_online } => {
+                match ledger.find_card(venue, &entered, is_online, now_ms)? {
+                    Ok(card) => page.cards.push(card),
+                    Err(refusal) => page.refusal = Some(refusal),
+                }
+            }
+            CardSelection::PurchaseCards(id) => {
+                if let Some(order) = ledger.order(id)? {
+                    page.cards = ledger.cards_of_purchase(&order, now_ms)?;
+                }
+            }
+            CardSelection::List { seller, suffix, before, limit } => {
+                page.next = before;
+                for _batch in 0..BATCHES_MAX {
+                    let cards = ledger.cards(venue, page.next, BATCH)?;
+                    if cards.is_empty() {
+                        page.next = None;
+                        break;
+                    }
+                    for card in cards {
+                        if card.seller == Some(seller) && card.suffix().ends_with(suffix.as_str()) {
+                            if page.cards.len() >= limit {
+                                return Ok(page);
+                            }
+                            page.cards.extend(ledger.card(card.id, now_ms)?);
+                        }
+                        page.next = Some(card.id);
+                    }
+                }
+            }
+            CardSelection::Known(codes) => {
+                for code in &codes {
+                    page.known
+                        .push(ledger.find_card(venue, code, false, now_ms)? != Err(CardRefusal::Unknown));
+                }
+            }
+        }
+        page.cards.retain(|found| found.card.id.partition() == venue);
+        if has_history && let Some(found) = page.cards.first() {
+            page.history = ledger.card_history(&found.card, HISTORY_MAX)?;
+        }
+        Ok(page)
+    }
+}
