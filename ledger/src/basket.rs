@@ -8,6 +8,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::campaigns::Campaign;
+use crate::cards::CardCredential;
 use crate::command::{PaymentChoice, Secret};
 use crate::commerce::read_other_orders;
 use crate::error::FatalError;
@@ -31,7 +32,7 @@ pub const MAX_HOLD_MS: u64 = 30 * 60_000;
 
 /// Arguments of [`ExtendedCommand::OrderHolds`](crate::ExtendedCommand::OrderHolds).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 20, fields = 4)]
+#[stored(since = 20, fields = 6)]
 #[non_exhaustive]
 pub struct BasketOrder {
     /// The holds. Every order gets the secret of the first one.
@@ -42,6 +43,10 @@ pub struct BasketOrder {
     pub payment: PaymentChoice,
     /// The campaign that the buyer came from.
     pub campaign: Option<Box<Campaign>>,
+    /// Gift cards and passes, which pay first. With cards, the only hold may be that of an exchange or a payment link.
+    pub cards: Vec<CardCredential>,
+    /// The [rest](crate::cards::CardSplit::rest) that the buyer saw. The checkout's expected total ignores cards.
+    pub expected_rest: Option<i64>,
 }
 
 /// One hold of a [`BasketOrder`].
@@ -112,7 +117,7 @@ impl BasketOrder {
     /// Creates the request without optional data.
     #[must_use]
     pub const fn new(holds: Vec<BasketHold>, buyer: Buyer, payment: PaymentChoice) -> Self {
-        Self { holds, buyer, payment, campaign: None }
+        Self { holds, buyer, payment, campaign: None, cards: Vec::new(), expected_rest: None }
     }
 }
 
@@ -164,13 +169,18 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
     pub fn price_basket(&self, holds: &mut [Hold]) -> Result<(), FatalError> {
+        let terms = self.terms_of_holds(holds)?;
+        price_holds(self.open_office_table()?, holds, &terms)
+    }
+
+    pub(crate) fn terms_of_holds(&self, holds: &[Hold]) -> Result<Vec<Terms>, FatalError> {
         let mut terms = Vec::with_capacity(holds.len());
-        for hold in &*holds {
+        for hold in holds {
             let missing =
                 || FatalError::contradiction(format!("{} is gone, but has a hold", hold.performance));
             terms.push(self.performance(hold.performance)?.ok_or_else(missing)?.terms);
         }
-        price_holds(self.open_office_table()?, holds, &terms)
+        Ok(terms)
     }
 
     /// Returns all orders that were placed together with `order`, starting with the one that has the payment.

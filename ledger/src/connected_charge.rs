@@ -71,7 +71,8 @@ impl Order {
     pub fn refunded_platform_fee(&self) -> i64 {
         let fee = self.choice.connected.as_ref().map_or(0, |connected| connected.fee);
         let paid = self.refunds.iter().filter(|refund| refund.returns_platform_fee());
-        share(fee, paid.map(|refund| refund.amount).sum(), self.amount_due().max(1)).min(fee)
+        share(fee, paid.map(|refund| refund.amount).sum(), (self.amount_due() - self.paid_by_cards()).max(1))
+            .min(fee)
     }
 }
 

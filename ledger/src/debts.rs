@@ -226,7 +226,9 @@ impl Order {
         let refunds =
             self.refunds.iter().filter(|refund| refund.status.is_refunded() || refund.status.is_owed());
         let is_transfer = self.is_paid_by_transfer();
-        let credits = self.postings.iter().filter_map(move |posting| {
+        let money = self.postings.iter().filter(|posting| posting.remark.is_none());
+        // The bank line of a sale that cards paid is no overpayment.
+        let credits = money.skip(usize::from(self.paid_by_cards() > 0)).filter_map(move |posting| {
             let line = |account| posting.lines.iter().find(|line| line.0 == account).map_or(0, |line| line.1);
             let (bank, receivable) = (line(PostingAccount::Bank), line(PostingAccount::Receivable));
             // An overpayment counts as negative, because its refund does not reduce the revenue.

@@ -4,7 +4,7 @@ use super::commit::SeatRelease;
 use super::debts::{INVOICE_MAX, invalid_payment};
 use super::documents::DAY_MS;
 use super::history::Cause;
-use super::payments::{CaptureTiming, SeatAvailability, ordered_seats, set_unfulfilled};
+use super::payments::{CARD_REASON, CaptureTiming, SeatAvailability, ordered_seats, set_unfulfilled};
 use super::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::change::OrderNotice;
@@ -228,6 +228,10 @@ impl LedgerEntry<'_> {
     ) -> Result<SeatAvailability, ApplyError> {
         if order.awaits_transfer() {
             return Ok(SeatAvailability::Held(self.pending_hold(order)?));
+        }
+        // The cards got their parts back when the order ended.
+        if order.paid_by_cards() > 0 {
+            return Ok(SeatAvailability::Gone(CARD_REASON));
         }
         if let Some(reason) =
             self.member_seats(order, timing)?.iter().find_map(|(_member, seats)| seats.obstacle())

@@ -55,6 +55,14 @@ impl LedgerEntry<'_> {
     pub(super) fn order_holds(&mut self, request: &BasketOrder) -> ExtendedCommandResult {
         let BasketOrder { buyer, payment, .. } = request;
         let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
+        if let [(id, secret)] = listed[..]
+            && !request.cards.is_empty()
+        {
+            let hold = self.load_unordered_hold(id, secret).map_err(|error| name_hold(id, error))?;
+            if hold.exchange.is_some() || hold.is_reservation() {
+                return self.order_alone_with_cards(request, id, hold);
+            }
+        }
         let mut holds = self.load_basket(&listed)?;
         self.check_sales_open(listed[0].0.partition())?;
         check_buyer(buyer)?;
@@ -68,11 +76,13 @@ impl LedgerEntry<'_> {
         let mut priced: Vec<Hold> =
             holds.iter().map(|(_id, hold)| Hold { secret: listed[0].1, ..hold.clone() }).collect();
         price_holds(Some(&*self.tables.offices), &mut priced, &terms)?;
+        let shown_total: i64 = priced.iter().map(Hold::total).sum();
+        let split = self.split_checkout(request, &mut priced, &terms)?;
         let total = Money { amount: priced.iter().map(Hold::total).sum(), currency: terms[0].currency };
-        let due = total.amount;
+        let due = split.rest;
         let mut checked = self.check_basket(request, &priced, &terms, due)?;
         if let Some(checkout) = &payment.checkout {
-            checkout.check_amounts(total.amount, due, total.currency)?;
+            checkout.check_amounts(shown_total, due, total.currency)?;
         }
 
         // All checks passed; no rejection past this point.
@@ -88,11 +98,16 @@ impl LedgerEntry<'_> {
             orders.push(order);
             metadata.get_or_insert(purchase);
         }
-        if orders.len() > 1 {
+        if orders.len() > 1 || !split.parts.is_empty() {
             let payments = vec![orders[0].payment_of(due)];
             self.open_purchase(&mut orders, payments)?;
         }
         self.record_ordered_sets(sets, &orders)?;
+        let mut covered: Vec<_> = orders.iter().map(|order| (order.id, order.performance)).collect();
+        covered[..=payer].rotate_left(1);
+        for (item, order) in covered.into_iter().enumerate() {
+            self.reserve_cards(&mut orders[0], &split, item, order)?;
+        }
         let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
         if let Some(campaign) = &request.campaign {
@@ -147,7 +162,7 @@ impl LedgerEntry<'_> {
             order.purchase_part().first_order = first_order;
         }
         let accounts = orders.iter().map(OrderAccount::unsold).collect();
-        let purchase = Purchase { seller: self.seller_of(&orders[0])?, accounts, payments };
+        let purchase = Purchase::new(self.seller_of(&orders[0])?, accounts, payments);
         self.tables.offices.put_record(orders[0].performance.office().0, first_order.0, &purchase)
     }
 

@@ -20,7 +20,7 @@ use crate::rules::Prohibition;
 
 impl LedgerEntry<'_> {
     /// Lets the checkout of `payer` spend the parts of `split` for one item, which becomes the order `covered`. The sale
-    /// debits them. If that has to wait, call [`hold_balances`](Self::hold_balances).
+    /// debits them. `payer` must be an exchange, or have an [open purchase](Self::open_purchase).
     pub(super) fn reserve_cards(
         &mut self,
         payer: &mut Order,
@@ -115,9 +115,14 @@ impl LedgerEntry<'_> {
         refund: impl FnOnce(&mut Self) -> T,
     ) -> T {
         let id = self.next_card_id(venue);
+        let counter = self.numbers.id;
         self.credit = Some((id, secret));
         let result = refund(self);
         self.credit = None;
+        // A refused command must change nothing, not even the id counter.
+        if self.numbers.id == counter && self.load_card(id).is_ok_and(|card| card.is_none()) {
+            self.numbers.id -= 1;
+        }
         result
     }
 

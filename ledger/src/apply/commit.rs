@@ -112,7 +112,7 @@ impl LedgerEntry<'_> {
         change: PurchaseChange<'_>,
         cause: &Cause<'_>,
     ) -> Result<Plan, ApplyError> {
-        let mut state = match matches!(change, PurchaseChange::Sale) {
+        let state = match matches!(change, PurchaseChange::Sale) {
             true => self.load_purchase_for_sale(order)?,
             false => self.load_purchase(order)?,
         };
@@ -122,7 +122,7 @@ impl LedgerEntry<'_> {
     /// Like [`plan`](Self::plan), for a purchase that the caller has loaded.
     pub(super) fn plan_in(
         &mut self,
-        state: PurchaseState,
+        mut state: PurchaseState,
         order: &Order,
         change: PurchaseChange<'_>,
         cause: &Cause<'_>,

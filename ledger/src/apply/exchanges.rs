@@ -3,6 +3,7 @@
 //! Every channel takes the same steps: `check_exchange`, [`ExchangeSource::price`], `join_purchase` for the new order,
 //! and `book_sale` once that order has its seats.
 
+use super::card_checkout::HoldCards;
 use super::commit::SeatRelease;
 use super::history::Cause;
 use super::holds::ValidatedHold;
@@ -88,6 +89,7 @@ impl LedgerEntry<'_> {
         id: HoldId,
         hold: Hold,
         replacement: &Replacement,
+        cards: Option<&HoldCards>,
     ) -> CommandResult {
         let old = self.recheck_exchange(replacement, hold.pricing.as_deref(), hold.performance)?;
         self.check_buyer_may_exchange(&old, party_of(&replacement.by))?;
@@ -95,14 +97,15 @@ impl LedgerEntry<'_> {
         if hold.pricing.as_ref().and_then(|pricing| pricing.tax) != tax {
             return Err(PricingRefusal::TaxChanged.into());
         }
-        if hold.amount_due() > 0
+        let due = cards.map_or_else(|| hold.amount_due(), |cards| cards.split.rest);
+        if due > 0
             && [&request.payment.gateway, &request.payment.method]
                 .iter()
                 .any(|name| *name == BANK_TRANSFER_GATEWAY)
         {
             return Err(BankTransferRefusal::NotOffered.into());
         }
-        if hold.amount_due() > 0 && request.payment.method.is_empty() {
+        if due > 0 && request.payment.method.is_empty() {
             return Err(ExchangeRefusal::PaymentRequired.into());
         }
         if let Some(checkout) = &request.payment.checkout {
@@ -118,7 +121,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point. The caller may be staff, who cannot consent for the buyer.
         let payment = PaymentChoice { marketing: None, ..request.payment.clone() };
-        Ok(self.make_order(id, hold, &uncounted, &old.buyer, &payment, old.details)?)
+        Ok(self.make_order_with(cards, (id, hold), &uncounted, &old.buyer, &payment, old.details)?)
     }
 
     /// Returns why the captured payment of an exchange must be refunded, if it must. `is_late` is set once the order's

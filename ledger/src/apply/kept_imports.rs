@@ -21,11 +21,13 @@ use crate::order::{Order, OrderStatus, Refund, RefundStatus, TicketStatus};
 impl LedgerEntry<'_> {
     /// Stores an order whose row was deleted, and which still has its numbered seats. Notifies nobody.
     pub(super) fn keep_imported_order(&mut self, mut order: Order) -> Result<(), FatalError> {
-        if order.has_exchanges() {
-            self.rebook_without_exchanges(&mut order)?;
+        let purchase = read_purchase(&*self.tables.offices, &order)?;
+        let refunds = purchase.iter().flat_map(|purchase| &purchase.card_refunds);
+        let credit: i64 = refunds.filter(|refund| refund.order == order.id).map(|refund| refund.amount).sum();
+        if order.has_exchanges() || credit > 0 {
+            self.rebook_without_exchanges(&mut order, credit)?;
         } else {
             // Only an exchange adds a test payment, so all refunds of this order stay.
-            let purchase = read_purchase(&*self.tables.offices, &order)?;
             self.rebook_purchase(purchase.as_ref(), slice::from_ref(&order))?;
             self.save_order(&mut order)?;
         }
@@ -51,15 +53,15 @@ impl LedgerEntry<'_> {
     }
 
     /// Replaces the order's money with its sale and the cancellation of the tickets that are no longer valid. Their
-    /// buyer paid real money, so the seller owes their price, unless it has been refunded.
-    fn rebook_without_exchanges(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    /// buyer paid real money, so the seller owes their price, unless it has been refunded. `credit` went to test cards.
+    fn rebook_without_exchanges(&mut self, order: &mut Order, credit: i64) -> Result<(), FatalError> {
         let refunded = OrderOrigin::read(&*self.tables.offices, order)?.canceled;
         // The cast is safe: an order has at most 200 tickets.
         let (elsewhere, owed): (Vec<usize>, Vec<usize>) = (0..order.tickets.len())
             .filter(|index| order.tickets[*index].status != TicketStatus::Valid)
             .partition(|index| refunded.contains(&(*index as u8)));
         let by_hand = order.refunds.iter().filter(|refund| refund.status == RefundStatus::PaidOtherwise);
-        let paid: i64 = by_hand.map(|refund| refund.amount).sum();
+        let paid = by_hand.map(|refund| refund.amount).sum::<i64>() - credit;
         self.tables.offices.delete_record::<Purchase>(order.performance.office().0, order.id.0)?;
         order.postings.retain(|posting| posting.remark.as_ref().is_some_and(|remark| is_kept(remark.deed)));
         order.refunds.clear();

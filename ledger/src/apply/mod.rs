@@ -65,6 +65,7 @@ mod baskets;
 mod buyer_changes;
 mod campaigns;
 mod card_balances;
+mod card_checkout;
 mod card_products;
 mod cards;
 mod code_access;
@@ -219,6 +220,8 @@ pub struct LedgerEntry<'a> {
     contested: BTreeSet<PerformanceId>,
     package_changes: packages::PackageChanges,
     released_claims: Vec<stock::ReleasedClaim>,
+    /// The new card that takes the current command's refunds, with the secret of its code.
+    credit: Option<(CardId, Secret)>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
     sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
     tells_programs: bool,
@@ -329,6 +332,7 @@ impl Ledger {
             contested: BTreeSet::new(),
             package_changes: packages::PackageChanges::default(),
             released_claims: Vec::new(),
+            credit: None,
             sold_out_before: BTreeMap::new(),
             tells_programs: level >= levels::WEBHOOKS,
             writes_to_all: level >= levels::HOLDER_NOTIFICATIONS,

@@ -1,5 +1,6 @@
 //! Placing orders and completing their outbox tasks.
 
+use super::card_checkout::HoldCards;
 use super::erased_tables::Erased;
 use super::state_updates::{booked_by, held_by, without_prices};
 use super::{ApplyError, CommandResult, LedgerEntry};
@@ -25,12 +26,18 @@ use crate::waiting_room::RoomPass;
 impl LedgerEntry<'_> {
     pub(super) fn place_order(&mut self, placement: &OrderPlacement) -> CommandResult {
         match &placement.seats {
-            OrderSeats::Held { hold, secret } => self.order_hold(placement, *hold, *secret),
+            OrderSeats::Held { hold, secret } => self.order_hold(placement, *hold, *secret, None),
             OrderSeats::New { request, pass } => self.hold_and_order(placement, request, pass.as_ref()),
         }
     }
 
-    fn order_hold(&mut self, request: &OrderPlacement, id: HoldId, secret: Secret) -> CommandResult {
+    pub(super) fn order_hold(
+        &mut self,
+        request: &OrderPlacement,
+        id: HoldId,
+        secret: Secret,
+        cards: Option<&HoldCards>,
+    ) -> CommandResult {
         let hold = self.load_unordered_hold(id, secret)?;
         if hold.is_package() {
             return Err(
@@ -44,7 +51,7 @@ impl LedgerEntry<'_> {
         check_account(&request.payment)?;
         self.check_orderable(hold.performance)?;
         if let Some(replacement) = hold.exchange.clone() {
-            return self.order_exchange(request, id, hold, &replacement);
+            return self.order_exchange(request, id, hold, &replacement, cards);
         }
         let link = self.load_payment_link(id, &hold)?;
         let more = match link {
@@ -56,14 +63,15 @@ impl LedgerEntry<'_> {
         };
         self.check_transfer(
             hold.performance,
-            (hold.places.len(), hold.total()),
+            (hold.places.len(), cards.map_or_else(|| hold.total(), |cards| cards.split.rest)),
             &request.buyer,
             &request.payment,
         )?;
         let details =
             self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
         // All checks passed; no rejection past this point.
-        let outcome = self.make_order(id, hold, &more, &request.buyer, &request.payment, details)?;
+        let outcome =
+            self.make_order_with(cards, (id, hold), &more, &request.buyer, &request.payment, details)?;
         let outcome = self.store_optional_data(outcome, request)?;
         if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
             self.start_link_payment(id, *order, link)?;
@@ -253,13 +261,16 @@ impl LedgerEntry<'_> {
         due: i64,
         mut metadata: Option<Purchase>,
     ) -> Result<u64, FatalError> {
-        if let Some(metadata) = metadata.as_mut().filter(|_metadata| order.is_in_basket()) {
+        if let Some(metadata) =
+            metadata.as_mut().filter(|_metadata| order.is_in_basket() || due < order.amount_due())
+        {
             // One order's seats do not explain this payment, so the operator can refund it after a rollback, but not rebook it.
             metadata.seats.clear();
             metadata.pricing = None;
             metadata.connected.clone_from(&order.choice.connected);
         }
         self.add_claim(order, &holds[0].1)?;
+        self.hold_balances(order)?;
         self.steps.record_charge_history(self, order)?;
         let task = OutboxTask::Charge {
             order: order.id,

@@ -27,6 +27,8 @@ use crate::terms::PerformanceStatus;
 /// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a
 /// notification.
 const LATE_DECLINE_THRESHOLD_MS: u64 = 60_000;
+pub(super) const CARD_REASON: &str =
+    "a gift card or pass no longer covered its part when the payment arrived";
 const LIMIT_REASON: &str = "the ticket limit was reached when the payment arrived";
 
 /// Timing of a reported capture.
@@ -183,6 +185,8 @@ impl LedgerEntry<'_> {
         let members = self.member_seats(order, came)?;
         let obstacle = if came == CaptureTiming::Now && self.is_claim_displaced(order)? {
             Some(LIMIT_REASON)
+        } else if !self.can_debit_cards(order)? {
+            Some(CARD_REASON)
         } else if amount == self.amount_due(order)? {
             self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?
                 .or_else(|| members.iter().find_map(|(_member, seats)| seats.obstacle()))

@@ -42,7 +42,9 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     };
     let is_captured = matches!(order.payment, PaymentStatus::Captured { .. });
     let captured = if is_captured { first_line(PostingAccount::Gateway) } else { 0 };
-    let transferred = order.invoice_payments();
+    let by_cards = stored.as_ref().map_or(0, |purchase| purchase.paid_by_cards(order.id));
+    check(by_cards == order.paid_by_cards(), "its card payments differ from its postings");
+    let transferred = order.invoice_payments() + by_cards;
     let refunds = |status: fn(&RefundStatus) -> bool| -> i64 {
         order.refunds.iter().filter(|refund| status(&refund.status)).map(|refund| refund.amount).sum()
     };
@@ -123,7 +125,7 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
         }
         PaymentState::Paid if order.is_paid_by_transfer() => is_transfer_settled(order),
         PaymentState::Paid | PaymentState::Invoiced => {
-            captured + first_line(PostingAccount::Receivable) == order.amount_due()
+            captured + by_cards + first_line(PostingAccount::Receivable) == order.amount_due()
                 && first_line(PostingAccount::Exchange) == order.total - order.amount_due()
         }
         PaymentState::Free => order.total == 0,
@@ -161,7 +163,8 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
 fn is_transfer_settled(order: &Order) -> bool {
     let amount = |deed| if let OrderAction::InvoiceWrittenOff(amount) = deed { amount } else { 0 };
     let written_off: i64 = order.remarks().map(|(_at_ms, remark)| amount(remark.deed)).sum();
-    order.receivable() == 0 && order.invoice_payments() + written_off >= order.amount_due()
+    order.receivable() == 0
+        && order.invoice_payments() + order.paid_by_cards() + written_off >= order.amount_due()
 }
 
 /// Returns whether a bank transfer lacks a part of its total, which is receivable only until the order ends.

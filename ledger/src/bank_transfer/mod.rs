@@ -140,7 +140,8 @@ impl Order {
     #[must_use]
     pub fn is_paid_by_transfer(&self) -> bool {
         self.choice.gateway == BANK_TRANSFER_GATEWAY
-            && (self.amount_due() > 0 || (self.is_basket_member() && self.payment != PaymentStatus::Free))
+            && self.payment != PaymentStatus::Free
+            && (self.amount_due() > 0 || self.is_basket_member())
     }
 
     /// Returns whether no gateway has the order's money, so that a person must pay its refunds.
@@ -176,7 +177,7 @@ impl Order {
     /// Returns the payment that would complete an [unpaid transfer](Self::is_unpaid_transfer), in minor units.
     #[must_use]
     pub fn transfer_shortfall(&self) -> i64 {
-        self.amount_due() - self.transfer_received()
+        self.amount_due() - self.paid_by_cards() - self.transfer_received()
     }
 
     /// Returns the amount that the buyer has yet to transfer for this order or its invoice, in minor units.

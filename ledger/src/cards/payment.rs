@@ -9,6 +9,7 @@ use super::CardEvent;
 use crate::commerce::{Item, Purchase, Tender};
 use crate::error::FatalError;
 use crate::ids::{CardId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
+use crate::money::PostingAccount;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, RefundId};
 use crate::terms::PRICE_MAX;
@@ -159,6 +160,18 @@ impl Purchase {
             *totals.entry((event, refund.card, refund.order)).or_default() += refund.amount;
         }
         totals
+    }
+}
+
+impl Order {
+    /// Returns the part of the [amount due](Self::amount_due) that cards paid at the order's sale. It needs no read.
+    #[must_use]
+    pub fn paid_by_cards(&self) -> i64 {
+        let Some(sale) = self.purchase.as_ref().and_then(|_part| self.capture_posting()) else { return 0 };
+        let line = |account| sale.lines.iter().find(|line| line.0 == account).map_or(0_i64, |line| line.1);
+        // Below feature level 15, a bank transfer was sold when its money arrived.
+        let is_old_transfer = self.is_paid_by_transfer() && line(PostingAccount::Receivable) == 0;
+        if line(PostingAccount::Sales) < 0 && !is_old_transfer { line(PostingAccount::Bank) } else { 0 }
     }
 }
 

@@ -14,10 +14,13 @@ use super::{CardCredential, CardRefusal, CardRows, CardState, CardStatus, MAX_CA
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::extended::ExtendedRefusal;
+use crate::hold::Hold;
 use crate::ids::{CardId, EventId, PerformanceId};
 use crate::money::Currency;
 use crate::office::rows::OfficeRows;
 use crate::pricing::{LineKind, Pricing};
+use crate::read::Reader;
+use crate::terms::Terms;
 
 /// The parts that cards pay of a sale. Amounts are in minor units.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
@@ -98,6 +101,37 @@ impl<R: OfficeRows> CardRows<'_, R> {
         Ok(Ok(split))
     }
 
+    /// Like [`split`](Self::split), for an online checkout. `terms` has those of each hold's performance.
+    pub(crate) fn split_holds(
+        &self,
+        entered: &[CardCredential],
+        holds: &mut [Hold],
+        terms: &[Terms],
+        minimum_charge: i64,
+    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+        let Some(first) = terms.first().filter(|_terms| !entered.is_empty()) else {
+            return Ok(Ok(CardSplit { parts: Vec::new(), rest: holds.iter().map(Hold::amount_due).sum() }));
+        };
+        let mut items = Vec::with_capacity(holds.len());
+        for (hold, terms) in holds.iter_mut().zip(terms) {
+            let Some(pricing) = hold.pricing.as_deref_mut() else {
+                return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable }));
+            };
+            items.push(SaleItem {
+                performance: hold.performance,
+                event: terms.event,
+                places: &mut hold.places,
+                pricing,
+                exchange_credit: hold.exchange.as_ref().map(|replacement| replacement.credit),
+            });
+        }
+        self.split(
+            entered,
+            &mut items,
+            SplitRules { currency: first.currency, minimum_charge, is_online: true },
+        )
+    }
+
     fn find_usable(
         &self,
         entered: &CardCredential,
@@ -120,6 +154,26 @@ impl<R: OfficeRows> CardRows<'_, R> {
                 Ok(state)
             }
         }))
+    }
+}
+
+impl Reader<'_> {
+    /// Divides [priced](Self::price_basket) holds among cards, as ordering them does. Passes change the holds' prices.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
+    pub fn quote_cards(
+        &self,
+        entered: &[CardCredential],
+        holds: &mut [Hold],
+        minimum_charge: i64,
+        now_ms: u64,
+    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+        let Some(cards) = self.card_rows(now_ms)? else {
+            return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::Unknown }));
+        };
+        let terms = self.terms_of_holds(holds)?;
+        cards.split_holds(entered, holds, &terms, minimum_charge)
     }
 }
 

@@ -33,7 +33,7 @@ impl Purchase {
             && orders.iter().zip(&derived.accounts).all(|(order, expected)| {
                 self.accounts[0].order == order.purchase_id()
                     && held(self, order) == held(&derived, order)
-                    && self.amount_due(order) == derived.amount_due(order)
+                    && self.amount_due(order) + order.paid_by_cards() == derived.amount_due(order)
                     && self.account(order.id).is_some_and(|account| account.agrees_with(order, expected))
             })
     }

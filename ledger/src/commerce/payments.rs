@@ -1,6 +1,7 @@
 //! The amounts that a purchase's payments must collect and can refund, by tender.
 
 use super::{Payment, Purchase, PurchaseState, Tender, read_purchase};
+use crate::cards::ReservedCards;
 use crate::error::FatalError;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, PaymentStatus};
@@ -8,7 +9,7 @@ use crate::quote::Payout;
 use crate::read::Reader;
 
 impl Purchase {
-    /// Returns the sum that the checkout of `order` asks of its payments, in minor units.
+    /// Returns the sum that the checkout of `order` asks of its payments besides cards, in minor units.
     #[must_use]
     pub fn amount_due(&self, order: &Order) -> i64 {
         self.payments_due(order).iter().map(|payment| payment.due).sum()
@@ -18,7 +19,8 @@ impl Purchase {
     pub(super) fn payments_due(&self, order: &Order) -> Vec<Payment> {
         let listed: Vec<Payment> =
             self.payments_of(order).filter(|payment| payment.due > 0).copied().collect();
-        if listed.is_empty() { vec![order.payment_of(order.amount_due())] } else { listed }
+        let rest = (order.amount_due() - self.paid_by_cards(order.id)).max(0);
+        if listed.is_empty() { vec![order.payment_of(rest)] } else { listed }
     }
 
     pub(super) fn payments_of<'p>(&'p self, order: &'p Order) -> impl Iterator<Item = &'p Payment> {
@@ -86,5 +88,10 @@ impl Reader<'_> {
 
 /// See [`Purchase::amount_due`].
 pub(crate) fn read_amount_due(rows: &impl OfficeRows, order: &Order) -> Result<i64, FatalError> {
-    Ok(read_purchase(rows, order)?.map_or_else(|| order.amount_due(), |purchase| purchase.amount_due(order)))
+    if let Some(purchase) = read_purchase(rows, order)? {
+        return Ok(purchase.amount_due(order));
+    }
+    // An exchange joins its purchase only when it is sold.
+    let reserved: i64 = ReservedCards::read(rows, order)?.iter().map(|payment| payment.amount).sum();
+    Ok(order.amount_due() - reserved)
 }
