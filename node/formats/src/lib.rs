@@ -7,6 +7,7 @@
 //! | CSV ([`csv_table`]) | performances | performances |
 //! | `.xlsx` workbooks, read as CSV ([`import::ImportInput`]) | performances | |
 //! | other ticket shops' CSV and `.xlsx` ([`order_file`]) | sold tickets | |
+//! | CSV and `.xlsx` ([`card_file`]) | gift cards and passes | |
 //! | iCalendar ([`calendar`]) | performances of one event | performances |
 //! | accounting programs ([`daily_summary`]) | | the journal's daily sums |
 //!
@@ -19,6 +20,7 @@
 
 pub mod amount;
 pub mod calendar;
+pub mod card_file;
 mod compat;
 pub mod csv_escape;
 pub mod csv_table;

@@ -438,6 +438,12 @@ routes! {
     POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") needs Prepare => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") needs Prepare => PERFORMANCE_KILLS_DELETE;
     POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs ServeBuyers => PERFORMANCE_COMPS;
+    POST   "/v1/gift-cards"                                       Anywhere Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("gift-cards.create") => GIFT_CARDS_POST;
+    GET    "/v1/gift-cards/{id}"                                  Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("gift-cards.view") => GIFT_CARD;
+    POST   "/v1/gift-cards/{id}/changes"                          Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.update") needs Refund => GIFT_CARD_CHANGES;
+    GET    "/v1/venues/{id}/gift-cards"                           Anywhere Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Off    +OwnData => VENUE_GIFT_CARDS;
+    POST   "/v1/venues/{id}/gift-card-imports"                    Anywhere Organizer(SettleBalances)   Usual Large Api  1 Never  NoStore Import("gift-cards.import") +OwnData => GIFT_CARD_IMPORTS;
+    POST   "/v1/venues/{id}/gift-card-lookups"                    Id       Anyone                      Usual Small Api  1 Browse NoStore Off    +AnyKey => GIFT_CARD_LOOKUPS;
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
     POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs ServeBuyers => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
@@ -589,6 +595,13 @@ routes! {
     GET    "/organizer/events/new-standing"                       Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_STANDING_EVENT;
     POST   "/organizer/events/new-standing"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.standing.create") needs Prepare => ORGANIZER_STANDING_EVENT_POST;
     GET    "/organizer/import"                                    Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_IMPORT;
+    GET    "/organizer/gift-cards"                                Anywhere Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Off    => ORGANIZER_GIFT_CARDS;
+    POST   "/organizer/gift-cards"                                Anywhere Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Read("gift-cards.search") needs Prepare => ORGANIZER_GIFT_CARD_SEARCH;
+    GET    "/organizer/gift-cards/{id}"                           Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("gift-cards.view") => ORGANIZER_GIFT_CARD;
+    POST   "/organizer/gift-cards/{id}"                           Anywhere Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("gift-cards.update") needs Refund => ORGANIZER_GIFT_CARD_POST;
+    GET    "/organizer/venues/{id}/gift-cards/new"                Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_NEW;
+    POST   "/organizer/venues/{id}/gift-cards/new"                Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("gift-cards.create") +OwnData => ORGANIZER_GIFT_CARD_NEW_POST;
+    GET    "/organizer/venues/{id}/gift-cards/import"             Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_IMPORT;
     GET    "/organizer/order-imports"                             Anywhere Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Off    => ORGANIZER_ORDER_IMPORTS;
     GET    "/organizer/drafts"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_DRAFTS;
     POST   "/organizer/drafts"                                    Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("drafts.submit") needs Prepare => ORGANIZER_DRAFTS_POST;
@@ -735,6 +748,8 @@ routes! {
     POST   "/bookings/{id}/documents"                             Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.documents.submit") +SellerHost needs Refund => PAGE_DOCUMENTS_POST;
     GET    "/bookings/{id}/documents/{document}/document.pdf"     Id       Holder(ViewOrders)          Usual Small Page 4 Never  NoStore Read("bookings.documents.document.view") +SellerHost => PAGE_DOCUMENT_PDF;
     GET    "/bookings/{id}/calendar.ics"                          Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.calendar.view") +SellerHost => PAGE_BOOKING_CALENDAR;
+    GET    "/venues/{id}/balance"                                 Anywhere Anyone                      Usual Small Page 1 Browse NoStore Off    +Moderated +SellerHost => PAGE_CARD_BALANCE;
+    POST   "/venues/{id}/balance"                                 Id       Anyone                      Usual Small Page 1 Browse NoStore Off    +Moderated +SellerHost => PAGE_CARD_BALANCE_POST;
     GET    "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Read("bookings.cancel.view") +SellerHost => PAGE_CANCEL;
     POST   "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.cancel.submit") +SellerHost needs Refund => PAGE_CANCEL_POST;
     GET    "/bookings/{id}/exchange"                              Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") +SellerHost => PAGE_EXCHANGE;

@@ -22,7 +22,7 @@ use marquee_services::selling::order_imports::{FileOrder, ImportReport};
 use marquee_state::organizations::Grant;
 
 pub use self::columns::FIELD_NAMES;
-use self::columns::{Columns, Field};
+use self::columns::{Columns, Field, SheetField};
 pub use self::mapping::{ChosenTargets, ImportValue, ImportValueKind};
 use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
@@ -106,16 +106,16 @@ pub fn read(
 }
 
 impl OrderFile {
-    fn new(table: &Table) -> Self {
+    pub(crate) fn new<F: SheetField>(table: &Table<F>) -> Self {
         let Columns { export, names, positions, .. } = &table.columns;
         let mut file = Self {
             source: export.map(|export| export.name),
             header: names.iter().filter(|name| !name.is_empty()).cloned().collect(),
-            columns: FIELD_NAMES.iter().map(|name| ((*name).to_owned(), String::new())).collect(),
             ..Self::default()
         };
-        for (field, position) in positions {
-            file.columns.insert(field.name().to_owned(), names[*position].clone());
+        for ((field, _aliases), name) in F::ALIASES.iter().zip(F::NAMES) {
+            let column = positions.get(field).map(|position| names[*position].clone());
+            file.columns.insert((*name).to_owned(), column.unwrap_or_default());
         }
         for (line, detail) in &table.notes {
             file.add_note(*line, "", detail.clone());
@@ -123,7 +123,7 @@ impl OrderFile {
         file
     }
 
-    fn add_note(&mut self, line: usize, field: &str, detail: String) {
+    pub(crate) fn add_note(&mut self, line: usize, field: &str, detail: String) {
         self.notes.push(FieldError { pointer: field.to_owned(), detail, line: Some(line) });
     }
 }

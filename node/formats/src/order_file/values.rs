@@ -134,9 +134,11 @@ impl Row<'_> {
             Err(self.error(field, "is not a known status: choose to import such rows or to leave them out"))
         }
     }
+}
 
+impl<F: SheetField> Row<'_, F> {
     /// Parses yes or no. A date means yes.
-    fn flag(&self, field: Field) -> Result<bool, CellError> {
+    pub(crate) fn flag(&self, field: F) -> Result<bool, (F, String)> {
         let (cell, text) = (self.get(field), fold(self.get(field)));
         if matches!(cell, "" | "-") || is_one_of(NO, &text) || text == "not checked in" {
             Ok(false)
@@ -149,9 +151,7 @@ impl Row<'_> {
             Err(self.error(field, "must be yes, no or a date"))
         }
     }
-}
 
-impl<F: SheetField> Row<'_, F> {
     /// Returns a barcode or an order reference, without the `="007"` or `'007` that protects it in a spreadsheet.
     pub(crate) fn code(&self, field: F) -> Result<&str, (F, String)> {
         let text = self.get(field);

@@ -4,6 +4,7 @@ pub mod accounting;
 pub(crate) mod accounting_balances;
 pub mod analytics;
 pub mod bookings;
+pub(crate) mod card_imports;
 pub mod checkout_input;
 pub mod comparison_job;
 #[doc(hidden)]
@@ -15,6 +16,7 @@ pub mod document_pdf;
 pub mod documents;
 pub mod erasure;
 pub mod exchanges;
+pub(crate) mod gift_cards;
 pub mod guest_tokens;
 pub(crate) mod holds;
 pub mod kills;

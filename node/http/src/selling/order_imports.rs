@@ -105,11 +105,11 @@ struct OrderImportResult {
 
 /// A sum that was paid elsewhere.
 #[derive(Debug, Serialize, ToSchema)]
-struct OrderImportAmount {
+pub(super) struct OrderImportAmount {
     /// ISO 4217 code.
-    currency: String,
+    pub(super) currency: String,
     /// The sum as a decimal number, such as `1234.50`.
-    decimal: String,
+    pub(super) decimal: String,
 }
 
 /// Import sold tickets from a file
@@ -255,7 +255,7 @@ fn warnings(progress: &ImportProgress) -> Vec<FieldError> {
 }
 
 /// The upload may already have taken half of the request's time.
-fn work_deadline(context: &RequestContext) -> Instant {
+pub(super) fn work_deadline(context: &RequestContext) -> Instant {
     Instant::now() + context.settings().limits.request_timeout / 3
 }
 

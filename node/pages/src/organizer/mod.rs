@@ -19,6 +19,7 @@
 //! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
 //! | [`standing_event`] | an event without seats, from one form |
 //! | [`publishing`] | drafts and their publication; promoted events |
+//! | [`gift_cards`] | issued gift cards, credit and passes |
 //! | [`promo_codes`] | an event's promo and presale codes |
 //! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
 //! | [`terms_editor`], [`rules_form`] | the editor for prices and sales rules |
@@ -88,6 +89,7 @@ mod exchange;
 mod form;
 mod form_json;
 mod form_state;
+mod gift_cards;
 mod hall_selection;
 mod halls;
 mod host_name;
@@ -199,6 +201,13 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
         .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
         .route(&routes::ORGANIZER_IMPORT, import::show_import)
+        .route(&routes::ORGANIZER_GIFT_CARDS, gift_cards::show_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD_SEARCH, gift_cards::search_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD, gift_cards::show_card)
+        .route(&routes::ORGANIZER_GIFT_CARD_POST, gift_cards::submit_change)
+        .route(&routes::ORGANIZER_GIFT_CARD_NEW, gift_cards::show_issue_form)
+        .route(&routes::ORGANIZER_GIFT_CARD_NEW_POST, gift_cards::issue_card)
+        .route(&routes::ORGANIZER_GIFT_CARD_IMPORT, gift_cards::show_import)
         .route(&routes::ORGANIZER_ORDER_IMPORTS, order_import::show_order_import)
         .route(&routes::ORGANIZER_DRAFTS, event_form::show_new_event)
         .route(&routes::ORGANIZER_DRAFTS_POST, event_form::create_event)

@@ -29,6 +29,8 @@ pub(super) struct SheetImportPage {
     api: String,
     /// Set for the import of orders, which has further choices.
     performances: Option<Vec<FieldOption>>,
+    /// The name of the object that receives the rows.
+    pub(super) subject: Option<String>,
     /// The initial value of the `currency` parameter, if the import takes one.
     pub(super) currency: Option<String>,
     fields: &'static [&'static str],
@@ -51,6 +53,7 @@ impl SheetImportPage {
             prefix,
             api,
             performances: None,
+            subject: None,
             currency: None,
             fields,
             limits: organizer.localizer.with2(&format!("{prefix}-limits"), "max", &rows, "size", &size),

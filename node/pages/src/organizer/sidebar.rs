@@ -83,6 +83,7 @@ const ORGANIZER_SECTIONS: &[Section] = &[
         icon: LIST_ICON,
         pages: &[
             page("/organizer/orders", "org-orders", "orders-section"),
+            page("/organizer/gift-cards", "cards-title", "gift-cards-link"),
             page("/organizer/order-imports", "order-import-title", "order-imports-link"),
         ],
     },
@@ -264,6 +265,7 @@ fn containing_page(path: &str) -> Option<&'static Page> {
         ["organizer", "performances" | "drafts", ..] => EVENTS,
         ["organizer", "halls", ..] => "/organizer/venues",
         ["organizer", "venues", _, "office" | "reports" | "balances" | "documents", ..] => BOX_OFFICE,
+        ["organizer", "venues", _, "gift-cards", ..] => "/organizer/gift-cards",
         ["organizer", "orders", _, "customer"] => "/organizer/customers",
         ["operator"] => "/operator/cluster",
         ["operator", "seller-payments"] => "/operator/seller-balances",

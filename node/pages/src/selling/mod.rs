@@ -4,6 +4,7 @@ pub(crate) mod bank_transfer;
 pub(crate) mod booking;
 pub(crate) mod bookings;
 pub(crate) mod cancellation;
+pub(crate) mod card_balance;
 pub(crate) mod checkout;
 mod checkout_access;
 mod checkout_choices;

@@ -218,6 +218,8 @@ kinds! {
         "Continue without the card. An amount that an unfinished payment has reserved returns if that payment fails.";
     GIFT_CARD_EXPIRED = 409 "gift-card-expired", "The gift card or pass has expired",
         "Continue without the card.";
+    GIFT_CARD_PENDING = 409 "gift-card-pending", "The gift card or pass is not paid for yet",
+        "Retry after the payment for the card is confirmed.";
     GIFT_CARD_BLOCKED = 409 "gift-card-blocked", "The gift card or pass is blocked",
         "Continue without the card, or contact the seller.";
     GIFT_CARD_NOT_APPLICABLE = 422 "gift-card-not-applicable", "The gift card or pass cannot pay for this purchase",

@@ -33,7 +33,7 @@ const MAX_COUNTERS: usize = 1 << 16;
 
 /// The source of wrong codes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Guesser {
+pub(super) enum Guesser {
     Network(ClientNetwork),
     /// An IPv6 /48, by its first network.
     Site(ClientNetwork),
@@ -45,6 +45,12 @@ enum Guesser {
     Exempt(PerformanceId),
     /// All of a performance's clients.
     Everybody(PerformanceId),
+    /// A network that enters gift cards at a venue, or all exempt ones.
+    CardNetwork(u32, Option<ClientNetwork>),
+    /// A browser or account that enters gift cards.
+    CardVisitor(u128),
+    /// All clients that enter a PIN for a venue's card, by the hash of its code.
+    CardPin(u32, u128),
 }
 
 struct WrongCodes {
@@ -141,21 +147,31 @@ impl GuessLimiter {
         wrong: Option<u64>,
         now_ms: u64,
     ) -> Result<(), PromoRefusal> {
-        let mut counters = self.0.lock();
-        let wait_ms = |guesser: Guesser, limit: usize| {
-            let counter = counters.get(&guesser)?;
-            (counter.until_ms > now_ms && counter.hashes.len() >= limit).then(|| counter.until_ms - now_ms)
-        };
         let everybody = Guesser::Everybody(performance);
-        let limit =
-            wait_ms(everybody, PERFORMANCE_LIMIT).map_or(CLIENT_LIMIT, |_wait_ms| STRICT_CLIENT_LIMIT);
+        let is_calm = self.admit_within(&[(everybody, PERFORMANCE_LIMIT)], None, WINDOW_MS, now_ms).is_ok();
+        let limit = if is_calm { CLIENT_LIMIT } else { STRICT_CLIENT_LIMIT };
         let site = if let Guesser::Network(network) = client { network.ipv6_site_range() } else { None };
-        let site = site.map(|(first, _last)| Guesser::Site(first));
         let own_limit = if client == Guesser::Exempt(performance) { limit * GROUP_MULTIPLIER } else { limit };
-        let blocked =
-            wait_ms(client, own_limit).max(site.and_then(|site| wait_ms(site, limit * GROUP_MULTIPLIER)));
-        if let Some(wait_ms) = blocked {
-            return Err(PromoRefusal::TooManyGuesses(wait_ms));
+        let mut limits = vec![(client, own_limit), (everybody, usize::MAX)];
+        limits.extend(site.map(|(first, _last)| (Guesser::Site(first), limit * GROUP_MULTIPLIER)));
+        self.admit_within(&limits, wrong, WINDOW_MS, now_ms).map_err(PromoRefusal::TooManyGuesses)
+    }
+
+    /// Counts the hash of a `wrong` code for every guesser. If one has reached its limit, returns the milliseconds to wait.
+    pub(super) fn admit_within(
+        &self,
+        limits: &[(Guesser, usize)],
+        wrong: Option<u64>,
+        window_ms: u64,
+        now_ms: u64,
+    ) -> Result<(), u64> {
+        let mut counters = self.0.lock();
+        let waits = limits.iter().filter_map(|(guesser, limit)| {
+            let counter = counters.get(guesser)?;
+            (counter.until_ms > now_ms && counter.hashes.len() >= *limit).then(|| counter.until_ms - now_ms)
+        });
+        if let Some(wait_ms) = waits.max() {
+            return Err(wait_ms);
         }
         let Some(hash) = wrong else { return Ok(()) };
         if counters.len() >= MAX_COUNTERS {
@@ -164,10 +180,10 @@ impl GuessLimiter {
                 counters.clear();
             }
         }
-        for guesser in [client, everybody].into_iter().chain(site) {
+        for &(guesser, _limit) in limits {
             let counter = counters.entry(guesser).or_insert(WrongCodes { until_ms: 0, hashes: Vec::new() });
             if counter.until_ms <= now_ms {
-                *counter = WrongCodes { until_ms: now_ms + WINDOW_MS, hashes: Vec::new() };
+                *counter = WrongCodes { until_ms: now_ms + window_ms, hashes: Vec::new() };
             }
             if counter.hashes.len() < PERFORMANCE_LIMIT && !counter.hashes.contains(&hash) {
                 counter.hashes.push(hash);

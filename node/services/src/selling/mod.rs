@@ -25,6 +25,7 @@ pub mod door_status;
 mod early_refusal;
 pub mod erasure;
 pub mod exchanges;
+pub mod gift_cards;
 mod guest_linking;
 pub mod hall;
 mod hold_resizing;

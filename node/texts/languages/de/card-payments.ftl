@@ -16,3 +16,31 @@ problem-too-many-gift-cards = Zu viele Karten
 problem-too-many-gift-cards-words = Für eine Bestellung sind bis zu fünf Gutscheine oder Mehrfachkarten möglich.
 problem-gift-card-guesses = Zu viele falsche Codes oder PINs
 problem-gift-card-guesses-words = Prüfen Sie den Code und versuchen Sie es später erneut, oder lösen Sie die Karte an der Kasse ein.
+problem-gift-card-pending = Diese Karte ist noch nicht gültig
+problem-gift-card-pending-words = Sie gilt, sobald ihre Bezahlung bestätigt ist.
+cards-gift-card = Gutschein …{ $suffix }
+cards-credit = Guthaben …{ $suffix }
+cards-pass = Mehrfachkarte …{ $suffix }
+cards-code = Code der Karte
+cards-pin = PIN, falls vorhanden
+cards-check = Guthaben abfragen
+cards-check-lead = Für Gutscheine, Guthaben und Mehrfachkarten von { $venue }.
+cards-choose-tickets = Tickets auswählen
+cards-left = Verbleibend
+cards-reserved = Weitere { $amount } sind für eine offene Zahlung reserviert.
+cards-valid-until = Gültig bis { $date }.
+cards-no-expiry = Unbegrenzt gültig.
+cards-only-at = Gilt nur bei { $venue }.
+cards-covers = Ein Besuch deckt ein Ticket bis { $amount }. Der Rest ist ein Aufpreis.
+cards-visits = { $count ->
+    [one] { $count } Besuch
+   *[other] { $count } Besuche
+}
+cards-per-performance = Tickets pro Vorstellung: höchstens { $count }.
+cards-status-active = Gültig
+cards-status-empty = Aufgebraucht
+cards-status-pending = Noch nicht bezahlt
+cards-status-expired = Abgelaufen
+cards-status-blocked = Gesperrt
+cards-status-frozen = Zahlung angefochten
+cards-status-canceled = Storniert

@@ -16,3 +16,31 @@ problem-too-many-gift-cards = Too many cards
 problem-too-many-gift-cards-words = One order can use up to five gift cards or passes.
 problem-gift-card-guesses = Too many wrong codes or PINs
 problem-gift-card-guesses-words = Check the code and try again later, or use the card at the box office.
+problem-gift-card-pending = This card is not valid yet
+problem-gift-card-pending-words = It works as soon as the payment for it is confirmed.
+cards-gift-card = Gift card …{ $suffix }
+cards-credit = Credit …{ $suffix }
+cards-pass = Pass …{ $suffix }
+cards-code = Card code
+cards-pin = PIN, if the card has one
+cards-check = Check balance
+cards-check-lead = For gift cards, credit and passes from { $venue }.
+cards-choose-tickets = Choose tickets
+cards-left = Remaining
+cards-reserved = An unfinished payment has reserved another { $amount }.
+cards-valid-until = Valid until { $date }.
+cards-no-expiry = Does not expire.
+cards-only-at = Works only at { $venue }.
+cards-covers = A visit covers a ticket of up to { $amount }. The rest is a surcharge.
+cards-visits = { $count ->
+    [one] { $count } visit
+   *[other] { $count } visits
+}
+cards-per-performance = Tickets per performance: up to { $count }.
+cards-status-active = Valid
+cards-status-empty = Used up
+cards-status-pending = Not paid yet
+cards-status-expired = Expired
+cards-status-blocked = Blocked
+cards-status-frozen = Payment disputed
+cards-status-canceled = Canceled

@@ -16,3 +16,31 @@ problem-too-many-gift-cards = Demasiadas tarjetas
 problem-too-many-gift-cards-words = Un pedido admite hasta cinco tarjetas regalo o bonos.
 problem-gift-card-guesses = Demasiados códigos o PIN incorrectos
 problem-gift-card-guesses-words = Compruebe el código y vuelva a intentarlo más tarde, o use la tarjeta en taquilla.
+problem-gift-card-pending = Esta tarjeta aún no es válida
+problem-gift-card-pending-words = Funcionará en cuanto se confirme su pago.
+cards-gift-card = Tarjeta regalo …{ $suffix }
+cards-credit = Saldo a favor …{ $suffix }
+cards-pass = Bono …{ $suffix }
+cards-code = Código de la tarjeta
+cards-pin = PIN, si la tarjeta lo tiene
+cards-check = Consultar el saldo
+cards-check-lead = Para tarjetas regalo, saldos a favor y bonos de { $venue }.
+cards-choose-tickets = Elegir entradas
+cards-left = Restante
+cards-reserved = Un pago sin terminar ha reservado otros { $amount }.
+cards-valid-until = Válida hasta: { $date }.
+cards-no-expiry = No caduca.
+cards-only-at = Solo vale en { $venue }.
+cards-covers = Una visita cubre una entrada de hasta { $amount }. El resto es un suplemento.
+cards-visits = { $count ->
+    [one] { $count } visita
+   *[other] { $count } visitas
+}
+cards-per-performance = Entradas por función: hasta { $count }.
+cards-status-active = Válida
+cards-status-empty = Agotada
+cards-status-pending = Pago pendiente
+cards-status-expired = Caducada
+cards-status-blocked = Bloqueada
+cards-status-frozen = Pago en disputa
+cards-status-canceled = Cancelada

@@ -133,6 +133,7 @@ fn path_id_constraint(path: &str) -> Option<Value> {
         "halls" => prefixed_id(HallId::PREFIX),
         "performances" => prefixed_id(PerformanceId::PREFIX),
         "price-lists" => prefixed_id(PriceListId::PREFIX),
+        "gift-cards" => prefixed_id(marquee_ledger::ids::CardId::PREFIX),
         "tills" => prefixed_id(TillId::PREFIX),
         "allotments" => prefixed_id(AllotmentId::PREFIX),
         "holds" | "reservations" => prefixed_id(HoldId::PREFIX),

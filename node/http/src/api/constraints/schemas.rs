@@ -260,6 +260,12 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "RefundWish",
             json!({"amount": {"minimum": 1}, "tickets": {"items": prefixed_id(TicketId::PREFIX)}, "reason": reason()}),
         ),
+        ("GiftCardForm", json!({"currency": currency(), "venue_id": prefixed_id(VenueId::PREFIX)})),
+        (
+            "GiftCardForm",
+            json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
+        ),
+        ("GiftCardChangeForm", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         ("PromoCodePatch", json!({"currency": currency(), "venue_id": prefixed_id(VenueId::PREFIX)})),
         ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),
         ("RefundSettlement", json!({"reason": reason()})),

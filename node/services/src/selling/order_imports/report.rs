@@ -64,7 +64,9 @@ impl ImportReport {
         errors.collect()
     }
 
-    pub(super) fn into_problem(self) -> Problem {
+    /// Returns the problem that rejects a file for its errors.
+    #[must_use]
+    pub fn into_problem(self) -> Problem {
         let problem = Problem::new(kinds::INVALID).with_extension("error_count", self.error_count);
         self.errors.into_iter().fold(problem, |problem, ((line, field), detail)| {
             problem.with_field_error_at(line, field, detail)

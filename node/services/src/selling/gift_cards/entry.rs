@@ -1,0 +1,90 @@
+//! Checks the codes that buyers enter as `CODE` or `CODE:PIN`, and limits wrong guesses. Runs on the venue's leader.
+//!
+//! A generated code cannot be guessed, so a correct one works even from a network that has reached its limit. Any other
+//! code is then rejected, whether it is correct or not.
+
+use std::time::Duration;
+
+use marquee_ledger::VenueId;
+use marquee_ledger::cards::{CardCredential, CardRefusal, CardState, MAX_CARDS_PER_PAYMENT};
+use marquee_ledger::promo_codes::code_key;
+
+use super::parse_code;
+use crate::office::read_ledger;
+use crate::selling::code_guesses::Guesser;
+use crate::{Problem, RequestContext, kinds};
+
+const WINDOW_MS: u64 = 3_600_000;
+/// Wrong entries per browser or account. A visitor at this limit no longer counts toward that of the network.
+const VISITOR_LIMIT: usize = 10;
+const NETWORK_LIMIT: usize = 60;
+/// Wrong PINs for one code, from all clients together.
+const PIN_LIMIT: usize = 5;
+
+/// Returns a card for its holder, whatever its status.
+///
+/// # Errors
+/// If the code or PIN is wrong, or the client has entered too many wrong ones.
+pub fn card_balance(context: &RequestContext, venue: VenueId, entered: &str) -> Result<CardState, Problem> {
+    let state = try_card(context, venue.partition(), entered)?.1?;
+    if context.seller_host.as_ref().is_some_and(|host| Some(host.organization) != state.card.seller) {
+        return Err(CardRefusal::Unknown.into());
+    }
+    Ok(state)
+}
+
+/// Hashes the cards of a payment. A wrong one is only counted: the ledger rejects it, unless the request is a retry.
+///
+/// # Errors
+/// If there are too many cards, one is malformed or lacks its PIN, or the client has entered too many wrong ones.
+pub fn enter_cards(
+    context: &RequestContext,
+    venue: u32,
+    entered: &[String],
+) -> Result<Vec<CardCredential>, Problem> {
+    if entered.len() > MAX_CARDS_PER_PAYMENT {
+        return Err(CardRefusal::TooMany.into());
+    }
+    let mut cards = Vec::new();
+    for (index, text) in entered.iter().enumerate() {
+        cards.push(
+            try_card(context, venue, text).map_err(|problem| problem.with_extension("index", index))?.0,
+        );
+    }
+    Ok(cards)
+}
+
+fn try_card(
+    context: &RequestContext,
+    venue: u32,
+    entered: &str,
+) -> Result<(CardCredential, Result<CardState, CardRefusal>), Problem> {
+    let (code, pin) = entered.split_once(':').unwrap_or((entered, ""));
+    let code = parse_code(code)?;
+    let has_pin = !pin.trim().is_empty();
+    if code.is_short() && !has_pin {
+        return Err(Problem::new(kinds::GIFT_CARD_PIN));
+    }
+    let credential = code.credential(pin);
+    let now_ms = context.replica().now_ms();
+    let found = read_ledger(context.replica(), |ledger| ledger.find_card(venue, &credential, true, now_ms))?;
+    if found.as_ref().is_ok_and(|state| state.card.code().is_some()) {
+        return Ok((credential, found));
+    }
+    let network = context.network.map(|network| network.ipv6_site_range().map_or(network, |site| site.0));
+    let mut limits = vec![(Guesser::CardNetwork(venue, network), NETWORK_LIMIT)];
+    // An API key acts for many buyers.
+    let account = context.claims.filter(|claims| !claims.is_api_key()).map(|claims| claims.account.0);
+    limits.extend(account.or(context.guest).map(|visitor| (Guesser::CardVisitor(visitor), VISITOR_LIMIT)));
+    if has_pin {
+        limits.push((Guesser::CardPin(venue, code_key(&code.reveal())), PIN_LIMIT));
+    }
+    // Truncating the key keeps 64 bits of a hash.
+    let wrong = matches!(found, Err(CardRefusal::Unknown)).then(|| code_key(entered) as u64);
+    match context.selling().0.guesses.admit_within(&limits, wrong, WINDOW_MS, now_ms) {
+        Ok(()) => Ok((credential, found)),
+        Err(wait_ms) => {
+            Err(Problem::new(kinds::GIFT_CARD_GUESSES).retry_after(Duration::from_millis(wait_ms)))
+        }
+    }
+}

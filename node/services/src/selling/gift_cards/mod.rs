@@ -1,0 +1,66 @@
+//! Using and managing [gift cards, credit and passes](marquee_ledger::cards).
+//!
+//! A code is hashed as soon as it is parsed, and no problem repeats it, so it reaches no command or log.
+
+mod entry;
+mod management;
+
+use marquee_cluster::queries::cards::{CardSelection, CardsPage, CardsQuery};
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_compile_once::compile_once;
+use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
+use marquee_state::partition::Partition;
+
+pub use self::entry::{card_balance, enter_cards};
+pub(crate) use self::management::random_secret;
+pub use self::management::{CardChange, VenueCards, change_card, load_card};
+use crate::{Problem, kinds};
+
+/// Parses a typed or scanned code.
+///
+/// # Errors
+/// `gift-card-unknown` if no card can have this code.
+pub fn parse_code(text: &str) -> Result<CardCode, Problem> {
+    CardCode::parse(text).ok_or_else(|| Problem::new(kinds::GIFT_CARD_UNKNOWN))
+}
+
+/// Returns the problem for the card at `index` among those that were entered.
+#[must_use]
+pub fn card_problem(index: u16, reason: CardRefusal) -> Problem {
+    Problem::from(reason).with_extension("index", index)
+}
+
+/// Reads cards from their venue's leader, without any authorization.
+///
+/// # Errors
+/// If the leader does not respond.
+#[compile_once]
+pub async fn query_cards(
+    replica: &Replica,
+    venue: u32,
+    selection: CardSelection,
+) -> Result<CardsPage, Failure> {
+    let query = CardsQuery::new(venue, selection, replica.now_ms());
+    replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await
+}
+
+impl From<CardRefusal> for Problem {
+    fn from(refusal: CardRefusal) -> Self {
+        match refusal {
+            CardRefusal::Unknown => Self::new(kinds::GIFT_CARD_UNKNOWN),
+            CardRefusal::Replaced => Self::new(kinds::GIFT_CARD_BLOCKED).detail(refusal.to_string()),
+            CardRefusal::Unusable(CardStatus::Empty) => Self::new(kinds::GIFT_CARD_EMPTY),
+            CardRefusal::Unusable(CardStatus::Expired) => Self::new(kinds::GIFT_CARD_EXPIRED),
+            CardRefusal::Unusable(CardStatus::Pending) => Self::new(kinds::GIFT_CARD_PENDING),
+            CardRefusal::Unusable(_status) => Self::new(kinds::GIFT_CARD_BLOCKED),
+            CardRefusal::NotAccepted | CardRefusal::NotApplicable => {
+                Self::new(kinds::GIFT_CARD_NOT_APPLICABLE).detail(refusal.to_string())
+            }
+            CardRefusal::VisitLimit(limit) => Self::new(kinds::PASS_LIMIT).with_extension("limit", limit),
+            CardRefusal::TooMany => Self::new(kinds::TOO_MANY_GIFT_CARDS),
+            CardRefusal::Invalid => Self::invalid("/amount", "is out of range"),
+            CardRefusal::CodeTaken => Self::new(kinds::ALREADY_EXISTS).detail(refusal.to_string()),
+            other => Self::unexpected(&other),
+        }
+    }
+}
