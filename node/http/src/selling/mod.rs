@@ -5,6 +5,7 @@ pub(crate) mod accounting_balances;
 pub mod analytics;
 pub mod bookings;
 pub(crate) mod card_imports;
+pub mod card_text;
 pub mod checkout_input;
 pub mod comparison_job;
 #[doc(hidden)]

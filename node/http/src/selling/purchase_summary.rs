@@ -1,6 +1,8 @@
 //! The summary of a purchase that the till, the back office, support and the buyer all see.
 
+use marquee_ledger::commerce::Purchase;
 use marquee_ledger::history::{Actor, OrderAction};
+use marquee_ledger::ids::CardId;
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::purchase::TillMethod;
 use marquee_ledger::{BookingNumber, Order, OrderId};
@@ -9,6 +11,7 @@ use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::card_text::{card_label, refund_label};
 use crate::api::display_text::{format_seat, title_with_formats};
 use crate::api::start_text::format_start;
 use crate::{App, Problem};
@@ -53,6 +56,9 @@ pub struct PurchaseAmount {
     pub detail: String,
     /// The formatted amount with its currency.
     pub amount: String,
+    /// The gift card or pass that paid or got the amount.
+    #[serde(skip)]
+    pub card: Option<CardId>,
 }
 
 /// Money that the seller received, or returned if the amount is negative. `kind` and `method` are message keys.
@@ -61,6 +67,8 @@ struct Movement {
     method: &'static str,
     at_ms: Option<u64>,
     amount: i64,
+    /// A gift card or pass, whose label replaces `method`.
+    card: Option<(CardId, String)>,
 }
 
 impl PurchaseSummary {
@@ -73,6 +81,7 @@ impl PurchaseSummary {
             label: texts.t(key).into_owned(),
             detail,
             amount: texts.money(amount, viewed.currency),
+            card: None,
         };
         let mut summary = Self { bookings: Vec::new(), payments: Vec::new(), totals: Vec::new() };
         for order in orders {
@@ -81,14 +90,29 @@ impl PurchaseSummary {
             }
         }
         let performance = app.selling.performance_details_or_draft(viewed.performance);
-        let mut moved: Vec<Movement> = orders.iter().flat_map(movements).collect();
+        let mut lines = orders.iter().flat_map(|order| &order.postings).flat_map(|posting| &posting.lines);
+        let view = lines
+            .any(|line| line.0 == PostingAccount::Bank)
+            .then(|| app.selling.purchase_view(viewed))
+            .transpose()?;
+        let state = view.as_ref().and_then(|view| view.state());
+        let mut moved = Vec::<Movement>::new();
+        for order in orders {
+            moved.extend(movements(
+                order,
+                state.map_or_else(Vec::new, |state| card_movements(texts, &state.purchase, order)),
+            ));
+        }
         moved.sort_by_key(|movement| movement.at_ms);
         for movement in &moved {
-            let mut detail = vec![texts.t(movement.method).into_owned()];
+            let (card, label) = movement.card.clone().unzip();
+            let mut detail = vec![label.unwrap_or_else(|| texts.t(movement.method).into_owned())];
             if let Some((at_ms, performance)) = movement.at_ms.zip(performance.as_ref()) {
                 detail.push(texts.format_time(at_ms, &performance.zone, app.now_ms()).text);
             }
-            summary.payments.push(row(movement.kind, detail.join(" · "), movement.amount));
+            summary
+                .payments
+                .push(PurchaseAmount { card, ..row(movement.kind, detail.join(" · "), movement.amount) });
         }
         let paid: i64 = moved.iter().map(|movement| movement.amount).sum();
         summary.totals.push(row("purchase-net-paid", String::new(), paid));
@@ -136,7 +160,22 @@ pub fn till_payment_key(order: &Order) -> &'static str {
     }
 }
 
-fn movements(order: &Order) -> Vec<Movement> {
+/// Returns an order's payments from cards and refunds to them. A refund has the time of its request.
+fn card_movements(texts: Texts, purchase: &Purchase, order: &Order) -> Vec<Movement> {
+    let mut moved = Vec::new();
+    for payment in purchase.card_payments.iter().filter(|payment| payment.order == order.id) {
+        let card = Some((payment.card, card_label(texts, &payment.suffix, payment.visits.len())));
+        moved.push(Movement { card, ..Movement::new("", None, payment.amount) });
+    }
+    for refund in purchase.card_refunds.iter().filter(|refund| refund.order == order.id) {
+        let card = Some((refund.card, refund_label(texts, purchase, refund)));
+        let at_ms = order.refunds.get(usize::from(refund.refund.0)).map(|refund| refund.requested_at_ms);
+        moved.push(Movement { card, ..Movement::new("", at_ms, -refund.amount) });
+    }
+    moved
+}
+
+fn movements(order: &Order, mut cards: Vec<Movement>) -> Vec<Movement> {
     let mut moved = Vec::<Movement>::new();
     // A split or rounded sale lists its tenders, without times. They replace its `Gateway` postings.
     for payment in order.till_payments() {
@@ -149,7 +188,13 @@ fn movements(order: &Order) -> Vec<Movement> {
     for posting in &order.postings {
         for &(account, amount) in &posting.lines {
             if account == PostingAccount::Bank {
-                moved.push(Movement::settlement(order, posting.at_ms, amount));
+                // Postings have the money of cards in the same account as transfers.
+                let mut rest = amount;
+                while let Some(index) = cards.iter().position(|card| card.is_part_of(rest, posting.at_ms)) {
+                    rest -= cards[index].amount;
+                    moved.push(Movement { at_ms: Some(posting.at_ms), ..cards.remove(index) });
+                }
+                moved.extend((rest != 0).then(|| Movement::settlement(order, posting.at_ms, rest)));
             } else if account == PostingAccount::Gateway && order.till_payments().is_empty() {
                 // The time of an import is not the time of its payment.
                 let at_ms = (!order.is_imported()).then_some(posting.at_ms);
@@ -173,7 +218,11 @@ fn movements(order: &Order) -> Vec<Movement> {
 
 impl Movement {
     const fn new(method: &'static str, at_ms: Option<u64>, amount: i64) -> Self {
-        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount }
+        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount, card: None }
+    }
+
+    fn is_part_of(&self, amount: i64, at_ms: u64) -> bool {
+        (amount.min(0)..=amount.max(0)).contains(&self.amount) && self.at_ms <= Some(at_ms)
     }
 
     /// Describes money that staff recorded after the sale. The remark of the same change tells who did what.

@@ -7,6 +7,7 @@ use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
+use marquee_http::selling::card_text::describe_card_refunds;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview};
 use marquee_ledger::quote::Payout;
@@ -14,7 +15,7 @@ use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
-use marquee_services::selling::use_cases::{self, ActingAs, StaffChoices};
+use marquee_services::selling::use_cases::{self, ActingAs, RefundInput, StaffChoices};
 
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
@@ -38,6 +39,8 @@ struct RefundPage {
     /// The chosen refund of a cancellation, as entered.
     refund_amount: String,
     allows_choices: bool,
+    allows_credit: bool,
+    is_credit: bool,
     /// The tickets that an amount can be refunded for, with their open amounts.
     refund_tickets: Vec<ItemCheckbox>,
     /// The add-ons, fees and donations that can be refunded, with their open amounts.
@@ -88,6 +91,7 @@ struct RefundSelection {
     lines: Vec<u16>,
     /// `None` for a full refund.
     amount: Option<i64>,
+    is_credit: bool,
     preview: RefundPreview,
 }
 
@@ -167,12 +171,17 @@ pub(super) async fn issue_refund(
     let tickets: Vec<TicketId> = selection.tickets.iter().map(|index| ticket_id(order, *index)).collect();
     let tickets = (!tickets.is_empty()).then_some(tickets);
     let done = if selection.cancels {
-        let choices = StaffChoices::new(selection.amount, filled.fields.contains("frees_used_seats"));
+        let choices = StaffChoices::new(selection.amount, filled.fields.contains("frees_used_seats"))
+            .with_credit(selection.is_credit);
         use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
-    } else if selection.lines.is_empty() {
-        use_cases::refund(&context, key, id, selection.amount, tickets, &reason).await
     } else {
-        use_cases::refund_lines(&context, key, id, selection.amount, selection.lines, &reason).await
+        let mut input = RefundInput::default();
+        input.amount = selection.amount;
+        input.tickets = tickets;
+        input.lines = Some(selection.lines).filter(|lines| !lines.is_empty());
+        input.reason = reason;
+        input.is_credit = selection.is_credit;
+        use_cases::refund_order(&context, key, id, input).await
     };
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
@@ -257,7 +266,8 @@ fn parse_selection(
             localizer.with("org-refund-most", "amount", &localizer.format_money(max, order.currency)),
         )
     })?;
-    Ok(RefundSelection { cancels, tickets, lines, amount, preview })
+    let is_credit = fields.contains("credit") && !preview.payouts.is_empty();
+    Ok(RefundSelection { cancels, tickets, lines, amount, is_credit, preview })
 }
 
 /// Returns the indices of the tickets that the seller can cancel. The seller can also cancel used tickets.
@@ -278,10 +288,11 @@ fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
 
 fn build_review(
     organizer: &OrganizerContext,
-    order: &Order,
+    purchase: &PurchaseView<'_>,
     tickets: &[ItemCheckbox],
     selection: &RefundSelection,
 ) -> RefundReview {
+    let order = purchase.order();
     let localizer = &organizer.localizer;
     let money = |amount: i64| localizer.format_money(amount, order.currency);
     let RefundSelection { cancels, tickets: chosen, preview, .. } = selection;
@@ -305,6 +316,8 @@ fn build_review(
     ];
     let payout_warnings = preview.payouts.iter().filter_map(|(payout, amount)| {
         let warning = localizer.t(match payout {
+            _ if selection.is_credit && order.buyer.email.is_empty() => "cards-credit-without-email",
+            _ if selection.is_credit => "cards-credit-hint",
             Payout::Gateway => return None,
             Payout::AfterDispute if has_after_sales_rules(organizer, order) => "org-refund-after-dispute",
             Payout::AfterDispute => "org-payment-disputed",
@@ -321,14 +334,20 @@ fn build_review(
             .filter(|(_key, amount)| *amount > 0)
             .map(|(key, amount)| localizer.with(key, "amount", &money(amount)))
             .collect(),
-        payout_warnings: payout_warnings.collect(),
+        payout_warnings: describe_card_refunds(localizer.texts(), purchase, preview)
+            .into_iter()
+            .chain(payout_warnings)
+            .collect(),
         used_warning: (used > 0).then(|| localizer.count("org-refund-used", used as u64)),
         can_free_seats: used > 0 && has_after_sales_rules(organizer, order),
         amount: money(expected),
         expected,
         tickets: ids.join(" "),
         confirm_label: match preview.payouts.as_slice() {
-            [(Payout::Gateway, _)] => localizer.with("till-refund-card", "amount", &money(expected)),
+            _ if selection.is_credit => localizer.t("cards-refund-as-credit"),
+            [(Payout::Gateway, _)] if preview.cards.is_empty() => {
+                localizer.with("till-refund-card", "amount", &money(expected))
+            }
             _ if expected > 0 => localizer.with("org-refund-confirm", "amount", &money(expected)),
             _ if *cancels => localizer.t("org-refund-confirm-nothing"),
             _ => localizer.with("till-refund-invoice", "amount", &money(quote.credited)),
@@ -386,7 +405,7 @@ fn build_page(
     let extras: Vec<ItemCheckbox> = purchase.refundable_extras().into_iter().filter_map(extra).collect();
     let review = selection.map(|selection| {
         let reduced = if selection.lines.is_empty() { &refund_tickets } else { &extras };
-        build_review(organizer, order, if selection.cancels { &tickets } else { reduced }, selection)
+        build_review(organizer, purchase, if selection.cancels { &tickets } else { reduced }, selection)
     });
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let here = organizer.order_path(order.id);
@@ -406,6 +425,10 @@ fn build_page(
         tickets,
         refund_amount: fields.get("refund_amount"),
         allows_choices: purchase.allows_choices(),
+        allows_credit: office_level(&organizer.page_context.app.replica, order.performance.office())
+            >= levels::CARDS
+            && !order.is_card_sale(),
+        is_credit: fields.contains("credit"),
         refund_tickets,
         extras,
         line_amount: fields.get("line_amount"),

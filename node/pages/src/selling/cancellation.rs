@@ -8,9 +8,10 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::extract::Id;
+use marquee_http::selling::card_text::describe_card_refunds;
 use marquee_http::{kinds, selling::guest_tokens};
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::commerce::RefundPreview;
+use marquee_ledger::commerce::{PurchaseView, RefundPreview};
 use marquee_ledger::order::Ticket;
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, Prohibition};
@@ -174,7 +175,7 @@ fn build_page(
                 return Err(Problem::new(kinds::PARTIAL_GROUP_RETURN));
             }
             let preview = purchase.preview_cancellation(&indices, party, None, now_ms)?;
-            let payout = describe_payouts(texts, order, &preview);
+            let payout = describe_payouts(texts, &purchase, &preview);
             let tickets = lines.iter().map(|line| line.id.as_str()).collect::<Vec<_>>().join(" ");
             let total = texts.money(preview.quote.amount, order.currency);
             let retained = retained_fees(texts, order, &preview);
@@ -201,7 +202,8 @@ fn build_page(
 }
 
 /// Explains how the refund reaches the buyer, part by part if the purchase was paid in several ways.
-fn describe_payouts(texts: Texts, order: &Order, preview: &RefundPreview) -> Cow<'static, str> {
+fn describe_payouts(texts: Texts, purchase: &PurchaseView<'_>, preview: &RefundPreview) -> Cow<'static, str> {
+    let order = purchase.order();
     let keys = |payout| match payout {
         Payout::Gateway => ("cancel-warning", "cancel-part-gateway"),
         Payout::AfterDispute => ("cancel-warning-disputed", "cancel-part-disputed"),
@@ -210,13 +212,14 @@ fn describe_payouts(texts: Texts, order: &Order, preview: &RefundPreview) -> Cow
     };
     let is_manual =
         preview.quote.payout == Payout::BankTransfer && !order.is_on_invoice() && preview.quote.credited == 0;
-    if preview.payouts.len() < 2 && !is_manual {
+    if preview.payouts.len() < 2 && !is_manual && preview.cards.is_empty() {
         return texts.t(keys(preview.quote.payout).0);
     }
     let parts = preview
         .payouts
         .iter()
         .map(|(payout, amount)| texts.with(keys(*payout).1, "amount", texts.money(*amount, order.currency)));
+    let parts = describe_card_refunds(texts, purchase, preview).into_iter().chain(parts);
     parts.chain([texts.t("cancel-final").into_owned()]).collect::<Vec<_>>().join(" ").into()
 }
 

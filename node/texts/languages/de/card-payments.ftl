@@ -44,3 +44,9 @@ cards-status-expired = Abgelaufen
 cards-status-blocked = Gesperrt
 cards-status-frozen = Zahlung angefochten
 cards-status-canceled = Storniert
+cards-refund-visits = { $count ->
+    [one] { $count } Besuch geht zurück auf die Mehrfachkarte …{ $suffix }.
+   *[other] { $count } Besuche gehen zurück auf die Mehrfachkarte …{ $suffix }.
+}
+cards-refund-amount = { $amount } gehen zurück auf den Gutschein …{ $suffix }.
+cards-as-credit = Als Guthaben

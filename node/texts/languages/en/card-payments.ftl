@@ -44,3 +44,9 @@ cards-status-expired = Expired
 cards-status-blocked = Blocked
 cards-status-frozen = Payment disputed
 cards-status-canceled = Canceled
+cards-refund-visits = { $count ->
+    [one] { $count } visit goes back to pass …{ $suffix }.
+   *[other] { $count } visits go back to pass …{ $suffix }.
+}
+cards-refund-amount = { $amount } goes back to gift card …{ $suffix }.
+cards-as-credit = As credit

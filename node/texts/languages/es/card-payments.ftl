@@ -44,3 +44,9 @@ cards-status-expired = Caducada
 cards-status-blocked = Bloqueada
 cards-status-frozen = Pago en disputa
 cards-status-canceled = Cancelada
+cards-refund-visits = { $count ->
+    [one] { $count } visita vuelve al bono …{ $suffix }.
+   *[other] { $count } visitas vuelven al bono …{ $suffix }.
+}
+cards-refund-amount = Se devuelven { $amount } a la tarjeta regalo …{ $suffix }.
+cards-as-credit = Como saldo a favor

@@ -182,6 +182,9 @@ struct CancelTicketsForm {
     /// because somebody may be sitting there. For the event's organizer and support.
     #[serde(default)]
     free_used_seats: bool,
+    /// Whether the buyer gets credit instead of money, with its code by e-mail. For the event's organizer and support.
+    #[serde(default)]
+    as_credit: bool,
     /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
     #[serde(default)]
     as_seller: bool,
@@ -200,6 +203,9 @@ struct RefundForm {
     /// Instead of `tickets`: indices into the booking's `lines`, starting at 0. An add-on or donation that is refunded in
     /// full ends. An unpaid invoice is lowered instead of refunded.
     lines: Option<Vec<u16>>,
+    /// Whether the buyer gets credit instead of money, with its code by e-mail. For the event's organizer and support.
+    #[serde(default)]
+    as_credit: bool,
     /// The reason shown to the buyer.
     reason: String,
 }
@@ -372,7 +378,7 @@ async fn cancel_booking(
         ActingAs::seller_if(body.as_seller),
         body.tickets,
         reason,
-        StaffChoices::new(body.refund_amount, body.free_used_seats),
+        StaffChoices::new(body.refund_amount, body.free_used_seats).with_credit(body.as_credit),
     )
     .await?;
     order_response(&app, id, &context)
@@ -394,16 +400,13 @@ async fn refund_booking(
     idempotency: IdempotencyKey,
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let RefundForm { amount, tickets, lines, reason } = body;
-    match (lines, tickets) {
-        (Some(_), Some(_)) => return Err(Problem::invalid("/lines", "cannot be combined with \"tickets\"")),
-        (Some(lines), None) => {
-            use_cases::refund_lines(&context, idempotency.key(), id, amount, lines, &reason).await?
-        }
-        (None, tickets) => {
-            use_cases::refund(&context, idempotency.key(), id, amount, tickets, &reason).await?
-        }
-    }
+    let mut input = use_cases::RefundInput::default();
+    input.amount = body.amount;
+    input.tickets = body.tickets;
+    input.lines = body.lines;
+    input.reason = body.reason;
+    input.is_credit = body.as_credit;
+    use_cases::refund_order(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }
 

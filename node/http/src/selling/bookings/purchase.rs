@@ -23,6 +23,18 @@ pub(super) struct PurchaseBody {
     /// The sum of each order's payments by tender, oldest first. Omitted during an upgrade from `a98196b`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tenders: Vec<PurchaseTenderBody>,
+    /// The payments from gift cards and passes, followed by the refunds to them and to credit. Omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gift_cards: Vec<PurchaseCardAmount>,
+}
+
+/// An amount that a gift card, credit or pass paid or got.
+#[derive(Debug, Serialize, ToSchema)]
+struct PurchaseCardAmount {
+    /// Id of the card.
+    id: String,
+    /// The amount. It is negative for a refund.
+    amount: MoneyBody,
 }
 
 /// An order of a purchase.
@@ -124,8 +136,18 @@ impl PurchaseBody {
                 tender: payment.tender.name(),
                 amount: MoneyBody::new(payment.held, currency),
             });
+        let cards = totals.into_iter().flat_map(|totals| {
+            let paid = totals.card_payments.iter().map(|payment| (payment.card, payment.amount));
+            paid.chain(totals.card_refunds.iter().map(|refund| (refund.card, -refund.amount)))
+        });
         Self {
             id: record.id,
+            gift_cards: cards
+                .map(|(id, amount)| PurchaseCardAmount {
+                    id: id.to_string(),
+                    amount: MoneyBody::new(amount, currency),
+                })
+                .collect(),
             bookings: bookings.collect(),
             payments: payments.collect(),
             tenders: tenders.collect(),

@@ -4,7 +4,8 @@ use marquee_cluster::audit_notes;
 use marquee_cluster::queries::cards::CardSelection;
 use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{
-    CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT,
+    CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, ImportedCard,
+    MAX_CARDS_PER_IMPORT,
 };
 use marquee_ledger::command::Secret;
 use marquee_ledger::ids::CardId;
@@ -182,12 +183,7 @@ impl VenueCards {
     ) -> Result<ExtendedOutcome, Problem> {
         let mut command = CardCommand::new(self.venue, self.seller, action, context.account()?.account);
         command.reason = reason;
-        match context.replica().submit_extended(key, ExtendedCommand::Card(Box::new(command))).await?.result {
-            Ok(outcome) => Ok(outcome),
-            Err(ExtendedRefusal::Card { reason, .. }) => Err(reason.into()),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            Err(other) => Err(Problem::unexpected(&other)),
-        }
+        submit(context, key, ExtendedCommand::Card(Box::new(command))).await
     }
 }
 
@@ -226,8 +222,38 @@ pub async fn change_card(
     cards.change(context, key, action, verb, reason).await
 }
 
+/// Pays an authorized refund into a new card. The buyer's e-mail and booking page have its code.
+pub(crate) async fn refund_to_credit(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    source: CreditSource,
+) -> Result<(), Problem> {
+    context.replica().context().traces.record(source.order());
+    submit(
+        context,
+        key,
+        ExtendedCommand::RefundToCredit { source: Box::new(source), secret: random_secret() },
+    )
+    .await?;
+    audit_notes::note_change(None, "refunded as credit".to_owned());
+    Ok(())
+}
+
+async fn submit(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    command: ExtendedCommand,
+) -> Result<ExtendedOutcome, Problem> {
+    match context.replica().submit_extended(key, command).await?.result {
+        Ok(outcome) => Ok(outcome),
+        Err(ExtendedRefusal::Card { reason, .. }) => Err(reason.into()),
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+        Err(other) => Err(Problem::unexpected(&other)),
+    }
+}
+
 /// Returns the secret for a new code. A retry gets the first outcome, and with it the first code.
-pub(crate) fn random_secret() -> Secret {
+fn random_secret() -> Secret {
     Secret(u128::from_be_bytes(random_bytes()))
 }
 

@@ -12,7 +12,7 @@ use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
 pub use self::entry::{card_balance, enter_cards};
-pub(crate) use self::management::random_secret;
+pub(crate) use self::management::refund_to_credit;
 pub use self::management::{CardChange, VenueCards, change_card, load_card};
 use crate::{Problem, kinds};
 

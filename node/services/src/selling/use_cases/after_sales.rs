@@ -3,6 +3,7 @@
 use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::answers::AnswerCorrection;
+use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::order::Buyer;
@@ -15,6 +16,7 @@ use super::{
 };
 use crate::messaging::email_delivery;
 use crate::quotas::Quotas;
+use crate::selling::gift_cards::refund_to_credit;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// The default reason for a buyer's cancellation, as stored in the ledger.
@@ -27,13 +29,20 @@ pub const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
 pub struct StaffChoices {
     refund: Option<i64>,
     frees_used_seats: bool,
+    is_credit: bool,
 }
 
 impl StaffChoices {
     /// `refund` replaces the full refund, in minor units. `frees_used_seats` puts the seats of used tickets on sale.
     #[must_use]
     pub const fn new(refund: Option<i64>, frees_used_seats: bool) -> Self {
-        Self { refund, frees_used_seats }
+        Self { refund, frees_used_seats, is_credit: false }
+    }
+
+    /// Chooses whether a new card takes the place of the refunded money.
+    #[must_use]
+    pub const fn with_credit(self, is_credit: bool) -> Self {
+        Self { is_credit, ..self }
     }
 }
 
@@ -52,7 +61,7 @@ pub async fn cancel_tickets(
     choices: StaffChoices,
 ) -> Result<(), Problem> {
     let acting = if choices == StaffChoices::default() { acting } else { ActingAs::Seller };
-    let StaffChoices { refund, frees_used_seats } = choices;
+    let StaffChoices { refund, frees_used_seats, is_credit } = choices;
     let (_order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
     let (tickets, ground) = (selected_tickets(tickets)?, role.cancelling_party());
     let by = context.account_id().filter(|_by| role.may_act_for_seller());
@@ -60,6 +69,15 @@ pub async fn cancel_tickets(
     let reason = validate_reason(reason.unwrap_or(default_reason))?;
     let cancellation = Cancellation { order: id, tickets, ground, reason, by, frees_used_seats };
     match refund {
+        Some(refund) if is_credit => {
+            refund_to_credit(
+                context,
+                key,
+                CreditSource::Refund(RefundCommand::Cancel { cancellation, refund }),
+            )
+            .await?
+        }
+        None if is_credit => refund_to_credit(context, key, CreditSource::Cancellation(cancellation)).await?,
         Some(refund) => {
             context.selling().submit_refund(key, RefundCommand::Cancel { cancellation, refund }).await?
         }
@@ -93,38 +111,62 @@ pub async fn refund(
     tickets: Option<Vec<TicketId>>,
     reason: &str,
 ) -> Result<(), Problem> {
-    authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
-    let (tickets, reason, by) = (selected_tickets(tickets)?, validate_reason(reason)?, context.account_id());
-    if tickets.is_empty() {
-        return Ok(context.selling().refund(key, id, amount, reason, by).await?);
-    }
-    let command = RefundCommand::Reduce { order: id, tickets, amount, reason, by };
-    Ok(context.selling().submit_refund(key, command).await?)
+    let input = RefundInput { amount, tickets, reason: reason.to_owned(), ..RefundInput::default() };
+    refund_order(context, key, id, input).await
 }
 
-/// Refunds an amount, by default all that is open, for the order lines with these indices. No ticket is canceled, but
-/// an add-on or donation that is refunded in full ends.
+/// A refund that cancels no ticket.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct RefundInput {
+    /// Minor units. Defaults to all that is refundable.
+    pub amount: Option<i64>,
+    /// The tickets whose price is lowered. Defaults to the whole order.
+    pub tickets: Option<Vec<TicketId>>,
+    /// Instead of tickets, the indices of order lines. An add-on or donation that is refunded in full ends.
+    pub lines: Option<Vec<u16>>,
+    /// The reason shown to the buyer.
+    pub reason: String,
+    /// Whether a new card takes the place of money.
+    pub is_credit: bool,
+}
+
+/// Refunds an amount for the listed tickets or lines, or for the whole order.
 ///
 /// # Errors
-/// If the caller is not authorized, a line or the reason is invalid, or the ledger rejects the refund.
+/// If the caller is not authorized, the input is invalid, or the ledger rejects the refund.
 #[compile_once]
-pub async fn refund_lines(
+pub async fn refund_order(
     context: &RequestContext,
     key: Option<RequestKey>,
     id: OrderId,
-    amount: Option<i64>,
-    lines: Vec<u16>,
-    reason: &str,
+    input: RefundInput,
 ) -> Result<(), Problem> {
+    let RefundInput { amount, tickets, lines, reason, is_credit } = input;
     let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
-    let count = order.lines().len();
-    if !(1..=count).contains(&lines.len()) || lines.iter().any(|index| usize::from(*index) >= count) {
-        let detail =
-            format!("must list at least one of the booking's {count} lines by its index, starting at 0");
-        return Err(Problem::invalid("/lines", &detail));
+    let (tickets, reason, by) = (selected_tickets(tickets)?, validate_reason(&reason)?, context.account_id());
+    let command = match lines {
+        Some(_) if !tickets.is_empty() => {
+            return Err(Problem::invalid("/lines", "cannot be combined with \"tickets\""));
+        }
+        Some(lines) => {
+            let count = order.lines().len();
+            if !(1..=count).contains(&lines.len()) || lines.iter().any(|index| usize::from(*index) >= count) {
+                let detail = format!(
+                    "must list at least one of the booking's {count} lines by its index, starting at 0"
+                );
+                return Err(Problem::invalid("/lines", &detail));
+            }
+            RefundCommand::Lines { order: id, lines, amount, reason, by }
+        }
+        None if tickets.is_empty() && !is_credit => {
+            return Ok(context.selling().refund(key, id, amount, reason, by).await?);
+        }
+        None => RefundCommand::Reduce { order: id, tickets, amount, reason, by },
+    };
+    if is_credit {
+        return refund_to_credit(context, key, CreditSource::Refund(command)).await;
     }
-    let reason = validate_reason(reason)?;
-    let command = RefundCommand::Lines { order: id, lines, amount, reason, by: context.account_id() };
     Ok(context.selling().submit_refund(key, command).await?)
 }
 

@@ -112,7 +112,7 @@ pub fn validate_reason(reason: &str) -> Result<String, Problem> {
 }
 
 /// Validates the `reason` of an action that staff must justify.
-pub(super) fn validate_required_reason(reason: &str) -> Result<String, Problem> {
+pub(crate) fn validate_required_reason(reason: &str) -> Result<String, Problem> {
     let reason = validate_reason(reason)?;
     if reason.is_empty() { Err(Problem::invalid("/reason", "must not be empty")) } else { Ok(reason) }
 }

@@ -1,0 +1,59 @@
+//! The wording of the parts that gift cards and passes pay or get back.
+
+use marquee_ledger::Currency;
+use marquee_ledger::cards::CardRefund;
+use marquee_ledger::commerce::{Purchase, PurchaseView, RefundPreview};
+use marquee_texts::Texts;
+
+/// Names a gift card, or a pass with a number of its visits.
+#[must_use]
+pub fn card_label(texts: Texts, suffix: &str, visits: usize) -> String {
+    if visits == 0 {
+        return texts.with("cards-gift-card", "suffix", suffix);
+    }
+    format!("{} ({})", texts.with("cards-pass", "suffix", suffix), texts.count("cards-visits", visits))
+}
+
+/// States the amount or the visits that return to the card that paid them.
+#[must_use]
+pub fn describe_card_refund(
+    texts: Texts,
+    purchase: &Purchase,
+    refund: &CardRefund,
+    currency: Currency,
+) -> String {
+    let suffix = payment_suffix(purchase, refund);
+    match refund.visits {
+        0 => texts.with2(
+            "cards-refund-amount",
+            "amount",
+            texts.money(refund.amount, currency),
+            "suffix",
+            suffix,
+        ),
+        visits => texts.count_with("cards-refund-visits", usize::from(visits), "suffix", suffix),
+    }
+}
+
+/// Returns a sentence for each card to which a quoted refund returns something.
+#[must_use]
+pub fn describe_card_refunds(texts: Texts, view: &PurchaseView<'_>, preview: &RefundPreview) -> Vec<String> {
+    let Some(state) = view.state() else { return Vec::new() };
+    preview
+        .cards
+        .iter()
+        .map(|refund| describe_card_refund(texts, &state.purchase, refund, view.order().currency))
+        .collect()
+}
+
+pub(super) fn refund_label(texts: Texts, purchase: &Purchase, refund: &CardRefund) -> String {
+    if refund.is_credit {
+        return texts.t("cards-as-credit").into_owned();
+    }
+    card_label(texts, payment_suffix(purchase, refund), usize::from(refund.visits))
+}
+
+fn payment_suffix<'p>(purchase: &'p Purchase, refund: &CardRefund) -> &'p str {
+    let payment = purchase.card_payments.iter().find(|payment| payment.card == refund.card);
+    payment.map_or("", |payment| payment.suffix.as_str())
+}
