@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
+use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -23,6 +23,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::GIFT_CARD, routes!(get_card))
         .api_route(&routes::GIFT_CARD_CHANGES, routes!(change_card))
         .api_route(&routes::VENUE_GIFT_CARDS, routes!(list_cards))
+        .api_route(&routes::GIFT_CARD_SEARCHES, routes!(search_cards))
         .api_route(&routes::GIFT_CARD_LOOKUPS, routes!(look_up_card))
 }
 
@@ -97,18 +98,12 @@ struct GiftCardChangeForm {
     reason: String,
 }
 
-/// A card as its holder enters it.
+/// The card to find.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct GiftCardLookup {
-    /// The code, or `CODE:PIN`.
+    /// The code. A lookup also takes `CODE:PIN`, and a search a `suffix`.
     code: String,
-}
-
-#[derive(Deserialize)]
-struct SuffixFilter {
-    #[serde(default)]
-    suffix: String,
 }
 
 /// Issue a gift card
@@ -179,27 +174,43 @@ async fn change_card(
 /// List a venue's gift cards and passes
 #[utoipa::path(
     get, operation_id = "list_gift_cards", path = routes::VENUE_GIFT_CARDS.path, tag = "organizing",
-    params(
-        ("id" = String, Path, description = "The venue"),
-        ("suffix" = Option<String>, Query, description = "Lists only the cards with this `suffix`"),
-        Pagination,
-    ),
+    params(("id" = String, Path, description = "The venue"), Pagination),
     responses((status = 200, description = "A page of cards, newest first", body = PagedList<GiftCard>)),
 )]
 async fn list_cards(
     context: RequestContext,
     Access(grant): Access,
     Id(venue): Id<VenueId>,
-    Query(filter): Query<SuffixFilter>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<GiftCard>>, Problem> {
     let cards = VenueCards::new(&context, grant.organization, venue)?;
-    let (found, next) =
-        cards.find(&context, &filter.suffix, page.decode_cursor::<CardId>()?, page.limit).await?;
+    let (found, next) = cards.find(&context, "", page.decode_cursor::<CardId>()?, page.limit).await?;
     Ok(axum::Json(PagedList::new(found.iter().map(GiftCard::new).collect(), next)))
 }
 
-/// Look up a gift card or pass by its code
+/// Find a gift card or pass
+///
+/// For staff, who need no PIN. Changes nothing.
+#[utoipa::path(
+    post, operation_id = "search_gift_cards", path = routes::GIFT_CARD_SEARCHES.path, tag = "organizing",
+    params(("id" = String, Path, description = "The venue"), Pagination),
+    request_body = GiftCardLookup,
+    responses((status = 200, description = "The cards with this code or suffix", body = PagedList<GiftCard>)),
+)]
+async fn search_cards(
+    context: RequestContext,
+    Access(grant): Access,
+    Id(venue): Id<VenueId>,
+    page: Pagination,
+    _key: IdempotencyKey,
+    Json(form): Json<GiftCardLookup>,
+) -> Result<axum::Json<PagedList<GiftCard>>, Problem> {
+    let cards = VenueCards::new(&context, grant.organization, venue)?;
+    let (found, next) = cards.find(&context, &form.code, page.decode_cursor::<CardId>()?, page.limit).await?;
+    Ok(axum::Json(PagedList::new(found.iter().map(GiftCard::new).collect(), next)))
+}
+
+/// Check the balance of a gift card or pass
 ///
 /// Changes nothing. The code is in the body, so that it appears in no URL. Wrong codes are rate-limited.
 #[utoipa::path(
