@@ -92,18 +92,20 @@ pub enum InvalidProduct {
     Name,
     /// The validity is zero days.
     ValidDays,
-    /// The bounds are reversed, not positive or too high.
+    /// The bounds are reversed or not positive.
     Bounds,
     /// There are too many suggested amounts, or one is out of bounds.
     Suggested,
     /// The number of visits is out of range.
     Visits,
-    /// The value per visit is not positive, or too high.
+    /// The value per visit is not positive.
     VisitValue,
     /// The limit per performance is zero or above the number of visits.
     PerPerformance,
-    /// The covered price is below the value per visit, or too high.
+    /// The covered price is below the value per visit.
     CoversUpTo,
+    /// A card's value would exceed [`CARD_VALUE_MAX`].
+    TooHigh,
 }
 
 /// Arguments of [`ExtendedCommand::HoldCards`](crate::ExtendedCommand::HoldCards).
@@ -202,16 +204,19 @@ impl CardProduct {
         require(self.valid_days != Some(0), InvalidProduct::ValidDays)?;
         match self.kind {
             CardProductKind::GiftCard { ref suggested, min, max } => {
-                require(0 < min && min <= max && max <= CARD_VALUE_MAX, InvalidProduct::Bounds)?;
+                require(0 < min && min <= max, InvalidProduct::Bounds)?;
+                require(max <= CARD_VALUE_MAX, InvalidProduct::TooHigh)?;
                 let are_sold = suggested.iter().all(|amount| (min..=max).contains(amount));
                 require(are_sold && suggested.len() <= SUGGESTED_AMOUNTS_MAX, InvalidProduct::Suggested)
             }
             CardProductKind::Pass { visits, visit_value, per_performance, covers_up_to } => {
                 require((1..=VISITS_MAX).contains(&visits), InvalidProduct::Visits)?;
-                let values = 1..=CARD_VALUE_MAX / i64::from(visits);
-                require(values.contains(&visit_value), InvalidProduct::VisitValue)?;
-                let covered = covers_up_to.unwrap_or(visit_value);
-                require((visit_value..=CARD_VALUE_MAX).contains(&covered), InvalidProduct::CoversUpTo)?;
+                require(visit_value <= CARD_VALUE_MAX / i64::from(visits), InvalidProduct::TooHigh)?;
+                require(visit_value > 0, InvalidProduct::VisitValue)?;
+                require(
+                    covers_up_to.is_none_or(|covered| covered >= visit_value),
+                    InvalidProduct::CoversUpTo,
+                )?;
                 require((1..=visits).contains(&per_performance), InvalidProduct::PerPerformance)
             }
         }

@@ -197,6 +197,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::ObserveGroup(_)
             | ExtendedQuery::RepairReport(_)
             | ExtendedQuery::OrderSeller(_)
+            | ExtendedQuery::CardSales(_)
             | ExtendedQuery::RestorePoint(_)
             | ExtendedQuery::RetainedData(_)
             | ExtendedQuery::ReservationSearch(_)

@@ -525,6 +525,20 @@ routes! {
     POST   "/v1/tickets/{id}/acceptance"                          Id       Holder                      Usual Small Api  1 Never  NoStore Change("tickets.acceptance.create") => TICKET_ACCEPTANCE;
     POST   "/v1/tickets/{id}/erasure"                             Id       Holder                      Usual Small Api  1 Never  NoStore Change("tickets.erasure.create") => TICKET_ERASURE;
 
+    // Selling gift cards and passes.
+    GET    "/v1/venues/{id}/card-products"                        Copy     Anyone                      Usual Small Api  1 Browse NoStore Off    +Moderated => CARD_PRODUCTS;
+    POST   "/v1/venues/{id}/card-products"                        Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("card-products.create") => CARD_PRODUCTS_POST;
+    PUT    "/v1/card-products/{id}"                               Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("card-products.update") => CARD_PRODUCT_PUT;
+    DELETE "/v1/card-products/{id}"                               Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("card-products.delete") => CARD_PRODUCT_DELETE;
+    POST   "/v1/card-products/{id}/holds"                         Id       Anyone                      Usual Small Api  1 Hold   NoStore Off    => CARD_PRODUCT_HOLDS;
+    GET    "/v1/bookings/{id}/gift-cards.pdf"                     Id       Holder(EditOrders)          Usual Small Api  4 Never  NoStore Read("bookings.gift-cards.view") => BOOKING_CARDS_PDF;
+    GET    "/organizer/venues/{id}/card-products"                 Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_CARD_PRODUCTS;
+    POST   "/organizer/venues/{id}/card-products"                 Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("card-products.submit") => ORGANIZER_CARD_PRODUCTS_POST;
+    POST   "/organizer/card-products/{id}/deletion"               Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("card-products.delete") => ORGANIZER_CARD_PRODUCT_DELETION;
+    GET    "/venues/{id}/gift-cards"                              Anywhere Anyone                      Usual Small Page 1 Browse Guests  Off    +Indexed +Moderated +SellerHost => PAGE_CARD_SHOP;
+    POST   "/venues/{id}/gift-cards"                              Id       Anyone                      Usual Small Page 1 Hold   NoStore Off    +GuestForm +Moderated +SellerHost => PAGE_CARD_SHOP_POST;
+    GET    "/bookings/{id}/gift-cards.pdf"                        Id       Holder(EditOrders)          Usual Small Page 4 Never  NoStore Read("bookings.gift-cards.view") +SellerHost => PAGE_CARDS_PDF;
+
     // Support.
     GET    "/v1/support"                                          Anywhere SignedIn                    Usual Small Api  1 Never  NoStore Read("support.view") => SUPPORT;
     POST   "/v1/support"                                          Anywhere Anyone                      Usual Small Api  1 Never  NoStore Off    => SUPPORT_POST;

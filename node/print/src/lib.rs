@@ -19,6 +19,7 @@ mod column;
 mod compat;
 pub mod escpos;
 mod fonts;
+pub mod gift_card;
 pub mod invoice;
 pub mod link_preview;
 mod painter;

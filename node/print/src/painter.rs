@@ -126,22 +126,17 @@ impl PagePainter<'_, '_> {
 
     /// Draws a decorative frame with rounded corners.
     pub(super) fn draw_frame(&mut self, at: (f32, f32), size: (f32, f32), radius: f32) {
-        let ((x, y), (width, height)) = (at, size);
-        let (right, bottom) = (x + width, y + height);
-        // Distance from the corner to the Bézier control point, for a quarter circle.
-        let handle = radius * 0.448;
-        let mut path = PathBuilder::new();
-        path.move_to(x + radius, y);
-        path.line_to(right - radius, y);
-        path.cubic_to(right - handle, y, right, y + handle, right, y + radius);
-        path.line_to(right, bottom - radius);
-        path.cubic_to(right, bottom - handle, right - handle, bottom, right - radius, bottom);
-        path.line_to(x + radius, bottom);
-        path.cubic_to(x + handle, bottom, x, bottom - handle, x, bottom - radius);
-        path.line_to(x, y + radius);
-        path.cubic_to(x, y + handle, x + handle, y, x + radius, y);
-        path.close();
-        self.stroke_path(path, None);
+        self.stroke_path(rounded_rectangle(at, size, radius), None);
+    }
+
+    /// Fills a decorative rectangle with rounded corners.
+    pub(super) fn fill_rounded(&mut self, at: (f32, f32), size: (f32, f32), radius: f32, color: Color) {
+        let Some(path) = rounded_rectangle(at, size, radius).finish() else { return };
+        self.surface.start_tagged(ContentTag::Artifact(Artifact::with_kind(ArtifactType::Layout)));
+        self.surface.set_stroke(None);
+        self.surface.set_fill(Some(solid_fill(color)));
+        self.surface.draw_path(&path);
+        self.surface.end_tagged();
     }
 
     /// Draws a decorative image as large as fits a box, centered at its top edge.
@@ -202,6 +197,24 @@ impl PagePainter<'_, '_> {
         self.part.push(group);
         Ok(())
     }
+}
+
+fn rounded_rectangle((x, y): (f32, f32), (width, height): (f32, f32), radius: f32) -> PathBuilder {
+    let (right, bottom) = (x + width, y + height);
+    // Distance from the corner to the Bézier control point, for a quarter circle.
+    let handle = radius * 0.448;
+    let mut path = PathBuilder::new();
+    path.move_to(x + radius, y);
+    path.line_to(right - radius, y);
+    path.cubic_to(right - handle, y, right, y + handle, right, y + radius);
+    path.line_to(right, bottom - radius);
+    path.cubic_to(right, bottom - handle, right - handle, bottom, right - radius, bottom);
+    path.line_to(x + radius, bottom);
+    path.cubic_to(x + handle, bottom, x, bottom - handle, x, bottom - radius);
+    path.line_to(x, y + radius);
+    path.cubic_to(x, y + handle, x + handle, y, x + radius, y);
+    path.close();
+    path
 }
 
 fn to_pdf_color((red, green, blue): Color) -> rgb::Color {

@@ -74,8 +74,8 @@ pub struct PrintableTicket {
 /// The seller's legal details and logo, which are printed beside each ticket's code.
 #[derive(Default)]
 pub struct PrintableSeller {
-    legal_details: String,
-    logo: Option<Image>,
+    pub(super) legal_details: String,
+    pub(super) logo: Option<Image>,
 }
 
 impl PrintableSeller {

@@ -11,12 +11,13 @@ use icu_time::zone::{IanaParser, UtcOffset};
 use icu_time::{DateTime, Time, TimeZone as KnownZone};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
+use marquee_ledger::card_products::UNDATED_MS;
 
 use super::Texts;
 use super::language::Language;
 
 /// An instant in the formats that pages use.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FormattedTime {
     /// ISO 8601, with the UTC offset.
     pub iso: String,
@@ -97,7 +98,13 @@ thread_local! {
 
 impl Texts {
     /// Formats an instant in a time zone. `now_ms` determines whether the year is shown.
+    ///
+    /// For the start of an undated performance, `text` and `date` say so, and the other fields are empty.
     pub fn format_time(self, at_ms: u64, zone: &TimeZone, now_ms: u64) -> FormattedTime {
+        if at_ms == UNDATED_MS {
+            let text = self.t("card-sale-undated").into_owned();
+            return FormattedTime { date: text.clone(), text, ..FormattedTime::default() };
+        }
         let current_year = to_zoned(now_ms, zone).year();
         let key = TimeKey { at_ms, language: self.language(), current_year, zone: zone.clone() };
         RECENT_TIMES.with_borrow_mut(|recent| {

@@ -106,6 +106,7 @@ extended_queries! {
     IsDiscardedOrder(super::discarded::IsDiscardedOrderQuery),
     HasDiscardedOrders(super::discarded::HasDiscardedOrdersQuery),
     OrderSeller(crate::placeholder_events::OrderSellerQuery),
+    CardSales(super::card_sales::CardSalesQuery),
     RestorePoint(crate::reenrollment::RestorePointQuery),
     EndpointCreators(super::webhooks::EndpointCreatorsQuery),
     Settings(crate::settings::SettingsQuery),

@@ -12,6 +12,7 @@ pub mod audit;
 pub mod books;
 pub mod branches;
 pub mod campaigns;
+pub mod card_sales;
 pub mod cards;
 pub mod customers;
 pub mod dashboard;

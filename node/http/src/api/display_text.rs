@@ -136,6 +136,9 @@ pub fn format_order_refund_terms(
     when: impl Fn(u64) -> FormattedTime,
     now_ms: u64,
 ) -> String {
+    if order.is_card_sale() {
+        return texts.t("card-sale-refund-terms").into_owned();
+    }
     if now_ms < order.whole_until_ms {
         let key = if order.has_online_terms() { "refund-after-move" } else { "counter-refund-after-move" };
         return texts.with(key, "until", when(order.whole_until_ms).text);

@@ -123,6 +123,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(office::router(app))
         .merge(seats::router(app))
         .merge(holds::router(app))
+        .merge(crate::catalog::card_products::router(app))
         .merge(bookings::router(app))
         .merge(tickets::router(app))
         .merge(nearest::router(app))

@@ -30,6 +30,6 @@ pub fn format_program_day(texts: Texts, at_ms: u64, zone: &TimeZone, now_ms: u64
 /// Returns a label such as `night from Fri to Sat` if `start` is after the midnight of its program `day`.
 #[must_use]
 pub fn late_show_label(texts: Texts, day: &FormattedTime, start: &FormattedTime) -> Option<String> {
-    (day.day != start.day)
+    (!start.day.is_empty() && day.day != start.day)
         .then(|| texts.with2("late-show", "evening", &day.weekday, "morning", &start.weekday))
 }

@@ -52,6 +52,12 @@ impl Access {
         let permission = route.permission.ok_or_else(|| missing_permission(parts))?;
         let id = decoded_id(&parts.method, parts.uri.path());
         let id: &str = &id;
+        // A product has the ids of a performance and an event, but none of their pages or operations.
+        let event =
+            Resource::from_id(id).and_then(|resource| resource.event(&app.replica.catalog_cache().read()));
+        if event.is_some_and(|event| event.is_card_product()) && !route.path.contains("/card-products/") {
+            return Err(Problem::new(kinds::NOT_FOUND));
+        }
         if let Some(resource) = resource_in_path(app, permission, id) {
             match access::authorize(&app.replica, claims, permission, resource) {
                 Err(Denial::UnknownResource) => {}

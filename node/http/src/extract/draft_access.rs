@@ -54,6 +54,6 @@ fn draft_in_path(parts: &Parts, app: &App) -> Option<EventId> {
     if let Ok(event) = id.parse::<EventId>() {
         return Some(catalog.draft(event)?.id);
     }
-    let performance = catalog.performance_or_draft(id.parse().ok()?)?;
+    let performance = catalog.performance_or_draft(id.parse().ok()?).filter(|known| !known.is_undated())?;
     (!catalog.is_published(performance)).then_some(performance.event)
 }

@@ -56,7 +56,11 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             path: Some(notice.link().1.to_owned()),
         };
     }
-    let showing = noted.performance.and_then(|performance| app.selling.performance_details(performance));
+    let showing = noted.performance.and_then(|performance| {
+        let undated =
+            || app.selling.performance_details_or_draft(performance).filter(PerformanceDetails::is_undated);
+        app.selling.performance_details(performance).or_else(undated)
+    });
     let title = match &showing {
         Some(showing) => showing.event.facts.title.clone(),
         None => texts.t("notification-gone").into_owned(),

@@ -85,8 +85,8 @@ struct SellerOrderListBody {
 /// List an organization's orders
 ///
 /// Returns the newest orders first; a search by name puts the closest matches first. It needs the permission to view
-/// orders. A member or API key that is limited to venues gets only the orders there. With several filters, a page can be
-/// short or empty and still have `next`.
+/// orders. A member or API key that is limited to venues gets only the orders there. Orders for gift cards and passes are left
+/// out. A page can be short or empty and still have `next`.
 #[utoipa::path(
     get, path = routes::ORGANIZATION_ORDERS.path, tag = "organizing",
     params(("id" = String, Path, description = "The organization"), OrderListParams, Pagination),
@@ -101,7 +101,7 @@ async fn list_organization_orders(
     let orders = SellerOrders::select(request.context, Some(request.record.id), &params)?;
     let page = orders.page(cursor, pagination.limit).await;
     Ok(axum::Json(SellerOrderListBody {
-        items: page.orders.iter().map(SellerOrderBody::new).collect(),
+        items: page.orders.iter().filter(|order| !order.is_card_sale()).map(SellerOrderBody::new).collect(),
         next: page.next.and_then(encode_cursor),
         is_partial: !page.gaps.is_empty(),
     }))

@@ -229,6 +229,10 @@ fn describe_seat(texts: Texts, item: &DocumentItem) -> Option<String> {
 /// Describes `count` equal lines. Only a single ticket's description includes its seat.
 fn describe_item(texts: Texts, item: &DocumentItem, count: usize) -> String {
     match item {
+        // Only a gift card or pass has no ticket type.
+        DocumentItem::Ticket(TicketLabel { concession, section, .. }) if concession.is_empty() => {
+            format!("{count} × {section}")
+        }
         DocumentItem::Ticket(TicketLabel { concession, section, .. }) => {
             let mut parts = vec![texts.word("concession", concession), section.clone()];
             if count == 1 {

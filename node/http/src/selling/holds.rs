@@ -77,7 +77,7 @@ struct HoldPatch {
 /// A hold.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Hold)]
-pub(super) struct HoldBody<'a> {
+pub(crate) struct HoldBody<'a> {
     /// Unique id of the hold.
     #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
     id: HoldId,
@@ -213,7 +213,7 @@ async fn read_hold(
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
     let hold = use_cases::load_hold(&context, id, token)?;
-    let resolver = SeatResolver::for_published(&app, hold.performance)?;
+    let resolver = SeatResolver::for_published_or_draft(&app, hold.performance)?;
     Ok(axum::Json(resolver.render_hold(id, hold)).into_response())
 }
 
@@ -241,7 +241,7 @@ async fn change_hold(
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
     let hold = use_cases::load_hold(&context, id, token)?;
-    let resolver = SeatResolver::for_published(&app, hold.performance)?;
+    let resolver = SeatResolver::for_published_or_draft(&app, hold.performance)?;
     let concessions =
         body.concessions.map(|keys| resolver.resolve_seat_concessions(&keys, hold.places.len()));
     let repricing = Repricing {
@@ -317,7 +317,7 @@ impl SeatResolver {
         keys.map(|(at, key)| self.resolve_concession(Some(key), || format!("/concessions/{at}"))).collect()
     }
 
-    pub(super) fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
+    pub(crate) fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
         let (seats, areas) = self.render_held_seats(&held.places, held.total.currency);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
             PriceBreakdown::new(held.pricing.as_deref(), held.total.currency);

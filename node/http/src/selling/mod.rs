@@ -31,6 +31,7 @@ pub mod queue;
 pub mod remote_seat_maps;
 pub mod seats;
 pub(crate) mod selection;
+pub mod sold_cards;
 pub(crate) mod statements;
 pub mod ticket_pdf;
 pub mod tickets;

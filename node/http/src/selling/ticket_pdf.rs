@@ -75,7 +75,11 @@ pub async fn tickets_pdf_response(
 }
 
 pub(crate) fn pdf_response(brand: &Branding, bytes: Vec<u8>) -> Response {
-    let disposition = format!("inline; filename=\"{}\"", brand.file_name("tickets.pdf"));
+    named_pdf_response(&brand.file_name("tickets.pdf"), bytes)
+}
+
+pub(super) fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
+    let disposition = format!("inline; filename=\"{name}\"");
     let headers = [
         (header::CONTENT_TYPE, "application/pdf"),
         (header::CONTENT_DISPOSITION, disposition.as_str()),
@@ -100,6 +104,15 @@ pub async fn render_tickets_pdf(
     if sheet.tickets.is_empty() {
         return Ok(None);
     }
+    let seller = printable_seller(app, order, texts).await?;
+    run_render_job(move || ticket::render_pdf_with_seller(&sheet, &seller, paper)).await.map(Some)
+}
+
+pub(super) async fn printable_seller(
+    app: &App,
+    order: &Order,
+    texts: Texts,
+) -> Result<PrintableSeller, Problem> {
     let details = app
         .selling
         .performance_details_or_draft(order.performance)
@@ -111,7 +124,7 @@ pub async fn render_tickets_pdf(
     {
         seller.set_logo(jpeg.to_vec());
     }
-    run_render_job(move || ticket::render_pdf_with_seller(&sheet, &seller, paper)).await.map(Some)
+    Ok(seller)
 }
 
 /// Runs a rendering job on the blocking pool, with limited concurrency, because rendering is slow.

@@ -17,6 +17,7 @@ use crate::catalog::event_card::EventCard;
 use crate::catalog::home::EventListPosition;
 use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
+use crate::selling::card_shop::card_shop_path;
 use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 
 /// Events per page.
@@ -32,6 +33,7 @@ struct VenuePage {
     venues: Vec<VenueSummary>,
     gallery: Vec<ImageView>,
     follow: Option<FollowButton>,
+    card_shop: Option<String>,
     timetable: Timetable,
     /// The events that the timetable does not show.
     cards: Vec<EventCard>,
@@ -135,6 +137,8 @@ pub(crate) async fn show_venue(
         };
         let next = found.next.map(|next| (next.from_ms, EventListPosition::from(next.after)));
         let next = next.and_then(encode_cursor);
+        let sells_cards = shop.seller().is_none_or(|seller| seller.owner() == venue.stamp.owner)
+            && catalog.card_products(id).any(|(_id, product)| product.is_on_sale);
         VenuePage {
             frame: page_context.shop_layout(NavItem::Elsewhere, &shop, &path),
             kind: texts.word("venue", venue.facts.kind.word()),
@@ -152,6 +156,7 @@ pub(crate) async fn show_venue(
                 .filter(|listed| timetable.events.iter().all(|shown| shown.id != listed.event.id))
                 .map(card)
                 .collect(),
+            card_shop: sells_cards.then(|| card_shop_path(id)),
             timetable,
             next: next.map(|cursor| scope.href(&format!("cursor={cursor}{day_query}"))),
         }

@@ -89,7 +89,7 @@ impl MessageComposer {
     /// Starts a title with the seller's or the site's name, because all messages come from the same relay.
     fn branded_title(&self, content: &NotificationContent, title: &str) -> String {
         let selling = &self.0.selling;
-        let brand = match content.performance.and_then(|id| selling.performance_details(id)) {
+        let brand = match content.performance.and_then(|id| selling.performance_details_or_draft(id)) {
             Some(details) => Branding::for_event(selling, &details.event),
             None => Branding::for_site(selling),
         };
@@ -106,7 +106,7 @@ impl MessageComposer {
         let showing = self
             .0
             .selling
-            .performance_details(performance)
+            .performance_details_or_draft(performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
         if let MessageSubject::Order { notice, .. } = noted.about
             && let OrderNotice::Moved { from_ms }

@@ -91,6 +91,10 @@ impl OrganizerContext {
         if self.helps {
             return vec![Breadcrumb::new("/support", self.localizer.t("support-desk"))];
         }
+        if showing.is_undated() {
+            let orders = Breadcrumb::new("/organizer/orders", self.localizer.t("org-orders"));
+            return vec![Breadcrumb::dashboard(&self.localizer), orders];
+        }
         let mut trail = Breadcrumb::performance_trail(&self.localizer, showing, when);
         let here = format!("/organizer/performances/{}", showing.performance.id);
         trail.push(Breadcrumb::new(format!("{here}/orders"), self.localizer.t("org-orders")));

@@ -296,7 +296,11 @@ fn leading_cells(order: &Order, details: &PerformanceDetails) -> Row {
         Cell::Timestamp(order.placed_at_ms, details.zone.clone()),
         Cell::text(OrderView::new(order).status),
         Cell::text(order.performance.to_string()),
-        Cell::LocalTime(details.performance.schedule.starts_at_ms, details.zone.clone()),
+        if details.is_undated() {
+            Cell::Empty
+        } else {
+            Cell::LocalTime(details.performance.schedule.starts_at_ms, details.zone.clone())
+        },
         Cell::text(&order.buyer.name),
         Cell::text(&order.buyer.email),
     ]

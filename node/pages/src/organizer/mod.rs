@@ -34,6 +34,7 @@
 //! | [`order_filters`] | the filter form of the Orders tab |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
+//! | [`card_products`] | the gift cards and passes on sale |
 //! | [`comps`] | complimentary tickets |
 //! | [`documents`] | receipts, invoices and credit notes, and their export |
 //! | [`csv_exports`], [`order_reader`] | exports of performances, orders and tickets |
@@ -73,6 +74,7 @@ mod bulk_kinds;
 mod bulk_price_list;
 mod calendar;
 mod cancellation;
+mod card_products;
 mod change_buyer;
 mod comps;
 mod credentials;
@@ -169,6 +171,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_VENUE_DELETION, venues::delete_venue)
         .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
+        .route(&routes::ORGANIZER_CARD_PRODUCTS, card_products::show_products)
+        .route(&routes::ORGANIZER_CARD_PRODUCTS_POST, card_products::submit_product)
+        .route(&routes::ORGANIZER_CARD_PRODUCT_DELETION, card_products::submit_deletion)
         .route(&routes::ORGANIZER_COMPS, comps::show_comp_form)
         .route(&routes::ORGANIZER_COMPS_POST, comps::submit_comps)
         .route(&routes::ORGANIZER_DISTRIBUTOR, distributor_report::show_report)

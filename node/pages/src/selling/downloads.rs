@@ -1,4 +1,4 @@
-//! Booking downloads: the tickets as PDF, and a calendar entry.
+//! Booking downloads: the tickets and gift cards as PDF, and a calendar entry.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -6,6 +6,7 @@ use icalendar::{Component, EventStatus};
 use marquee_formats::calendar;
 use marquee_http::api::display_text::format_seat;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
+use marquee_http::selling::sold_cards::cards_pdf_response;
 use marquee_http::selling::ticket_pdf::{PaperSizeQuery, tickets_pdf_response};
 use marquee_http::{App, Problem};
 use marquee_ledger::order::{Ticket, TicketStatus};
@@ -35,6 +36,13 @@ pub(crate) async fn download_tickets_pdf(
         page_context.texts(),
     )
     .await
+}
+
+pub(crate) async fn download_cards_pdf(
+    page_context: PageContext,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    cards_pdf_response(&page_context.app, &page_context.context(), id).await
 }
 
 /// Serves the calendar entry of a booking.
@@ -80,6 +88,7 @@ pub(crate) fn render_calendar_entry<'t>(
     let showing = app
         .selling
         .performance_details_or_draft(order.performance)
+        .filter(|details| !details.is_undated())
         .ok_or_else(|| Problem::not_found("order"))?;
     let hall = app.selling.seat_map(&showing.performance)?;
     let places: Vec<_> = valid

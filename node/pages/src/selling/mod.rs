@@ -5,6 +5,7 @@ pub(crate) mod booking;
 pub(crate) mod bookings;
 pub(crate) mod cancellation;
 pub(crate) mod card_balance;
+pub(crate) mod card_shop;
 pub(crate) mod checkout;
 mod checkout_access;
 mod checkout_choices;

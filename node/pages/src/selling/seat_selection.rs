@@ -13,7 +13,7 @@ use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::web::page_cache::SeatMapView;
 use marquee_http::{kinds, selling::queue};
 use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, Selection};
+use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PlacedHold, Selection};
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
@@ -440,8 +440,6 @@ async fn place_hold(
     headers: &HeaderMap,
     posted: &PostedForm<FormPairs>,
 ) -> Result<HoldId, Problem> {
-    /// Each ended hold costs a log entry. Beyond this number, the form places its hold without a key.
-    const ENDED_HOLDS_MAX: u32 = 8;
     let selling = &page_context.app.selling;
     let performance = selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
     let field = |name: &str| find_field(&posted.form, name).unwrap_or_default();
@@ -457,9 +455,22 @@ async fn place_hold(
     let request =
         HoldRequest { performance: id, holder: page_context.hold_owner(secret), selection, secret, options };
     let (context, pass) = (page_context.context(), queue::pass_from(&page_context.app, headers, id));
-    let (mut key, mut ended_holds) = (posted.content_idempotency_key(), 0);
+    let place = |key| use_cases::place_hold(&context, key, request.clone(), pass);
+    place_fresh_hold(page_context, posted.content_idempotency_key(), place).await
+}
+
+/// Places the hold of a public page's form, and never returns one that has ended.
+pub(super) async fn place_fresh_hold<F: Future<Output = Result<PlacedHold, Problem>>>(
+    page_context: &PageContext,
+    mut key: Option<RequestKey>,
+    place: impl Fn(Option<RequestKey>) -> F,
+) -> Result<HoldId, Problem> {
+    /// Each ended hold costs a log entry. Beyond this number, the form places its hold without a key.
+    const ENDED_HOLDS_MAX: u32 = 8;
+    let selling = &page_context.app.selling;
+    let mut ended_holds = 0;
     loop {
-        let hold = use_cases::place_hold(&context, key, request.clone(), pass).await?.hold;
+        let hold = place(key).await?.hold;
         // A cached page repeats its `request` value, so the key may belong to a hold that has since ended.
         if key.is_none() || selling.find_hold(hold)?.is_some() {
             return Ok(hold);

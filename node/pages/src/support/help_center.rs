@@ -179,7 +179,7 @@ impl BookingSummary {
         let (texts, now_ms) = (page_context.texts(), page_context.app.now_ms());
         let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        if starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
+        if order.is_card_sale() || starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
             return None;
         }
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);

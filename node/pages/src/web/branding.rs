@@ -8,6 +8,7 @@ use marquee_state::catalog::entity::Event;
 
 use super::brand_assets;
 use super::visit::{NavItem, PageContext, PageLayout};
+use crate::selling::card_shop::card_shop_path;
 
 /// The URL paths that the header of a seller's pages leads to.
 #[derive(Clone)]
@@ -38,6 +39,8 @@ impl PageContext {
         let exclusive = self.exclusive_seller();
         let mut frame =
             self.branded_layout(here, Branding::for_seller(&self.app.selling, exclusive.unwrap_or(seller)));
+        let card_venues = self.app.replica.catalog_cache().read().card_venues(exclusive.unwrap_or(seller));
+        frame.card_shop = card_venues.first().copied().map(card_shop_path);
         frame.storefront = match exclusive {
             Some(_seller) => Some(StorefrontLinks::new(&self.root_shop())),
             None => frame

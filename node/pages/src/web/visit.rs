@@ -122,6 +122,8 @@ pub(crate) struct PageLayout {
     pub(crate) branding: Branding,
     /// `None` on the marketplace's pages.
     pub(super) storefront: Option<StorefrontLinks>,
+    /// The path of the seller's gift cards, if any are on sale.
+    pub(crate) card_shop: Option<String>,
     /// The footer's line that names the legal seller or the operator. May be empty.
     pub(crate) legal_notice: String,
     /// Age of this node's data, if it is stale enough to warn about.
@@ -285,6 +287,7 @@ impl PageContext {
             route_path: self.route.map_or("", |route| route.path),
             navigation: OrganizerNavigation::for_page(self, here).map(Box::new),
             branding,
+            card_shop: None,
             storefront: None,
             legal_notice: String::new(),
             support: self

@@ -3,6 +3,7 @@
 //! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
 //! from the API, a web page or an import.
 
+pub mod card_products;
 mod deletion;
 pub mod duplication;
 pub mod images;

@@ -21,6 +21,9 @@ pub fn is_payment_blocked(catalog: &CatalogIndex, id: PerformanceId) -> bool {
         return false;
     }
     let block = seller_id(catalog, id).and_then(|seller| catalog.organizations().payment_block(seller));
+    if let Some(product) = catalog.card_product(id) {
+        return block.is_some_and(|block| block.covers(product.currency.code()));
+    }
     block.zip(catalog.performance(id)).is_some_and(|(block, performance)| {
         let sale = &performance.sale;
         block.covers(sale.currency.code()) && sale.prices.iter().any(|price| price.amount > 0)
@@ -50,7 +53,7 @@ pub fn blocked_sellers(catalog: &CatalogIndex, now_ms: u64) -> Vec<(Organization
 /// Returns whether a block leaves no way to book online: neither a free ticket nor a bank transfer.
 pub(crate) fn is_sale_blocked(catalog: &CatalogIndex, id: PerformanceId, now_ms: u64) -> bool {
     is_payment_blocked(catalog, id)
-        && catalog.performance(id).is_some_and(|performance| {
+        && catalog.performance_or_draft(id).is_some_and(|performance| {
             let (rules, starts_at_ms) = (performance.rules(), performance.schedule.starts_at_ms);
             rules.pay_later.as_ref().and_then(|terms| terms.due_at_ms(now_ms, starts_at_ms)).is_none()
                 && performance.sale.prices.iter().all(|price| price.amount > 0)

@@ -166,6 +166,8 @@ fn find_seller(webhook: &mut WebhookEvent, cache: &CatalogCache) -> SellerLookup
     let performance = webhook.performance.and_then(|id| catalog.performance_or_draft(id));
     webhook.event = webhook.event.or_else(|| performance.map(|performance| performance.event));
     match webhook.event.and_then(|event| catalog.event_or_draft(event)) {
+        // Endpoints expect every booking to have a performance that they can look up.
+        Some(event) if event.id.is_card_product() => SellerLookup::Nobody,
         Some(event) => SellerLookup::Account(event.stamp.owner),
         // The performance exists, so its event must too. The event has not been replicated to this node yet.
         None if performance.is_some() => SellerLookup::Unknown,

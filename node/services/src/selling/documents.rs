@@ -313,7 +313,7 @@ impl SalesService {
             venue: format!("{}, {}", venue.name, venue.city),
             language: language.to_owned(),
             utc_offset_s: offset_at(self.0.replica.now_ms()),
-            supply_utc_offset_s: offset_at(details.performance.schedule.starts_at_ms),
+            supply_utc_offset_s: offset_at(details.supplied_at_ms(order)),
         }
     }
 }

@@ -82,7 +82,7 @@ use marquee_config::GatewayKind;
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey};
+use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
 use marquee_state::levels;
@@ -189,6 +189,12 @@ impl PerformanceDetails {
     #[must_use]
     pub fn is_undated(&self) -> bool {
         self.performance.is_undated()
+    }
+
+    /// Returns the start of the performance, or for an order of cards its time of sale.
+    #[must_use]
+    pub fn supplied_at_ms(&self, order: &Order) -> u64 {
+        if self.is_undated() { order.placed_at_ms } else { self.performance.schedule.starts_at_ms }
     }
 }
 

@@ -45,7 +45,7 @@ impl SalesService {
             || is_sale_blocked(&catalog, id, self.0.replica.now_ms())
             || (self.is_free_only(id)
                 && catalog
-                    .performance(id)
+                    .performance_or_draft(id)
                     .is_some_and(|known| known.sale.prices.iter().all(|price| price.amount > 0)))
     }
 

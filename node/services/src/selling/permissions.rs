@@ -182,7 +182,8 @@ impl SalesService {
 
     /// Returns whether the caller may see the code of the ticket at `index`. After a transfer, only the holder
     /// may.
-    pub(super) fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
+    #[must_use]
+    pub fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
         let party = match order.tickets.get(index) {
             Some(ticket) if self.is_holder(order, ticket, asker) => Some(Party::Holder),
             Some(ticket) if ticket.gift.is_none() => self

@@ -28,7 +28,8 @@ impl SalesService {
     ) -> Option<String> {
         let ticket = order.tickets.get(usize::from(index))?;
         let replica = &self.0.replica;
-        if !self.may_see_ticket_code(order, usize::from(index), asker)
+        if order.is_card_sale()
+            || !self.may_see_ticket_code(order, usize::from(index), asker)
             || !is_order_trusted(&replica.context().views.current(), replica.id(), order)
         {
             return None;

@@ -131,7 +131,7 @@ fn path_id_constraint(path: &str) -> Option<Value> {
         "venues" | "theaters" => prefixed_id(VenueId::PREFIX),
         "organizations" => prefixed_id(OrganizationId::PREFIX),
         "halls" => prefixed_id(HallId::PREFIX),
-        "performances" => prefixed_id(PerformanceId::PREFIX),
+        "performances" | "card-products" => prefixed_id(PerformanceId::PREFIX),
         "price-lists" => prefixed_id(PriceListId::PREFIX),
         "gift-cards" => prefixed_id(marquee_ledger::ids::CardId::PREFIX),
         "tills" => prefixed_id(TillId::PREFIX),

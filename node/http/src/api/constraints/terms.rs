@@ -1,7 +1,10 @@
-//! Constraints on price lists and inherited terms.
+//! Constraints on price lists, card products and inherited terms.
 
 use marquee_formats::forms::series::WEEKDAYS;
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
+use marquee_ledger::card_products::{
+    CARD_VALUE_MAX, CARDS_PER_ORDER_MAX, MESSAGE_CHARS_MAX, NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
+};
 use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::{PriceListId, VenueId};
 use marquee_state::catalog::entity::Format;
@@ -11,13 +14,15 @@ use marquee_state::catalog::validation::{
 use serde_json::{Value, json};
 
 use super::{
-    ID_SUFFIX_PATTERN, array_of, at_most, matching_pattern, non_blank_line, number_range, one_of, prefixed_id,
+    ID_SUFFIX_PATTERN, array_of, at_most, matching_pattern, non_blank_line, number_range, one_of,
+    optional_text, prefixed_id,
 };
 use crate::routes;
 
 /// Returns the field constraints of each schema, by schema name.
 pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {
     let line = || non_blank_line(TEXT_CHARS_MAX);
+    let card_value = || number_range(1..=CARD_VALUE_MAX);
     let list = || json!({"maxItems": MAX_RULES});
     let minutes = |least: u32| number_range(least..=TIMEOUT_MINUTES_MAX);
     let time = |example: &str| matching_pattern("([01][0-9]|2[0-3]):[0-5][0-9]", example);
@@ -38,6 +43,34 @@ pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {
         (
             "TermsPriceForm",
             json!({"category": line(), "concession": line(), "amount": number_range(0..=PRICE_MAX)}),
+        ),
+        (
+            "CardProductForm",
+            json!({
+                "name": non_blank_line(NAME_CHARS_MAX), "currency": matching_pattern("[A-Z]{3}", "USD"),
+                "valid_days": number_range(1..=u16::MAX),
+            }),
+        ),
+        (
+            "GiftCardOffer",
+            json!({
+                "suggested_amounts": array_of(0..=SUGGESTED_AMOUNTS_MAX, card_value()),
+                "min_amount": card_value(), "max_amount": card_value(),
+            }),
+        ),
+        (
+            "PassOffer",
+            json!({
+                "visits": number_range(1..=VISITS_MAX), "visit_value": card_value(),
+                "visits_per_performance": number_range(1..=VISITS_MAX),
+            }),
+        ),
+        (
+            "CardHoldForm",
+            json!({
+                "amount": card_value(), "quantity": number_range(1..=CARDS_PER_ORDER_MAX),
+                "message": optional_text(MESSAGE_CHARS_MAX),
+            }),
         ),
         ("PriceListForm", json!({"name": line()})),
         (

@@ -54,7 +54,11 @@ pub(crate) struct OrderBody {
     event_title: String,
     /// The venue's name.
     venue_name: String,
-    /// Start time of the performance.
+    /// Present if the order is for gift cards or passes. Its `tickets` are then those cards, `event_title` is the
+    /// product's name, and there is no event or performance to look up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    card_product_id: Option<String>,
+    /// Start time of the performance. For gift cards and passes, the time of sale.
     starts_at: String,
     /// Start time in the venue's time zone.
     local_starts_at: String,
@@ -351,7 +355,7 @@ impl<'a> OrderRenderer<'a> {
         let view = OrderView::new(order);
         let money = |amount| MoneyBody::new(amount, order.currency);
         let PerformanceDetails { performance, event, venue, zone, .. } = &self.details;
-        let starts_at_ms = performance.schedule.starts_at_ms;
+        let starts_at_ms = self.details.supplied_at_ms(order);
         let (selling, now_ms) = (&self.app.selling, self.app.now_ms());
         let is_for_seller = selling.may_manage_order(order, credentials);
         let door = self.records.door_status(selling, order)?;
@@ -386,6 +390,7 @@ impl<'a> OrderRenderer<'a> {
             event_id: order.event,
             event_title: event.facts.title.clone(),
             venue_name: venue.facts.name.clone(),
+            card_product_id: order.is_card_sale().then(|| order.performance.to_string()),
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),
@@ -417,7 +422,11 @@ impl<'a> OrderRenderer<'a> {
             remarks: if is_for_seller { render_remarks(order) } else { Vec::new() },
             history,
             refund_policy: render_refund_policy(order.refund_policy),
-            cancel_until: format_timestamp(order.cancel_until_ms),
+            cancel_until: format_timestamp(if order.is_card_sale() {
+                order.placed_at_ms
+            } else {
+                order.cancel_until_ms
+            }),
             cancellable_tickets,
             refund_if_cancelled_now: money(refund),
             exchangeable_tickets: exchangeable.iter().map(|index| order.id.ticket(*index as u8)).collect(),

@@ -316,7 +316,7 @@ async fn read_booking(
 /// List your bookings
 ///
 /// Returns the orders that your account placed, newest first. For tickets transferred to you, see
-/// `GET /v1/accounts/me/tickets`.
+/// `GET /v1/accounts/me/tickets`. Orders for gift cards and passes are left out, so a page can be short.
 #[utoipa::path(
     get, operation_id = "list_mine", path = routes::MY_BOOKINGS.path, tag = "selling",
     params(
@@ -335,6 +335,7 @@ async fn list_my_bookings(
     let before = page.decode_cursor::<OrderId>()?;
     let mut found =
         app.selling.list_account_orders(signed.account, OrderFilter::Bought, before, page.limit).await?;
+    found.orders.retain(|stored| !stored.order.is_card_sale());
     let records = RemoteRecords::for_page(&app.replica, &mut found).await;
     let show =
         |stored: &OrderWithReceipt| {

@@ -3,6 +3,7 @@
 mod access;
 mod after_sales;
 mod balances;
+mod card_sales;
 mod checkout;
 mod documents;
 mod erasure;
@@ -17,6 +18,7 @@ mod wallet_passes;
 pub use access::*;
 pub use after_sales::*;
 pub use balances::*;
+pub use card_sales::*;
 pub use checkout::*;
 pub use documents::*;
 pub use erasure::*;

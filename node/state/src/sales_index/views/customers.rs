@@ -163,6 +163,10 @@ fn purchase_amounts(order: &Order) -> [i64; 4] {
     if !is_purchase(order, u64::MAX) {
         return [0; 4];
     }
+    // The orders that a card pays for have the tickets and the revenue.
+    if order.is_card_sale() {
+        return [1, 0, 0, 0];
+    }
     let tickets = order.valid_tickets().count() as u32;
     [1, i64::from(tickets), order.net_revenue(), i64::from(order.replacement().is_some())]
 }

@@ -1,0 +1,150 @@
+//! The gift cards and passes of a booking, as its page and its PDF show them.
+
+use axum::response::Response;
+use marquee_cluster::queries::card_sales::{CardSale, CardSalesQuery};
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_formats::calendar::format_street_address;
+use marquee_ledger::cards::{Card, CardStatus};
+use marquee_ledger::{Order, OrderId};
+use marquee_print::gift_card::{PrintableCard, render_cards_pdf};
+use marquee_services::RequestContext;
+use marquee_services::branding::Branding;
+use marquee_services::organizations::storefronts::Shop;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::use_cases::load_authorized_order;
+use marquee_state::partition::Partition;
+use marquee_texts::Texts;
+
+use super::ticket_pdf::{named_pdf_response, printable_seller, run_render_job};
+use crate::api::display_text::test_sale_notice;
+use crate::{App, Problem, kinds};
+
+/// The name of the PDF file.
+pub const CARDS_FILE_NAME: &str = "gift-cards.pdf";
+
+/// Returns the sold cards with their statuses. They show their original value, because the balance is the
+/// recipient's business. The code is empty if the caller may not see it, or if it no longer pays.
+#[must_use]
+pub fn describe_cards(
+    app: &App,
+    sales: &[CardSale],
+    caller: &CallerCredentials,
+    texts: Texts,
+) -> Vec<(PrintableCard, CardStatus)> {
+    let mut described = Vec::new();
+    for CardSale { order, message, cards, .. } in sales {
+        let Some(details) = app.selling.performance_details_or_draft(order.performance) else { continue };
+        if app.selling.order_role(order, caller).is_none() {
+            continue;
+        }
+        for (index, (state, ticket)) in cards.iter().zip(&order.tickets).enumerate() {
+            let mut card = describe_card(app, texts, &details, &state.card, ticket.place.price);
+            card.message.clone_from(message);
+            if let Some(notice) = test_sale_notice(app, texts, order) {
+                card.issuer = format!("{notice} · {}", card.issuer);
+            }
+            if matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Pending)
+                && app.selling.may_see_ticket_code(order, index, caller)
+                && let Some(code) = state.card.code_for_buyer()
+            {
+                card.code = code.reveal();
+            }
+            described.push((card, state.status));
+        }
+    }
+    described
+}
+
+/// Returns the conditions of a pass, one sentence each. `covered_price` is formatted.
+#[must_use]
+pub fn pass_terms(texts: Texts, per_performance: u16, covered_price: Option<String>) -> Vec<String> {
+    let mut terms = vec![texts.count("card-sale-pass-limit", u64::from(per_performance))];
+    terms.extend(covered_price.map(|price| texts.with("card-sale-surcharge", "price", price)));
+    terms
+}
+
+/// Renders the cards of an order's purchase, or returns `None` if the caller may see no code.
+///
+/// # Errors
+/// If the venue's leader does not respond, or rendering fails.
+#[compile_once]
+pub async fn render_sold_cards(
+    app: &App,
+    order: &Order,
+    caller: &CallerCredentials,
+    texts: Texts,
+) -> Result<Option<Vec<u8>>, Problem> {
+    let Some(query) = CardSalesQuery::for_order(order) else { return Ok(None) };
+    let venue = Partition::Venue(order.id.partition());
+    let sales = match app.replica.context().query_extended(app.replica.id(), venue, query).await {
+        // A leader that lacks the query has sold no cards.
+        Err(Failure::TooNew { .. }) => return Ok(None),
+        answer => answer?,
+    };
+    let mut cards: Vec<PrintableCard> =
+        describe_cards(app, &sales, caller, texts).into_iter().map(|(card, _status)| card).collect();
+    cards.retain(|card| !card.code.is_empty());
+    if cards.is_empty() {
+        return Ok(None);
+    }
+    let seller = printable_seller(app, order, texts).await?;
+    run_render_job(move || render_cards_pdf(&cards, &seller, texts.language().tag())).await.map(Some)
+}
+
+/// Responds with the PDF of a booking's cards.
+///
+/// # Errors
+/// `unknown-order`, or `not-found` if it has no card to print.
+#[compile_once]
+pub async fn cards_pdf_response(
+    app: &App,
+    context: &RequestContext,
+    id: OrderId,
+) -> Result<Response, Problem> {
+    let caller = context.credentials();
+    let (stored, _role) = load_authorized_order(app, id, &caller)?;
+    let pdf = render_sold_cards(app, &stored.order, &caller, Texts::for_language(context.language)).await?;
+    let missing = || Problem::new(kinds::NOT_FOUND).detail("the booking has no valid gift card or pass");
+    Ok(named_pdf_response(CARDS_FILE_NAME, pdf.ok_or_else(missing)?))
+}
+
+fn describe_card(
+    app: &App,
+    texts: Texts,
+    details: &PerformanceDetails,
+    card: &Card,
+    price: i64,
+) -> PrintableCard {
+    let money = |amount: i64| texts.money(amount, card.currency);
+    let venue = &details.venue.facts;
+    let brand = Branding::for_event(&app.selling, &details.event);
+    let url = match brand.seller.map(|seller| Shop::of_seller(&app.replica, seller)) {
+        Some(shop) => shop.canonical_url(&app.replica, &app.shop_url(), &shop.path("/")),
+        None => app.shop_url(),
+    };
+    let mut printed = PrintableCard::default();
+    printed.issuer.clone_from(&venue.name);
+    printed.name.clone_from(&details.event.facts.title);
+    printed.color = brand.dark_color();
+    printed.terms = vec![
+        texts.with("card-sale-how-to-pay", "url", url),
+        texts.with2("card-sale-only-at", "venue", &venue.name, "address", format_street_address(venue)),
+    ];
+    if let Some(pass) = card.pass {
+        printed.value =
+            texts.count("card-sale-visits", price.checked_div(pass.visit_value).unwrap_or(0).unsigned_abs());
+        printed.terms.extend(pass_terms(texts, pass.per_performance, pass.covers_up_to.map(money)));
+    } else {
+        printed.value = money(price);
+        printed.terms.push(texts.t("card-sale-in-parts").into_owned());
+    }
+    printed.terms.push(match card.expires_at_ms {
+        Some(at_ms) => {
+            texts.with("card-sale-valid-until", "when", texts.format_time(at_ms, &details.zone, 0).text)
+        }
+        None => texts.t("card-sale-no-expiry").into_owned(),
+    });
+    printed
+}

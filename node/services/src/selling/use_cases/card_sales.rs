@@ -1,0 +1,50 @@
+//! Holding gift cards and passes. The hold is then ordered like one for seats.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::card_products::{CARDS_PER_ORDER_MAX, CardHoldRequest, MESSAGE_CHARS_MAX};
+use marquee_ledger::command::PlacedHold;
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Outcome, Refusal, RequestKey};
+
+use super::validate_line;
+use crate::catalog::card_products::find_product;
+use crate::organizations::suspension::refuse_unless_retry;
+use crate::{Problem, RequestContext};
+
+/// Holds cards of one product and value. Line breaks in the message become spaces.
+///
+/// # Errors
+/// If the product is unknown or not on sale, or the amount, quantity or message is invalid.
+#[compile_once]
+pub async fn hold_cards(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    request: CardHoldRequest,
+) -> Result<PlacedHold, Problem> {
+    let request = validate(context, request)?;
+    if context.selling().is_online_sale_stopped(request.product) {
+        refuse_unless_retry(context.replica(), key, request.product.partition()).await?;
+    }
+    match context.replica().submit_extended(key, ExtendedCommand::HoldCards(Box::new(request))).await?.result
+    {
+        Ok(ExtendedOutcome::Base(Outcome::Held(held))) => Ok(held),
+        Err(ExtendedRefusal::Base(Refusal::UnknownPrice)) => {
+            Err(Problem::invalid("/amount", "must be an amount for which the product is sold"))
+        }
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+        other => Err(Problem::unexpected(&other)),
+    }
+}
+
+fn validate(context: &RequestContext, mut request: CardHoldRequest) -> Result<CardHoldRequest, Problem> {
+    let (_venue, product) = find_product(context, request.product)?;
+    if !(1..=CARDS_PER_ORDER_MAX).contains(&request.quantity) {
+        return Err(Problem::invalid("/quantity", &format!("must be between 1 and {CARDS_PER_ORDER_MAX}")));
+    }
+    if let Some(price) = product.price(request.amount) {
+        let chargeable = context.replica().context().check_price(price, product.currency.code());
+        chargeable.map_err(|detail| Problem::invalid("/amount", &detail))?;
+    }
+    let message = request.message.split_whitespace().collect::<Vec<_>>().join(" ");
+    request.message = validate_line(&message, "/message", MESSAGE_CHARS_MAX)?;
+    Ok(request)
+}

@@ -1,0 +1,59 @@
+# Offering and buying gift cards and passes.
+card-sale-title = Gutscheine und Mehrfachkarten
+card-sale-link = Gutscheine
+card-sale-gift-card = Gutschein
+card-sale-pass = Mehrfachkarte
+card-sale-undated = Ohne festen Termin
+card-sale-lead = Nur gültig bei { $venue }, online und an der Kasse. Nach der Zahlung erhalten Sie ein PDF zum Ausdrucken oder Weiterleiten.
+card-sale-check-balance = Guthaben abfragen
+card-sale-other-venues = Andere Spielstätten:
+card-sale-unavailable = Das ist zurzeit nicht online erhältlich. Bitte fragen Sie an der Kasse.
+card-sale-amount = Betrag
+card-sale-other-amount = Anderer
+card-sale-message = Gruß auf der Karte (optional)
+card-sale-quantity = Anzahl
+card-sale-wrong-amount = Geben Sie einen Betrag in diesem Bereich ein: { $range }.
+card-sale-wrong-quantity = Geben Sie eine Anzahl von 1 bis { $most } ein.
+card-sale-wrong-message = Der Gruß ist zu lang. Höchstzahl der Zeichen: { $most }.
+card-sale-visits = { $count ->
+    [one] { $count } Besuch
+   *[other] { $count } Besuche
+}
+card-sale-in-parts = In Teilbeträgen einlösbar.
+card-sale-pass-limit = { $count ->
+    [one] Gilt für { $count } Ticket je Vorstellung.
+   *[other] Gilt für bis zu { $count } Tickets je Vorstellung.
+}
+card-sale-surcharge = Bei Tickets über { $price } zahlen Sie die Differenz.
+card-sale-valid-for = { $count ->
+    [one] Ab Kauf { $count } Tag gültig.
+   *[other] Ab Kauf { $count } Tage gültig.
+}
+card-sale-valid-until = Gültig bis { $when }.
+card-sale-no-expiry = Unbegrenzt gültig.
+card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein: { $url }
+card-sale-only-at = Nur gültig bei { $venue }, { $address }.
+card-sale-refund-terms = Um einen unbenutzten Gutschein oder eine unbenutzte Mehrfachkarte zurückzugeben, wenden Sie sich an den Verkäufer.
+card-sale-seller-lead = Sie werden online und an der Kasse verkauft und gelten für Ihre Vorstellungen in dieser Spielstätte. Die Steuer fällt beim Einlösen an.
+card-sale-add = Gutschein oder Mehrfachkarte anlegen
+card-sale-kind = Art
+card-sale-on-sale = Im Verkauf
+card-sale-off-sale = Nicht im Verkauf
+card-sale-valid-days = Gültigkeit in Tagen
+card-sale-valid-days-hint = Leer lassen für unbegrenzte Gültigkeit. Viele Länder schreiben eine Mindestdauer vor.
+card-sale-suggested = Vorgeschlagene Beträge
+card-sale-min = Mindestbetrag
+card-sale-max = Höchstbetrag
+card-sale-visit-count = Anzahl der Besuche
+card-sale-visit-value = Preis je Besuch
+card-sale-visit-value-hint = Die Mehrfachkarte kostet diesen Betrag mal die Anzahl der Besuche.
+card-sale-per-performance = Höchstzahl der Tickets je Vorstellung
+card-sale-covers = Gilt für Tickets bis
+card-sale-covers-hint = Über diesem Preis wird die Differenz fällig. Leer lassen, damit die Karte für jedes Ticket gilt.
+card-sale-delete = Dieses Angebot löschen
+card-sale-delete-hint = Das geht nur bis zur ersten Bestellung. Nehmen Sie es danach aus dem Verkauf; verkaufte Karten bleiben gültig.
+card-sale-fault-bounds = Muss mindestens dem Mindestbetrag entsprechen, der über null liegen muss.
+card-sale-fault-suggested = Geben Sie höchstens { $most } ein, jeweils zwischen Mindest- und Höchstbetrag.
+card-sale-fault-covers = Muss mindestens dem Preis je Besuch entsprechen.
+card-sale-fault-fixed = Das lässt sich nicht ändern. Legen Sie stattdessen ein neues Angebot an.
+card-sale-fault-limit = Diese Spielstätte hat die Höchstzahl an Angeboten erreicht: { $most }.
