@@ -20,7 +20,7 @@ export class HallMap {
   #reopening = 0;
   #unfollow = () => {};
 
-  /** @param {string} performance @param {any} seats the answer of `GET …/seats` @param {Listeners} on */
+  /** @param {?string} performance null for a series, which has no live updates @param {any} seats the answer of `GET …/seats` @param {Listeners} on */
   constructor(performance, seats, on) {
     this.on = on;
     /** @type {any} */
@@ -38,7 +38,7 @@ export class HallMap {
     this.areas = this.hall.areas.map((area) => button("", () => on.pick(this.#inArea(area))));
     this.free = make("p", { class: "small strong", "data-testid": "free" });
     this.element = make("div", { class: "hall-map" }, frame, row(this.free, this.#legend(), ...this.areas), this.spoken);
-    this.stream = `/v1/performances/${performance}/seats/stream`;
+    this.stream = performance && `/v1/performances/${performance}/seats/stream`;
   }
 
   /** To be called once the element is in the page, whose colours the chart reads. */
@@ -59,7 +59,8 @@ export class HallMap {
       on.change();
     });
     this.#count();
-    this.#follow();
+    if (this.stream) this.#follow();
+    else this.live.remove();
   }
 
   stop() {

@@ -60,7 +60,13 @@
  * @property {?number} card_due
  * @property {boolean} is_exchange_pending
  * @property {Booking} [booking]
+ * @property {number} [gift_cards]
+ * @property {{first_receipt: number, tender: string, parts: Traded[]} & Record<"amount" | "cash" | "card" | "rounding" | "gift_cards", number>} [basket]
  */
+
+/** @typedef {{id: string, name: string, min_events: ?number, has_renewals: boolean, performance_ids: string[], prices: Performance["prices"], renewal?: Renewal}} Package */
+/** @typedef {{id: string, name: string, seats: {id: string, place: string, price_category: string, concession: string, is_area: boolean}[]}} Renewal */
+/** @typedef {{id: string, name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */
 
 /**
  * @typedef {object} Booking
@@ -91,11 +97,11 @@
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
-/** @typedef {{currency: string} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
+/** @typedef {{currency: string, gift_cards?: number} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
 /** @typedef {{id: string, number: string, performance: string, seats: string[]}} CurrentBooking */
-/** @typedef {{isExchange?: boolean, online_refund?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
+/** @typedef {{isExchange?: boolean, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
 /** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */

@@ -5,10 +5,12 @@ import { aside, button, entry, explain, notice, row, select } from "../office/fo
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { reserve } from "./bookings.js";
-import { dueLabel, pay, voidSale } from "./payment.js";
+import { askGiftCard, refundToCredit } from "./gift-cards.js";
+import { dueLabel, pay, payLabel, voidSale } from "./payment.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
+import { askProduct } from "./products.js";
 import { returnLabel } from "./purchase.js";
-import { receiptTitle } from "./receipts.js";
+import { receiptTitle, tenderLabel } from "./receipts.js";
 import { usedWords } from "./returns.js";
 
 /** @import { Quote, Receipt } from "../office/shapes.js" */
@@ -36,27 +38,36 @@ export class BasketPanel {
     this.options = button(t("till-options"), () => askOptions(counter), { key: "E" });
     this.reserve = button(t("till-reserve"), () => reserve(counter), { key: "R" });
     this.reserve.hidden = counter.till.office.branch !== null;
+    this.add = button(t("till-add"), () => askProduct(counter), { key: "N" });
+    this.giftCard = button(t("till-gift-card"), () => askGiftCard(counter), { key: "G" });
+    this.credit = button(t("till-to-credit"), () => refundToCredit(counter));
     this.clear = button(t("till-clear"), () => counter.basket.clear(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
-      make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), this.clear),
+      make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), row(this.add, this.clear)),
       make("div", { class: "till-lines" }, this.list, this.extras, this.last),
-      row(this.types, this.options, this.tenders.at(-1), this.reserve),
+      row(this.types, this.options, this.tenders.at(-1), this.reserve, this.giftCard, this.credit),
       make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders.slice(0, -1))));
   }
 
   show() {
-    const { lines, reservation, back, sells } = this.counter.basket;
+    const { basket } = this.counter;
+    const { lines, reservation, back, sells } = basket;
+    if (!sells) basket.giftCards = [];
     this.list.replaceChildren(
+      ...basket.items.map((item) => this.#removable(basket.items, item)),
       ...(reservation?.places ?? []).map(({ place, kind, price }) => this.#fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
       ...lines.map((line) => this.#line(line)),
+      ...basket.giftCards.map((card) => this.#removable(basket.giftCards, card)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );
     this.last.hidden = sells || back !== null;
     if (this.last.hidden) this.forgetReceipt();
-    this.clear.disabled = !this.last.hidden;
-    this.reserve.disabled = lines.length === 0 || back !== null;
+    this.clear.disabled = !this.last.hidden && basket.package === null;
+    this.reserve.disabled = lines.length === 0 || back !== null || !basket.isPlain;
+    this.add.hidden = this.giftCard.hidden = back !== null;
+    this.credit.hidden = sells || !back?.tickets.length;
     this.types.disabled = !this.list.querySelector("select");
-    this.options.disabled = !sells;
+    this.options.disabled = !basket.hasSelection || basket.package !== null;
     if (!sells) this.counter.basket.options = {};
     this.#quote();
   }
@@ -81,13 +92,13 @@ export class BasketPanel {
   showReceipt(receipt) {
     const { counter } = this;
     this.#number = receipt.number;
-    const { amount, cash, change, currency, rounding, sold, tender } = receipt;
+    const { amount, cash, change, currency, rounding, sold, tender } = { ...receipt, ...receipt.basket };
     const handed = cash + rounding < 0 ? -(cash + rounding) : change;
-    const reprint = () => (sold ? counter.ring("handouts", { booking_id: sold.booking_id }) : counter.till.print(receipt.number));
+    const reprint = () => (sold && !receipt.basket ? counter.ring("handouts", { booking_id: sold.booking_id }) : counter.till.print(receipt.number));
     this.last.replaceChildren(make("div", { class: "stack-s" },
       make("p", { class: "strong" }, receiptTitle(receipt)),
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
-      aside(money(amount, currency), tender && texts.word("till-tender", tender), sold?.booking_number, usedWords(receipt), receipt.note),
+      aside(money(amount, currency), tenderLabel(receipt), sold?.booking_number, usedWords(receipt), receipt.note),
       ...receiptLines(receipt),
       row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null)));
   }
@@ -105,6 +116,16 @@ export class BasketPanel {
     const remove = button("×", () => basket.remove([line]));
     remove.ariaLabel = `${t("office-remove")}: ${line.words}`;
     return make("li", { class: "till-line" }, make("p", { class: "strong" }, line.words), prices.length > 1 ? type : aside(prices[0]?.[1]), remove);
+  }
+
+  /** @param {object[]} list @param {{title: string, details: string[], price?: number}} item one of the list's entries */
+  #removable(list, item) {
+    const remove = button("×", () => {
+      list.splice(list.indexOf(item), 1);
+      this.counter.basket.onChange();
+    });
+    remove.ariaLabel = `${t("office-remove")}: ${item.title}`;
+    return entry(item.title, item.details, item.price === undefined ? null : make("span", { class: "money" }, this.#money(item.price)), remove);
   }
 
   #nextType() {
@@ -165,7 +186,7 @@ export class BasketPanel {
       control.disabled = !basket.takes(tender);
       control.hidden = (isReturn && control.disabled) || (tender === "free" && !till.may("comp"));
       control.classList.toggle("is-refund", isReturn);
-      control.firstChild.textContent = isReturn ? returnLabel(this.counter, -due - (basket.quote?.rounding ?? 0)) : texts.word("till-tender", tender);
+      control.firstChild.textContent = isReturn ? returnLabel(this.counter, -due - (basket.quote?.rounding ?? 0)) : payLabel(basket, tender);
     });
     this.total.hidden = isReturn && due === 0;
     this.total.replaceChildren(make("span", {}, dueLabel(due, this.counter.basket.back?.booking.tender)), make("span", { class: "money" }, this.#money(Math.abs(due))));

@@ -1,7 +1,11 @@
 /** What the customer at the counter is about to get and to give back. Nothing of it is held: the node decides when it is rung up. */
 
-/** @import { Booking, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
+import { mistake } from "../office/forms.js";
+import { t } from "../texts.js";
+
+/** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
+/** @typedef {{title: string, details: string[], price: number, package?: ?Package, sale?: object, card?: object}} BasketItem */
 
 export class Basket {
   /** @type {Performance | undefined} */
@@ -16,6 +20,12 @@ export class Basket {
   back = null;
   /** @type {{promo_code?: string, add_ons?: {key: string, quantity: number}[], donation?: number}} */
   options = {};
+  /** Earlier selections, and cards to sell. @type {BasketItem[]} */
+  items = [];
+  /** The package that the lines belong to. @type {?Package} */
+  package = null;
+  /** The gift cards and passes that pay. @type {{id: string, code: string, title: string, details: string[]}[]} */
+  giftCards = [];
   /** The node's quote for a cash payment, once it has arrived. @type {?Quote} */
   quote = null;
   onChange = () => {};
@@ -40,7 +50,16 @@ export class Basket {
   }
 
   get sells() {
+    return this.hasSelection || this.items.length > 0;
+  }
+
+  get hasSelection() {
     return this.lines.length > 0 || this.reservation !== null;
+  }
+
+  /** Whether the sale has one performance at its usual prices and no gift card. Only such a sale combines with a return. */
+  get isPlain() {
+    return this.items.length === 0 && this.package === null && this.giftCards.length === 0;
   }
 
   get performanceId() {
@@ -49,7 +68,7 @@ export class Basket {
 
   /** The price types of a place, the usual one first. @param {Place} place */
   prices(place) {
-    return this.date?.prices.filter((price) => price.price_category === place.category) ?? [];
+    return (this.package ?? this.date)?.prices.filter((price) => price.price_category === place.category) ?? [];
   }
 
   /** @param {Line} line */
@@ -69,7 +88,45 @@ export class Basket {
 
   /** The sum of the prices that are listed next to the tickets. */
   listed() {
-    return sum(this.reservation?.places.map((place) => place.price) ?? this.lines.map((line) => this.price(line)));
+    return sum(this.#allItems().map((item) => item.price));
+  }
+
+  /** Turns the selected seats into an item, so that others can be selected. @param {string} performance its description */
+  keepSelection(performance) {
+    this.items = this.#allItems(this.options, performance);
+    this.options = { promo_code: this.options.promo_code };
+    this.choose([], null);
+  }
+
+  /** The items, followed by the selected seats. @returns {BasketItem[]} */
+  #allItems(options = this.options, performance = "") {
+    if (!this.hasSelection) return this.items;
+    const places = this.reservation?.places ?? this.lines.map((line) => ({ place: line.words, price: this.price(line) }));
+    const offer = this.reservation ? null : this.package;
+    return [...this.items, {
+      title: offer?.name ?? performance,
+      details: [offer?.min_events ? performance : "", ...places.map(({ place }) => place)],
+      price: sum(places.map(({ price }) => price)),
+      package: offer,
+      sale: { ...this.#seats(), ...(offer ? {} : options) },
+    }];
+  }
+
+  #seats() {
+    return { performance_id: this.performanceId, ...(this.reservation ? { reservation_id: this.reservation.id } : { selection: this.selection() }) };
+  }
+
+  /** A sale that is not plain, as the API takes it. The promo code is tried on every performance. */
+  #basketSale(options = this.options, giftCards = this.giftCards) {
+    const items = this.#allItems(options);
+    const salesOf = (/** @type {?Package} */ offer) => items.filter((item) => item.package === offer).map(({ sale }) => sale);
+    const offers = [...new Set(items.flatMap((item) => item.package ?? []))];
+    return {
+      tickets: salesOf(null).map((sale) => ({ ...sale, promo_code: options.promo_code })),
+      packages: offers.map((offer) => ({ package_id: offer.id, renewal_id: offer.renewal?.id, dates: salesOf(offer) })),
+      cards: items.flatMap((item) => item.card ?? []),
+      gift_cards: giftCards.map(({ code }) => code),
+    };
   }
 
   /** The amount that the customer pays, or gets if it is negative. Until the quote arrives, it is an estimate. @param {string} [tender] */
@@ -81,6 +138,9 @@ export class Basket {
 
   /** A refund uses the original payment method. @param {string} tender */
   takes(tender) {
+    if (tender === "invoice" && !this.isPlain) return false;
+    if (tender === "free" && (this.giftCards.length > 0 || this.items.some((item) => item.card))) return false;
+    if (this.giftCards.length > 0 && this.due() === 0) return tender === "cash";
     if (this.isExchange(tender)) return this.due() > 0 || tender === (this.due() < 0 ? this.refundTender : "cash");
     if (tender === "split" && this.sells && this.back) return false;
     if (this.credit(tender) > 0) return tender === this.refundTender;
@@ -112,18 +172,22 @@ export class Basket {
 
   /** @param {Booking} booking @param {Ticket[]} tickets none pays out only what is owed */
   takeBack(booking, tickets) {
+    if (!this.isPlain) throw mistake(t("till-return-separately"));
     this.back = { booking, tickets };
     this.onChange();
   }
 
   clear() {
     this.back = null;
+    this.items = [];
+    this.package = null;
     this.choose([], null);
   }
 
   /** The lines that cannot be sold any more. @param {(id: string) => number} left */
   gone(left) {
-    return this.lines.filter(({ id }, nth) => this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id));
+    const isKept = (/** @type {string} */ id) => this.package?.renewal?.seats.some((seat) => seat.id === id);
+    return this.lines.filter(({ id }, nth) => !isKept(id) && this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id));
   }
 
   /** The lines as the API takes them. */
@@ -138,7 +202,8 @@ export class Basket {
   }
 
   /** Both halves of a trade as a quote request takes them. */
-  toQuote(options = this.options) {
+  toQuote(options = this.options, giftCards = this.giftCards) {
+    if (!this.isPlain || giftCards.length > 0) return { basket: { sale: this.#basketSale(options, giftCards) } };
     const tickets = this.lines.map(({ category, concession }) => ({ price_category: category, concession }));
     return {
       sale: this.sells ? { performance_id: this.performanceId, reservation_id: this.reservation?.id, tickets, ...options } : undefined,
@@ -148,9 +213,9 @@ export class Basket {
 
   /** Both halves of a trade as the API takes them. @param {{name?: string, email?: string, reason?: string, freeSeats?: string}} said */
   trade({ name, email, reason, freeSeats }) {
-    const places = this.reservation ? { reservation_id: this.reservation.id } : { selection: this.selection() };
+    if (!this.isPlain) return { basket: { sale: { ...this.#basketSale(), name, email } } };
     return {
-      sale: this.sells ? { performance_id: this.performanceId, ...places, ...this.options, name, email } : undefined,
+      sale: this.sells ? { ...this.#seats(), ...this.options, name, email } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id), reason, free_used_seats: Boolean(freeSeats) } : undefined,
     };
   }

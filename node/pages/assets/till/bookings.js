@@ -223,7 +223,7 @@ function leaveNote(counter, booking) {
 
 /** @param {Counter} counter @param {() => void} fill */
 function toBasket(counter, fill) {
-  closeDialogs();
   fill();
+  closeDialogs();
   counter.panel.usualTender()?.focus();
 }

@@ -54,7 +54,7 @@ export function closeTill(counter) {
 /** @param {import("./till.js").Till} till @param {Receipt} receipt a closing's */
 export function showClosing(till, receipt) {
   if (!receipt.sums) return;
-  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), ...balance(receipt.sums, receipt.amount)], {
+  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), ...balance({ ...receipt.sums, gift_cards: receipt.gift_cards }, receipt.amount)], {
     others: [button(t("till-export"), () => till.export(receipt), { look: "quiet" }), button(t("till-print"), () => till.print(receipt.number), { look: "quiet" })],
   });
 }
@@ -79,9 +79,9 @@ export function amountOf(typed, currency) {
 /** @param {Sums} sums @param {number} counted */
 function balance(sums, counted) {
   const [all, difference] = [{ ...sums, counted }, counted - sums.drawer];
-  const line = (name) => make("div", { class: "row-between" }, make("dt", {}, texts.word("till-sum", name)), make("dd", {}, money(all[name], sums.currency)));
+  const line = (name) => make("div", { class: "row-between" }, make("dt", {}, texts.word("till-sum", name.replace("_", "-"))), make("dd", {}, money(all[name], sums.currency)));
   return [
-    make("dl", { class: "soft" }, ...["card", "invoice"].map(line)),
+    make("dl", { class: "soft" }, ...["card", "invoice", ...(sums.gift_cards ? ["gift_cards"] : [])].map(line)),
     make("dl", {}, ...["float", "cash", ...(sums.cash_increment > 1 ? ["rounding"] : []), "moved"].map(line)),
     make("dl", { class: "strong" }, ...["drawer", "counted"].map(line)),
     make("p", { class: difference === 0 ? "till-figure good" : "till-figure warn", "data-testid": "difference" },

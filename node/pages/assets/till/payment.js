@@ -9,6 +9,7 @@ import { readAmount, roundSums } from "./amounts.js";
 import { amountField, amountOf, reasonField } from "./drawer.js";
 import { readQuote } from "./prices.js";
 import { returnLabel } from "./purchase.js";
+import { tenderLabel } from "./receipts.js";
 import { returnWarnings, voidWarnings } from "./returns.js";
 
 /** @import { Quote, Receipt } from "../office/shapes.js" */
@@ -85,6 +86,11 @@ export function dueLabel(amount, tender) {
   return tender === "invoice" ? t("till-invoice-credit") : t("till-pay-out");
 }
 
+/** If gift cards pay for everything, the cash button completes the sale. @param {Counter["basket"]} basket @param {string} tender */
+export function payLabel(basket, tender) {
+  return tender === "cash" && basket.giftCards.length > 0 && basket.due() === 0 ? t("till-redeem") : texts.word("till-tender", tender);
+}
+
 /** Asks what the tender needs, and rings the basket up. @param {Counter} counter @param {string} tender */
 export function pay(counter, tender) {
   const { basket, currency } = counter;
@@ -107,7 +113,7 @@ export function pay(counter, tender) {
   const customer = make("details", { class: "disclosure" }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
     field(t("office-name"), "name", { value: basket.back?.booking.name }),
     field(t("till-email"), "email", { type: "email", maxlength: 254 })));
-  const asking = dialog(basket.sells ? texts.word("till-tender", tender) : t("till-kind-return"), [
+  const asking = dialog(basket.sells ? payLabel(basket, tender) : t("till-kind-return"), [
     due.element,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
     basket.back && basket.sells && tender === "card" && due.amount > 0 && counter.till.office.branch !== null ? notice("warn", t("till-return-before-card")) : null,
@@ -141,10 +147,15 @@ export function pay(counter, tender) {
 }
 
 /** Takes all tickets of a sale back. @param {Counter} counter @param {Receipt} receipt */
-export function voidSale(counter, { number, amount, sold, returned, tender, currency, card_due: cardDue, is_exchange_pending: isPending }) {
+export function voidSale(counter, receipt) {
+  const { number, amount, sold, returned, tender, currency, parts = [sold], card_due: cardDue, is_exchange_pending: isPending } = { ...receipt, ...receipt.basket };
   if (!sold) return;
-  const due = new Due(0 - (isPending ? amount : sold.amount), currency, tender);
-  if (returned) {
+  const due = new Due(0 - (isPending || receipt.basket ? amount : sold.amount), currency, tender);
+  const request = (/** @type {object} */ details) => (receipt.basket ? { basket: { void: { receipt: number, ...details } } } : { return: { booking_id: sold.booking_id, ...details } });
+  if (receipt.basket) {
+    due.requote = () => readQuote(counter, { ...request({ reason: t("till-void-reason") }), tender });
+    due.follow(due.requote());
+  } else if (returned) {
     // An exchange may have been paid for by earlier payments, each of which is refunded by its own method.
     due.requote = async () => {
       const quote = await readQuote(counter, { return: { booking_id: sold.booking_id }, tender: "split" });
@@ -158,7 +169,8 @@ export function voidSale(counter, { number, amount, sold, returned, tender, curr
   }
   // The dialog opens at once, so that no key press is lost. Its warnings follow.
   const placeholder = document.createTextNode("");
-  const warnings = voidWarnings(counter.till, sold).then((found) => {
+  const warnings = Promise.all(parts.map((part) => voidWarnings(counter.till, part))).then((lists) => {
+    const found = lists.flat();
     placeholder.replaceWith(...found);
     return found;
   });
@@ -166,12 +178,12 @@ export function voidSale(counter, { number, amount, sold, returned, tender, curr
     const isUnread = placeholder.isConnected;
     if ((await warnings).length > 0 && isUnread) throw mistake(t("till-read-warning"));
     await due.confirm();
-    await due.ring(counter, { return: { booking_id: sold.booking_id, reason, free_used_seats: Boolean(freeSeats) }, tender: due.tender });
+    await due.ring(counter, { ...request({ reason, free_used_seats: Boolean(freeSeats) }), tender: due.tender });
   };
   dialog(t("till-void-title", { number }), [
     cardDue ? notice("warn", t("till-void-unpaid")) : null,
     cardDue && tender !== "split" && (isPending || !returned) ? null : due.element,
-    aside(texts.word("till-tender", tender), ...sold.places.map(({ place }) => place)),
+    aside(tenderLabel(receipt), ...new Set(parts.flatMap(({ places }) => places.map(({ place }) => place)))),
     returned && make("p", {}, isPending ? t("till-void-pending-exchange") : t("till-void-exchange")),
     placeholder,
     reasonField(t("till-void-reason")),

@@ -35,22 +35,24 @@ export function quoteEntries(quote, listed, currency) {
   return [
     ...(change === 0 ? [] : [line(change < 0 && discounts.size > 0 ? t("till-discount") : t("till-price-change"), [...discounts], change)]),
     ...quote.items.filter((item) => item.ticket === null).map((item) => line(itemName(item), [], item.net + item.tax)),
+    ...(quote.gift_cards ? [line(t("till-sum-gift-cards"), [], -quote.gift_cards)] : []),
     ...(quote.tax.length > 0 ? [make("li", {}, ...taxLines(quote.tax, currency))] : []),
   ];
 }
 
 /** A receipt's tickets, further lines, tax and payments. @param {Receipt} receipt */
-export function receiptLines({ sold, returned, tender, cash, card, rounding, currency }) {
-  const traded = sold ?? returned;
+export function receiptLines(receipt) {
+  const { sold, returned, tender, cash, card, rounding, currency, gift_cards: giftCards, parts = [sold ?? returned] } = { ...receipt, ...receipt.basket };
   const priced = (/** @type {string} */ name, /** @type {number} */ amount) => aside(name, money(amount, currency));
-  const items = (traded?.items ?? []).flatMap((item) => [
-    priced(item.kind === "ticket" ? traded.places[item.ticket].place : itemName(item), item.list_price),
+  const items = parts.flatMap((traded) => (traded?.items ?? []).flatMap((item) => [
+    priced((item.kind === "ticket" && traded.places[item.ticket]?.place) || itemName(item), item.list_price),
     item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
-  ]);
+  ]));
   return [
     ...(sold && returned ? returned.places.map(({ place, price }) => priced(`${t("till-taken-back")}: ${place}`, 0 - price)) : []),
     ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
-    ...taxLines(traded?.tax ?? [], currency),
+    ...taxLines(parts.flatMap((traded) => traded?.tax ?? []), currency),
+    giftCards ? priced(t("till-sum-gift-cards"), -giftCards) : null,
     rounding ? priced(t("till-sum-rounding"), rounding) : null,
     ...(tender === "split" ? [priced(t("till-tender-card"), card), priced(t("till-tender-cash"), cash + rounding)] : []),
   ];

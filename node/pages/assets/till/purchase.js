@@ -72,7 +72,7 @@ export function returnLabel({ basket, currency }, paidOut) {
   const online = basket.quote?.online_refund ?? 0;
   if (online > 0) return refundLabel(money(online + paidOut, currency), paidOut > 0 ? "split" : "card");
   if (paidOut > 0) return refundLabel(money(paidOut, currency), basket.refundTender);
-  return t("till-cancel-tickets");
+  return basket.quote?.gift_cards ? t("till-refund-to-gift-card") : t("till-cancel-tickets");
 }
 
 /**

@@ -17,6 +17,13 @@ export function receiptTitle({ number, kind }) {
   return `${t("till-receipt", { number })} · ${texts.word("till-kind", kind)}`;
 }
 
+/** Names the means of payment of a receipt, or of the basket that it completes. @param {Receipt} receipt */
+export function tenderLabel(receipt) {
+  const { amount, tender, gift_cards: giftCards } = { ...receipt, ...receipt.basket };
+  const other = tender && (amount !== 0 || !giftCards) && texts.word("till-tender", tender);
+  return [giftCards && t("till-sum-gift-cards"), other].filter(Boolean).join(" + ");
+}
+
 /** @param {Counter} counter */
 export function listReceipts(counter) {
   const { till } = counter;
@@ -25,6 +32,7 @@ export function listReceipts(counter) {
   /** Bookings of which a later receipt took something back. */
   const returned = new Set();
   let session = 0;
+  let basketStart = Infinity;
   const read = async () => {
     const { items, next } = await till.connection.read(`${till.path}/receipts?${query}`);
     for (const receipt of /** @type {Receipt[]} */ (items)) {
@@ -33,7 +41,10 @@ export function listReceipts(counter) {
         list.append(make("li", {}, make("h3", { class: "eyebrow" }, t("till-session", { number: session })), button(t("till-export"), () => till.export(receipt))));
       }
       if (receipt.returned) returned.add(receipt.returned.booking_id);
-      list.append(receiptEntry(counter, receipt, returned.has(receipt.sold?.booking_id)));
+      // A basket's last receipt stands for all of them.
+      if (receipt.number >= basketStart) continue;
+      basketStart = receipt.basket?.first_receipt ?? receipt.number;
+      list.append(receiptEntry(counter, receipt, (receipt.basket?.parts ?? [receipt.sold]).every((part) => returned.has(part?.booking_id))));
     }
     if (session === 0) list.append(make("li", {}, t("till-nothing-found")));
     query.set("cursor", next);
@@ -47,13 +58,13 @@ export function listReceipts(counter) {
 /** @param {Counter} counter @param {Receipt} receipt @param {boolean} isReturned */
 function receiptEntry(counter, receipt, isReturned) {
   const { till } = counter;
-  const { sold, tender } = receipt;
+  const { sold } = receipt;
   const traded = sold ?? receipt.returned;
   const stands = sold && !isReturned && receipt.session === till.state.session?.number;
-  const details = [when(till.office, receipt.at), tender && texts.word("till-tender", tender), traded?.booking_number, traded?.places[0]?.place, usedWords(receipt), receipt.note];
+  const details = [when(till.office, receipt.at), tenderLabel(receipt), traded?.booking_number, traded?.places[0]?.place, usedWords(receipt), receipt.note];
   const copy = receipt.card_due ? null : button(t("till-copy"), () => till.print(receipt.number));
-  return entry(`${receiptTitle(receipt)} · ${money(receipt.amount, receipt.currency)}`, details,
+  return entry(`${receiptTitle(receipt)} · ${money((receipt.basket ?? receipt).amount, receipt.currency)}`, details,
     stands && till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt)) : null,
-    stands && !receipt.card_due ? button(t("till-hand-out"), () => counter.ring("handouts", { booking_id: sold.booking_id })) : null,
+    stands && !receipt.card_due && !receipt.basket ? button(t("till-hand-out"), () => counter.ring("handouts", { booking_id: sold.booking_id })) : null,
     receipt.sums ? button(t("till-show"), () => showClosing(till, receipt)) : copy);
 }

@@ -10,7 +10,7 @@ import { showSeatOwner } from "./bookings.js";
 import { keep } from "./connection.js";
 import { Stock } from "./stock.js";
 
-/** @import { Performance, Place } from "../office/shapes.js" */
+/** @import { Package, Performance, Place } from "../office/shapes.js" */
 
 /** More dates are found by typing. */
 const DATES_SHOWN = 30;
@@ -18,6 +18,8 @@ const DATES_SHOWN = 30;
 export class Seating {
   /** @type {HallMap | Stock | undefined} */
   source;
+  /** The package that the seat map was opened for. @type {?Package} */
+  package = null;
   #openings = 0;
 
   /** @param {import("./counter.js").Counter} counter */
@@ -31,7 +33,7 @@ export class Seating {
     this.places.addEventListener("click", (/** @type {MouseEvent} */ event) => event.detail > 0 && counter.panel.usualTender()?.focus({ preventScroll: true }));
     const digits = [..."123456789"].map((key) => button(key, () => this.#best(Number(key)), { key, look: "quiet" }));
     this.element = make("div", { class: "till-seating" },
-      button(this.date, () => this.#askDate(), { key: "D", look: "quiet option" }),
+      button(this.date, () => this.askDate(), { key: "D", look: "quiet option" }),
       row(make("div", { class: "till-best", role: "group", "aria-label": t("till-best") }, make("span", { class: "small strong" }, t("till-best")), ...digits), this.where),
       this.places);
   }
@@ -41,9 +43,11 @@ export class Seating {
     const { basket, till } = this.counter;
     const opening = ++this.#openings;
     this.stop();
+    this.package = basket.package;
+    const series = basket.package?.min_events ? null : basket.package;
     basket.date = date;
     basket.choose([], null);
-    this.date.replaceChildren(date ? this.#label(date) : t("office-no-dates"));
+    this.date.replaceChildren(date ? this.#label(date, basket.package) : t("office-no-dates"));
     this.where.replaceChildren(new Option(t("till-anywhere"), ""));
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
@@ -53,7 +57,7 @@ export class Seating {
     };
     try {
       const source = till.office.branch === null
-        ? new HallMap(date.id, await till.connection.read(`/v1/performances/${date.id}/seats`), on)
+        ? new HallMap(series ? null : date.id, await till.connection.read(series ? `/v1/packages/${series.id}/seats` : `/v1/performances/${date.id}/seats`), on)
         : await Stock.read(till, date, on);
       if (opening !== this.#openings) return;
       this.source = source;
@@ -112,18 +116,21 @@ export class Seating {
     else basket.choose([...basket.lines, place], null);
   }
 
-  #askDate() {
+  askDate() {
     const { counter } = this;
     const { office, state } = counter.till;
     const [search, found] = [field(t("till-date-search"), "q", { oninput: () => show() }), make("div", { class: "stack-s" })];
+    const choice = counter.basket.package?.min_events ? counter.basket.package : null;
     const choose = (/** @type {Performance} */ date) => {
       asking.close();
       keep(`date.${state.id}`, date.id);
+      if (!choice) counter.basket.package = null;
       this.open(date);
     };
     const show = () => {
       const words = search.querySelector("input").value.toLowerCase().split(/\s+/);
-      const dates = counter.dates.filter((date) => words.every((word) => dateWords(office, date).toLowerCase().includes(word)));
+      const offered = counter.dates.filter(({ id }) => !choice || choice.performance_ids.includes(id));
+      const dates = offered.filter((date) => words.every((word) => dateWords(office, date).toLowerCase().includes(word)));
       found.replaceChildren(...dates.slice(0, DATES_SHOWN).map((date) => button(this.#label(date), () => choose(date), { look: "quiet option" })));
       if (dates.length === 0) found.append(t("till-nothing-found"));
     };
@@ -142,14 +149,14 @@ export class Seating {
     if (JSON.stringify(dates) === JSON.stringify(counter.dates)) return false;
     counter.dates = dates;
     basket.date = dates.find(({ id }) => id === basket.date?.id) ?? basket.date;
-    if (basket.date) this.date.replaceChildren(this.#label(basket.date));
+    if (basket.date) this.date.replaceChildren(this.#label(basket.date, basket.package));
     basket.onChange();
     return true;
   }
 
-  /** @param {Performance} date */
-  #label(date) {
-    const details = [formatStart(this.counter.till.office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
-    return make("span", { class: "till-date" }, make("b", {}, date.title), " ", make("span", { class: "soft" }, details.filter(Boolean).join(" · ")));
+  /** @param {Performance} date @param {?Package} [offer] */
+  #label(date, offer) {
+    const details = [offer?.renewal?.name, offer && date.title, formatStart(this.counter.till.office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
+    return make("span", { class: "till-date" }, make("b", {}, offer?.name ?? date.title), " ", make("span", { class: "soft" }, details.filter(Boolean).join(" · ")));
   }
 }

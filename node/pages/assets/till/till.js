@@ -33,7 +33,7 @@ export class Till {
 
   /** Whether a booking's card has yet to pay at this till. @param {string} booking its id */
   awaitsCard(booking) {
-    return this.state.unpaid.some(({ sold }) => sold?.booking_id === booking);
+    return this.state.unpaid.some(({ sold, basket }) => sold && (basket?.parts ?? [sold]).some((part) => part.booking_id === booking));
   }
 
   /** Whether the clerk has a permission. The node checks it again. @param {string} permission */
