@@ -27,6 +27,7 @@ use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
 use crate::office::phone_orders::PaymentLinkRequest;
+use crate::office::till_basket::{BasketAmounts, TillBasket};
 use crate::order_rows::OrderRows;
 use crate::packages::{PackageAction, PackageCommand, PackageRefusal};
 use crate::placement::OrderPlacement;
@@ -239,6 +240,10 @@ pub enum ExtendedCommand {
     /// Takes a payment for an invoice or bank transfer at a till, or pays out owed refunds, and issues a receipt.
     #[stored(since = 20)]
     SettleAtTill(Box<TillSettlement>),
+    /// Makes or quotes a till's trade that has several orders, a package or cards. Returns its last receipt. The caller
+    /// must check that all items have the same seller.
+    #[stored(since = 20)]
+    TradeAtTill(Box<TillBasket>),
 }
 
 impl ExtendedCommand {
@@ -273,6 +278,7 @@ impl ExtendedCommand {
             Self::IssuePaymentLink(request) => Some(request.reservation.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::ReversePayment(reversal) => Some(reversal.order.partition()),
+            Self::TradeAtTill(request) => Some(request.till.partition()),
             Self::SettleAtTill(settlement) => Some(settlement.till.partition()),
             Self::Invoice(request) => Some(request.document.order.partition()),
             Self::PauseSales { venue, .. }
@@ -305,6 +311,7 @@ impl ExtendedCommand {
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
+            | Self::TradeAtTill(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -349,6 +356,7 @@ impl ExtendedCommand {
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
+            | Self::TradeAtTill(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -395,6 +403,9 @@ pub enum ExtendedOutcome {
     /// The decision about a migration that is now in force.
     #[stored(since = 20)]
     MoveDecided(MoveDecision),
+    /// The amounts of a [`TillBasket`] that was only quoted.
+    #[stored(since = 20)]
+    TillQuote(Box<BasketAmounts>),
     /// The package that was created or replaced.
     #[stored(since = 20)]
     PackageSaved(PackageId),

@@ -639,6 +639,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),
+            ExtendedCommand::TradeAtTill(request) => self.trade_at_till(request),
             ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
             ExtendedCommand::Invoice(request) => self.request_invoice(request),

@@ -256,7 +256,7 @@ impl ReceiptLines {
     }
 
     /// Lists returned tickets and their lines, without any money.
-    pub(super) fn for_tickets(order: &Order, tickets: &[usize]) -> Self {
+    pub(crate) fn for_tickets(order: &Order, tickets: &[usize]) -> Self {
         let renumber = |line: &OrderLine| {
             let position =
                 (0..=u8::MAX).zip(tickets).find(|(_position, index)| Some(**index) == line.ticket());
@@ -274,7 +274,7 @@ impl ReceiptLines {
             performance: order.performance,
             places: tickets
                 .iter()
-                .filter_map(|index| order.tickets.get(*index))
+                .filter_map(|index| order.tickets.get(*index).filter(|_ticket| !order.is_card_sale()))
                 .map(|ticket| ticket.place)
                 .collect(),
             amount: 0,
@@ -287,7 +287,11 @@ impl ReceiptLines {
     /// Returns the price of the tickets and of the order fees, add-ons and donation that go with them.
     #[must_use]
     pub fn price(&self) -> i64 {
-        let extras = self.lines.iter().filter(|line| line.ticket().is_none()).map(OrderLine::amount);
+        let extras = self
+            .lines
+            .iter()
+            .filter(|line| line.ticket().is_none() || self.places.is_empty())
+            .map(OrderLine::amount);
         quote(&self.places).total + extras.sum::<i64>()
     }
 }

@@ -26,6 +26,7 @@ pub mod phone_orders;
 mod queries;
 pub(crate) mod rows;
 pub mod till;
+pub mod till_basket;
 pub mod till_exchange;
 pub(crate) mod till_plan;
 pub(crate) mod till_tax;

@@ -39,6 +39,15 @@ impl<'p> FromIterator<&'p TillPayment> for PaymentTotals {
     }
 }
 
+impl PaymentTotals {
+    /// Lists the totals as one payment for each method that moves money.
+    pub(crate) fn to_payments(self) -> Vec<TillPayment> {
+        let card = TillPayment { method: TillMethod::Card, amount: self.card, rounding: 0 };
+        let cash = TillPayment { method: TillMethod::Cash, amount: self.cash, rounding: self.rounding };
+        [card, cash].into_iter().filter(|payment| payment.amount != 0 || payment.rounding != 0).collect()
+    }
+}
+
 impl Tender {
     /// Returns the payments for a sale of `total`, or none if it is neither split nor rounded.
     ///

@@ -209,7 +209,7 @@ impl Receipt {
     #[must_use]
     pub fn paid_order_id(&self) -> Option<OrderId> {
         let ReceiptEvent::Traded { sold: Some(paid), .. } = &self.event else { return None };
-        paid.places.is_empty().then_some(paid.order)
+        (paid.places.is_empty() && paid.lines.is_empty()).then_some(paid.order)
     }
 
     /// Returns the order whose tickets are handed out with this receipt, if any.
@@ -217,7 +217,7 @@ impl Receipt {
     pub fn ticket_order_id(&self) -> Option<OrderId> {
         match &self.event {
             ReceiptEvent::Traded { sold, .. } => {
-                sold.as_ref().filter(|sold| !sold.places.is_empty()).map(|sold| sold.order)
+                sold.as_ref().filter(|_sold| self.paid_order_id().is_none()).map(|sold| sold.order)
             }
             ReceiptEvent::HandedOut { order } => Some(*order),
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } | ReceiptEvent::Closed { .. } => None,
@@ -273,7 +273,7 @@ pub struct ReceiptLines {
     /// The performance that the tickets are for.
     pub performance: PerformanceId,
     /// The tickets' seats and prices. Empty if the receipt only settles an invoice or owed refund, or voids an exchange
-    /// that has not taken effect.
+    /// that has not taken effect. A gift card or pass has only its line.
     pub places: Vec<PricedSeat>,
     /// Amount that passes through the till, in minor units. An order paid online is refunded through its
     /// gateway and contributes nothing here.

@@ -17,7 +17,7 @@ use crate::error::FatalError;
 use crate::exchange::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ReplacedTicket, Replacement};
 use crate::history::Actor;
-use crate::ids::{OfficeId, OrderId, PerformanceId};
+use crate::ids::{CardId, OfficeId, OrderId, PerformanceId};
 use crate::levels;
 use crate::order::{Buyer, Order};
 use crate::pricing::{QuantityLimits, SaleKind};
@@ -40,6 +40,8 @@ pub struct PricedReturn {
     /// The amount by tax rate, without `earlier_refunds`. `None` if no plan decided it.
     pub(crate) tax: Option<TaxShares>,
     pub(crate) earlier_refunds: Vec<EarlierRefund>,
+    /// The refunds to gift cards and passes, as negative amounts. The lines' amount leaves them out.
+    pub(crate) cards: Vec<(CardId, i64)>,
 }
 
 /// The records that decide a till's refund.
@@ -74,6 +76,12 @@ pub(crate) struct TillExchangeTerms<'t> {
 }
 
 impl PricedReturn {
+    /// Returns the sum that goes back to gift cards and passes, as a negative amount in minor units.
+    #[must_use]
+    pub fn paid_by_cards(&self) -> i64 {
+        self.cards.iter().map(|part| part.1).sum()
+    }
+
     /// Prices the return of the tickets at the indices `tickets`.
     pub(crate) fn new(
         order: &Order,
@@ -84,7 +92,7 @@ impl PricedReturn {
         match source {
             RefundSource::Postings(others) => Ok(Self::from_postings(order, &others, tickets, increment)),
             RefundSource::Purchase(state, steps) => {
-                Self::plan_return(order, *state, tickets, increment, steps)
+                Self::plan_return(order, *state, tickets, increment, steps, None).map(|(back, _after)| back)
             }
         }
     }
@@ -95,7 +103,14 @@ impl PricedReturn {
     }
 
     pub(super) const fn without_payout(lines: ReceiptLines) -> Self {
-        Self { lines, method: None, payers: Vec::new(), tax: None, earlier_refunds: Vec::new() }
+        Self {
+            lines,
+            method: None,
+            payers: Vec::new(),
+            tax: None,
+            earlier_refunds: Vec::new(),
+            cards: Vec::new(),
+        }
     }
 
     fn from_postings(order: &Order, others: &[Order], tickets: &[usize], increment: i64) -> Self {

@@ -7,7 +7,7 @@ use super::till_tax::TaxShares;
 use crate::apply::legacy::Steps;
 use crate::command::CancellingParty;
 use crate::commerce::{ChangeContext, ChargeKind, Plan, PurchaseChange, PurchaseState, Tender, plan};
-use crate::ids::OrderId;
+use crate::ids::{CardId, OrderId};
 use crate::order::{Order, RefundId, RefundStatus};
 use crate::pricing::Percent;
 use crate::purchase::{TillMethod, TillPayment};
@@ -24,14 +24,16 @@ pub(crate) struct EarlierRefund {
 }
 
 impl PricedReturn {
-    /// Plans the return of `tickets`, and the payout of everything that tills owe for the purchase.
-    pub(super) fn plan_return(
+    /// Plans the return of `tickets`, and the payout of everything that tills owe for the purchase. With `credit`,
+    /// the tickets' money goes to that card. Also returns the purchase afterward.
+    pub(crate) fn plan_return(
         order: &Order,
         mut state: PurchaseState,
         tickets: &[usize],
         increment: i64,
         steps: Steps,
-    ) -> Result<Self, Refusal> {
+        credit: Option<CardId>,
+    ) -> Result<(Self, PurchaseState), Refusal> {
         // A receipt cannot combine a credit to a reseller with cash or a card.
         let is_on_account = order.payout() == Payout::BoxOffice && !is_in_till(order);
         let is_payer = |payer: &&Order| if is_on_account { payer.id == order.id } else { is_in_till(payer) };
@@ -42,7 +44,8 @@ impl PricedReturn {
         back.tax = Some(TaxShares::default());
         if !tickets.is_empty() {
             let change = PurchaseChange::Cancel { tickets, party: CancellingParty::Seller, refund: None };
-            let cancellation = plan_at_till(state, order.id, change, steps)?;
+            let context = ChangeContext { credit, ..ChangeContext::for_quote(steps, 0) };
+            let cancellation = plan(state, order.id, change, context)?;
             back.lines.amount = cancellation.quote.credited;
             back.read_charges(&cancellation, &payers);
             state = cancellation.state;
@@ -68,7 +71,7 @@ impl PricedReturn {
         if method != SPLIT_METHOD && back.lines.payments.iter().all(|payout| payout.rounding == 0) {
             back.lines.payments.clear();
         }
-        Ok(back)
+        Ok((back, state))
     }
 
     /// Plans the sale of `new`, which replaces the returned tickets, and the payout of the difference.
@@ -107,7 +110,9 @@ impl PricedReturn {
         }
         let refunds = plan.refunds.iter().filter(|refund| payers.contains(&refund.order));
         let amount = self.lines.amount + refunds.map(|refund| refund.amount).sum::<i64>();
-        self.tax = Some(TaxShares::released_by(&plan.transactions).take(amount));
+        self.cards = plan.card_refunds.iter().map(|refund| (refund.card, -refund.amount)).collect();
+        let to_cards: i64 = plan.card_refunds.iter().map(|refund| refund.amount).sum();
+        self.tax = Some(TaxShares::released_by(&plan.transactions).take(amount + to_cards));
     }
 
     /// Adds a payout's movements, and returns the purchase after it.

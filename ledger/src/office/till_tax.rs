@@ -103,7 +103,7 @@ impl FromIterator<(TaxClass, Amount)> for TaxShares {
 
 impl Reader<'_> {
     /// Sums a till's receipts with the numbers `first..=last` by tax rate, sales minus returns. Money that did not pass
-    /// through the till is left out.
+    /// through the till is left out, but gift cards and passes count.
     pub fn receipts_tax(&self, till: TillId, first: u64, last: u64) -> Result<Vec<TaxTotal>, FatalError> {
         let (mut sums, mut up_to) = (TaxShares::default(), last);
         // Without sales rules, a branch's void has no lines. Its sale has them, earlier in the same session.
@@ -114,14 +114,17 @@ impl Reader<'_> {
             up_to = number - 1;
             let event = self.till_receipt(till, number)?.map(|(receipt, _annotations)| receipt.event);
             let Some(ReceiptEvent::Traded { sold, returned, .. }) = event else { continue };
-            if let Some(sold) = sold.filter(|sold| sold.amount != 0) {
+            let has_cards = self.receipt_extension(till, number)?.is_some_and(|more| !more.cards.is_empty());
+            if let Some(sold) = sold.filter(|sold| sold.amount != 0 || has_cards) {
                 match (number >= first, voided.remove(&sold.order)) {
                     (true, false) => sums.add(&TaxShares::of_lines(&sold.lines)),
                     (false, true) => sums.subtract(&TaxShares::of_lines(&sold.lines)),
                     (true, true) | (false, false) => {}
                 }
             }
-            if let Some(returned) = returned.filter(|returned| number >= first && returned.amount != 0) {
+            if let Some(returned) =
+                returned.filter(|returned| number >= first && (returned.amount != 0 || has_cards))
+            {
                 if returned.lines.is_empty() && !till.office().is_venue_office() {
                     voided.insert(returned.order);
                 }

@@ -97,16 +97,27 @@ impl LedgerEntry<'_> {
         self.tables.offices.delete_record::<UnconfirmedSale>(office.0, order.0)?;
         // A branch may have yet to report the sale.
         let Some(order) = tables::read_order(&*self.tables.orders, order)? else { return Ok(()) };
+        // The card payment of a basket names its last order.
+        if order.is_basket_member() {
+            for other in self.basket_members(&order)? {
+                self.tables.offices.delete_record::<UnconfirmedSale>(office.0, other.id.0)?;
+                self.announce_released_sale(&other)?;
+            }
+        }
+        self.announce_released_sale(&order)
+    }
+
+    fn announce_released_sale(&mut self, order: &Order) -> Result<(), FatalError> {
         if order.status == OrderStatus::Booked {
-            self.drop_party_of_buyer(&order)?;
-            return self.notify_buyer(&order, OrderNotice::Booked);
+            self.drop_party_of_buyer(order)?;
+            return self.notify_buyer(order, OrderNotice::Booked);
         }
         let Some(owed) = order.refunds.iter().rposition(|refund| refund.status == RefundStatus::Requested)
         else {
             return Ok(());
         };
         // The seller canceled the order in the meantime. The cast is safe: the index is a refund's id.
-        self.notify_buyer(&order, OrderNotice::Cancelled { refund: Some(RefundId(owed as u16)) })
+        self.notify_buyer(order, OrderNotice::Cancelled { refund: Some(RefundId(owed as u16)) })
     }
 
     /// Returns whether a till sold the order, and still waits for the card.

@@ -10,6 +10,7 @@ use crate::error::FatalError;
 use crate::history::Actor;
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::office::rows::OfficeRows;
+use crate::office::till_basket::ReceiptExtension;
 use crate::office::till_exchange::{PricedReturn, RefundSource};
 use crate::office::till_tax::{RefundTax, TaxShares};
 use crate::order::{Order, RefundId, RefundStatus};
@@ -96,13 +97,19 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Stores the tax of the amount that a receipt returns.
+    /// Stores the tax of the amount that a receipt returns, and its refunds to cards.
     pub(super) fn store_returned_tax(
         &mut self,
         till: TillId,
         receipt: u64,
         priced: &PricedReturn,
     ) -> Result<(), FatalError> {
+        if !priced.cards.is_empty() {
+            let cards = priced.cards.clone();
+            let extension =
+                ReceiptExtension { first_receipt: receipt, last_receipt: receipt, cards, issued: None };
+            self.tables.offices.put_record(till.0, receipt.into(), &extension)?;
+        }
         let Some(tax) = self.tax_of_return(till, priced)? else { return Ok(()) };
         self.tables.offices.put_record(till.0, receipt.into(), &tax)
     }
@@ -113,7 +120,9 @@ impl LedgerEntry<'_> {
         till: TillId,
         priced: &PricedReturn,
     ) -> Result<Option<TaxShares>, FatalError> {
-        let Some(mut tax) = priced.tax.clone().filter(|_tax| priced.lines.amount != 0) else {
+        let Some(mut tax) =
+            priced.tax.clone().filter(|_tax| priced.lines.amount != 0 || !priced.cards.is_empty())
+        else {
             return Ok(None);
         };
         for refund in &priced.earlier_refunds {

@@ -67,7 +67,7 @@ impl LedgerEntry<'_> {
             original_hash: None,
             cash_increment: 0,
         };
-        self.issue_receipt(id, till, &receipt, &settlement.job)
+        self.issue_receipt(id, &mut till, &receipt, &settlement.job)
     }
 }
 

@@ -1,5 +1,9 @@
 //! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
+mod basket_items;
+mod basket_returns;
+mod basket_sales;
+mod baskets;
 mod deferred_trades;
 mod exchanges;
 
@@ -16,12 +20,13 @@ use crate::change::OrderNotice;
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::hold::Hold;
-use crate::ids::{HoldId, OfficeId, OrderId, TillId};
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::money::Currency;
 use crate::office::OfficeRefusal;
 use crate::office::allotment::{Consignment, CounterSale};
 use crate::office::counter_pricing::PricedSale;
 use crate::office::member::{ClerkPermission, ClerkPermissions};
+use crate::office::payments::PaymentTotals;
 use crate::office::pending_exchange::PendingExchange;
 use crate::office::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::office::till::{
@@ -95,6 +100,10 @@ impl LedgerEntry<'_> {
             self.check_return_rules(id, session, back, sale.is_some(), clerk.permissions)?;
         }
         let (due, card_due) = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
+        if card_due > 0 && back.as_ref().is_some_and(|back| !back.priced.cards.is_empty()) {
+            // The receipt would list a refund to the gift card that a declined payment prevents.
+            return Err(invalid_refusal("return the tickets that a gift card or pass paid for separately"));
+        }
         // All checks passed; no rejection past this point.
         let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         let (sale, back) = match (sale, back) {
@@ -106,29 +115,40 @@ impl LedgerEntry<'_> {
             immediate => immediate,
         };
         let cause = Cause { reason: &reason, actor: clerk.actor.clone() };
-        let returned = back.map(|back| self.apply_return(id, till, back, increment, &cause)).transpose()?;
+        let receipt = till.receipts + 1;
+        let returned =
+            back.map(|back| self.apply_return(id, till, receipt, back, increment, &cause)).transpose()?;
         let sold = sale.map(|sale| self.apply_sale(id, till, sale, tender, &clerk.actor)).transpose()?;
         if uses_card(tender)
             && let Some(lines) = sold.as_ref().or(returned.as_ref())
         {
-            // If the returned order's card payment was never confirmed, do not refund it to the card.
-            let is_undone = |unpaid: &mut PendingCardPayment| {
-                unpaid.amount > 0 && returned.as_ref().is_some_and(|lines| lines.order == unpaid.order)
-            };
-            let (mut amount, receipt) = (card_due, till.receipts + 1);
-            for undone in till.unpaid.extract_if(.., is_undone) {
-                amount += undone.amount;
-                let late = PendingCardPayment { amount: -undone.amount, ..undone };
-                self.tables.offices.put_record(id.0, undone.receipt.into(), &ReturnedUnpaidSale(late))?;
-            }
-            if amount != 0 {
-                till.unpaid.push(PendingCardPayment { receipt, order: lines.order, amount });
-            }
+            let due = PendingCardPayment { receipt, order: lines.order, amount: card_due };
+            self.open_card_payment(id, till, due, returned.as_ref().map(|lines| lines.order))?;
         }
         for lines in sold.iter().chain(&returned) {
             self.announce_confirmed_sale(id, till, lines.order)?;
         }
         Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }))
+    }
+
+    /// Adds an amount for the terminal. If the `returned` order's card payment was never confirmed, it is not refunded.
+    fn open_card_payment(
+        &mut self,
+        id: TillId,
+        till: &mut Till,
+        mut due: PendingCardPayment,
+        returned: Option<OrderId>,
+    ) -> Result<(), FatalError> {
+        for undone in till.unpaid.extract_if(.., |unpaid| unpaid.amount > 0 && returned == Some(unpaid.order))
+        {
+            due.amount += undone.amount;
+            let late = PendingCardPayment { amount: -undone.amount, ..undone };
+            self.tables.offices.put_record(id.0, undone.receipt.into(), &ReturnedUnpaidSale(late))?;
+        }
+        if due.amount != 0 {
+            till.unpaid.push(due);
+        }
+        Ok(())
     }
 
     fn check_sale<'s>(
@@ -190,17 +210,34 @@ impl LedgerEntry<'_> {
             SeatSource::Free | SeatSource::Reserved(..) => (OrderId(self.next_id(performance)), reference),
         };
         let lines = ReceiptLines::for_sale(order, performance, &priced, &payments);
-        let mut made = CounterSale {
+        let made = CounterSale {
             payments,
             ..self.build_counter_sale(order, sale, priced, tender.method(), reference, clerk)
         };
+        if let SeatSource::Allotted(pick) = source {
+            self.record_branch_sale(id.office(), *pick, made, Some((id.number(), till.sessions)))?;
+            return Ok(lines);
+        }
+        let mut order = self.seat_counter_order(performance, made, source)?;
+        if uses_card(tender) {
+            self.steps.mark_unconfirmed(self, id, order.id)?;
+        }
+        let notice = self.book_sale(&mut order, false)?;
+        self.save_counter_order(&mut order, notice)?;
+        Ok(lines)
+    }
+
+    /// Builds an order of the venue's own office, and takes its seats and the uses of its promo code.
+    fn seat_counter_order(
+        &mut self,
+        performance: PerformanceId,
+        mut made: CounterSale,
+        source: SeatSource,
+    ) -> Result<Order, FatalError> {
+        let order = made.order;
         let is_hold_counted = matches!(source, SeatSource::Reserved(..)) && !self.separates_counter_sales();
         let (from, hold) = match source {
-            SeatSource::Allotted(pick) => {
-                self.record_branch_sale(id.office(), *pick, made, Some((id.number(), till.sessions)))?;
-                return Ok(lines);
-            }
-            SeatSource::Free => (FREE_SEAT, HoldId(order.0)),
+            SeatSource::Free | SeatSource::Allotted(_) => (FREE_SEAT, HoldId(order.0)),
             SeatSource::Reserved(id, hold, name) => {
                 self.remove_hold(id, &hold)?;
                 if made.buyer.name.is_empty() {
@@ -211,17 +248,12 @@ impl LedgerEntry<'_> {
         };
         let inventory = self.inventory_mut(performance)?;
         inventory.transition_seats(without_prices(&made.places), from, booked_by(order))?;
-        let mut order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
+        let order = Order { hold, ..made.to_order(performance, &inventory.offer.terms) };
         if !is_hold_counted {
             self.count_order_hold(&order)?;
         }
         self.consume_code(performance, order.pricing.as_deref())?;
-        if uses_card(tender) {
-            self.steps.mark_unconfirmed(self, id, order.id)?;
-        }
-        let notice = self.book_sale(&mut order, false)?;
-        self.save_counter_order(&mut order, notice)?;
-        Ok(lines)
+        Ok(order)
     }
 
     pub(in crate::apply) fn mark_unconfirmed(
@@ -263,12 +295,16 @@ impl LedgerEntry<'_> {
         order: &mut Order,
         notice: OrderNotice,
     ) -> Result<(), FatalError> {
+        self.announce_counter_order(order, notice)?;
+        self.save_order(order)
+    }
+
+    fn announce_counter_order(&mut self, order: &Order, notice: OrderNotice) -> Result<(), FatalError> {
         self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
         if !self.is_unconfirmed_sale(order)? {
             self.drop_party_of_buyer(order)?;
         }
-        self.notify_buyer(order, notice)?;
-        self.save_order(order)
+        self.notify_buyer(order, notice)
     }
 
     fn check_return(
@@ -304,10 +340,10 @@ impl LedgerEntry<'_> {
             return Ok(CheckedReturn { priced, currency: session.currency, undo, frees_used_seats: false });
         }
         let order = self.load_order(back.order)?;
-        if till.unpaid.iter().all(|unpaid| unpaid.order != order.id)
+        if (order.is_basket_member() || till.unpaid.iter().all(|unpaid| unpaid.order != order.id))
             && self.steps.awaits_card_elsewhere(self, &order)?
         {
-            // The card is at a branch, and may never be charged.
+            // The card is at a branch or pays for a whole basket, and may never be charged.
             return Err(OfficeRefusal::CardsOpen.into());
         }
         let chosen = match back.tickets.as_deref() {
@@ -368,6 +404,7 @@ impl LedgerEntry<'_> {
         &mut self,
         id: TillId,
         till: &mut Till,
+        receipt: u64,
         back: CheckedReturn,
         cash_increment: i64,
         cause: &Cause<'_>,
@@ -381,7 +418,7 @@ impl LedgerEntry<'_> {
             ReturnTarget::Allotted(both) => self.void_branch_sale(office, both.0, both.1, &cause.actor)?,
         }
         self.pay_out_shares(&back.priced.payers, cash_increment, &cause.actor)?;
-        self.store_returned_tax(id, till.receipts + 1, &back.priced)?;
+        self.store_returned_tax(id, receipt, &back.priced)?;
         Ok(back.priced.lines)
     }
 }
@@ -432,11 +469,7 @@ fn validate_tender(
         .chain(back.iter().flat_map(|back| &back.priced.lines.payments));
     let totals = trade.tender.totals(due, payments);
     if let Tender::Cash { given } | Tender::Split { given, .. } = trade.tender {
-        let cash = totals.cash + totals.rounding;
-        if given.is_some_and(|given| !(cash.max(0)..=PRICE_MAX).contains(&given)) {
-            return Err(OfficeRefusal::OtherAmount { due }.into());
-        }
-        check_drawer_balance(session, cash)?;
+        check_cash(session, totals, given, due)?;
     }
     if uses_card(&trade.tender)
         && till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS
@@ -445,6 +478,20 @@ fn validate_tender(
         return Err(OfficeRefusal::CardsOpen.into());
     }
     Ok((due, totals.card))
+}
+
+/// Checks that the customer's cash covers a payment, and the drawer a payout.
+fn check_cash(
+    session: &Session,
+    totals: PaymentTotals,
+    given: Option<i64>,
+    due: i64,
+) -> Result<(), OfficeRefusal> {
+    let cash = totals.cash + totals.rounding;
+    if given.is_some_and(|given| !(cash.max(0)..=PRICE_MAX).contains(&given)) {
+        return Err(OfficeRefusal::OtherAmount { due });
+    }
+    check_drawer_balance(session, cash)
 }
 
 const fn uses_card(tender: &Tender) -> bool {

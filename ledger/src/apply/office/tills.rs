@@ -132,7 +132,7 @@ impl LedgerEntry<'_> {
             original_hash: None,
             cash_increment,
         };
-        self.issue_receipt(id, till, &receipt, job)
+        self.issue_receipt(id, &mut till, &receipt, job)
     }
 
     pub(super) fn next_receipt_number(&self, id: TillId, till: &mut Till) -> u64 {
@@ -147,19 +147,16 @@ impl LedgerEntry<'_> {
     pub(super) fn issue_receipt(
         &mut self,
         id: TillId,
-        till: Till,
+        till: &mut Till,
         receipt: &Receipt,
         job: &DeviceJob,
     ) -> CommandResult {
         let number = receipt.number;
-        let till = Till {
-            receipts: number,
-            hash: receipt.hash(),
-            session: Session::apply_receipt(till.session, receipt),
-            ..till
-        };
+        till.receipts = number;
+        till.hash = receipt.hash();
+        till.session = Session::apply_receipt(till.session, receipt);
         self.tables.offices.put_record(id.0, number.into(), receipt)?;
-        self.tables.offices.put_record(id.office().0, id.number().into(), &till)?;
+        self.tables.offices.put_record(id.office().0, id.number().into(), &*till)?;
         if id.office().is_venue_office() {
             self.steps.journal_drawer(self, id, receipt)?;
         }
@@ -199,6 +196,9 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         let mut order = self.load_order(id)?;
+        if order.is_in_basket() {
+            self.check_sale_confirmed(&order)?;
+        }
         let party = Party::Clerk(clerk.permissions);
         let decisions =
             order.valid_tickets().map(|(index, _ticket)| order.permits(Action::Reprint, party, index, false));

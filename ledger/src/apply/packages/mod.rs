@@ -5,6 +5,7 @@ mod kept_seats;
 mod renewals;
 mod sales;
 
+pub(super) use self::sales::CheckedPackage;
 use std::collections::BTreeSet;
 
 use super::{ApplyError, LedgerEntry};

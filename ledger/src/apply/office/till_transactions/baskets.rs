@@ -1,0 +1,112 @@
+//! The steps that all of a till's [basket trades](crate::office::till_basket) share: checks, the quote and receipts.
+
+use super::check_cash;
+use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::extended::ExtendedOutcome;
+use crate::history::Actor;
+use crate::ids::CardId;
+use crate::office::payments::PaymentTotals;
+use crate::office::rows::OfficeRows;
+use crate::office::till::{DeviceJob, Receipt, ReceiptEvent, ReceiptLines, Session, Tender, Till};
+use crate::office::till_basket::{BasketTrade, ReceiptExtension, TillBasket};
+use crate::office::{OfficeOutcome, OfficeRefusal};
+
+/// A request with the state of its till.
+pub(super) struct OpenTill<'r> {
+    pub(super) request: &'r TillBasket,
+    pub(super) till: Till,
+    pub(super) session: Session,
+}
+
+/// The content of one order's receipt.
+pub(super) struct ReceiptPart {
+    pub(super) lines: ReceiptLines,
+    pub(super) tender: Tender,
+    pub(super) cards: Vec<(CardId, i64)>,
+    pub(super) issued: Option<CardId>,
+}
+
+impl OpenTill<'_> {
+    /// Returns the number that the receipt of the order at `index` will get.
+    pub(super) const fn receipt(&self, index: usize) -> u64 {
+        self.till.receipts + 1 + index as u64
+    }
+
+    pub(super) fn clerk(&self, index: usize) -> Actor {
+        Actor::Clerk {
+            name: self.request.clerk.clone(),
+            receipt: Some((self.request.till, self.receipt(index))),
+        }
+    }
+
+    /// Checks the trade's money against the clerk's screen, the customer's cash and the drawer.
+    pub(super) fn check_totals(&self, totals: PaymentTotals, given: Option<i64>) -> Result<(), ApplyError> {
+        let due = totals.cash + totals.card;
+        if self.request.expected.is_some_and(|expected| expected != due) {
+            return Err(OfficeRefusal::OtherAmount { due }.into());
+        }
+        Ok(check_cash(&self.session, totals, given, due)?)
+    }
+}
+
+impl LedgerEntry<'_> {
+    pub(in crate::apply) fn trade_at_till(&mut self, request: &TillBasket) -> ExtendedCommandResult {
+        let id = request.till;
+        if !id.office().is_venue_office() {
+            return Err(OfficeRefusal::OtherOffice.into());
+        }
+        let mut till: Till = self.tables.offices.one(id.office().0, id.number().into())?.unwrap_or_default();
+        let session = till.session.ok_or(OfficeRefusal::TillClosed)?;
+        self.next_receipt_number(id, &mut till);
+        let at = OpenTill { request, till, session };
+        match &request.trade {
+            BasketTrade::Sale(sale) => self.sell_till_basket(at, sale),
+            BasketTrade::Void { receipt, reason, frees_used_seats } => {
+                self.void_till_basket(at, *receipt, reason, *frees_used_seats)
+            }
+            BasketTrade::Credit(back) => self.return_for_credit(at, back),
+        }
+    }
+
+    /// Issues the receipts of a sale, or those of a return if there is a `reason`. Returns the last one.
+    pub(super) fn issue_basket_receipts(
+        &mut self,
+        at: OpenTill<'_>,
+        parts: Vec<ReceiptPart>,
+        reason: Option<&str>,
+    ) -> ExtendedCommandResult {
+        let first_receipt = at.receipt(0);
+        let last_receipt = at.receipt(parts.len() - 1);
+        let OpenTill { request, mut till, session } = at;
+        for (number, ReceiptPart { lines, tender, cards, issued }) in (first_receipt..).zip(parts) {
+            let (amount, sold, returned) = if reason.is_some() {
+                (-lines.amount, None, Some(lines))
+            } else {
+                (lines.amount, Some(lines), None)
+            };
+            let reason = reason.unwrap_or_default().to_owned();
+            let receipt = Receipt {
+                number,
+                session: till.sessions,
+                at_ms: self.at.now_ms,
+                clerk: request.clerk.clone(),
+                currency: session.currency,
+                amount,
+                event: ReceiptEvent::Traded { sold, returned, reason, tender },
+                follows: till.hash,
+                original_hash: None,
+                cash_increment: 0,
+            };
+            let prints = request.job.prints.clone().filter(|_language| number == last_receipt);
+            self.issue_receipt(
+                request.till,
+                &mut till,
+                &receipt,
+                &DeviceJob { prints, signs: request.job.signs },
+            )?;
+            let extension = ReceiptExtension { first_receipt, last_receipt, cards, issued };
+            self.tables.offices.put_record(request.till.0, number.into(), &extension)?;
+        }
+        Ok(Ok(ExtendedOutcome::Base(OfficeOutcome::Receipt(last_receipt).into())))
+    }
+}

@@ -1,0 +1,172 @@
+//! A till's trades that have several orders, a [package](crate::packages) or [cards](crate::cards).
+//!
+//! The orders form a [basket](crate::basket), whose first order has the payment. Each order gets a receipt with its
+//! share of that payment. The last receipt has the cash rounding, the change, the terminal's amount and the print job.
+//! A receipt's amount leaves out gift cards and passes, which its [`ReceiptExtension`] lists.
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use super::member::ClerkPermissions;
+use super::till::{DeviceJob, RequestedSeats, Return, Tender};
+use crate::cards::CardCredential;
+use crate::checkout::HoldOptions;
+use crate::command::{Secret, Selection};
+use crate::error::FatalError;
+use crate::ids::{CardId, PackageId, PerformanceId, RenewalId, TillId};
+use crate::office::rows::OfficeRows;
+use crate::order::Buyer;
+use crate::pricing::OrderLine;
+use crate::purchase::TillPayment;
+use crate::read::Reader;
+
+/// Arguments of [`ExtendedCommand::TradeAtTill`](crate::ExtendedCommand::TradeAtTill).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 9)]
+#[non_exhaustive]
+pub struct TillBasket {
+    /// An open till of the venue's own office.
+    pub till: TillId,
+    /// The sale or return.
+    pub trade: BasketTrade,
+    /// Pays the part of a sale that cards leave. A return uses the original methods instead.
+    pub tender: Tender,
+    /// The amount shown to the clerk, before cash rounding. The trade is rejected if the actual amount differs.
+    pub expected: Option<i64>,
+    /// The secret of the new orders, or of the new credit.
+    pub secret: Secret,
+    /// Name of the clerk.
+    pub clerk: String,
+    /// The clerk's permissions.
+    pub permissions: ClerkPermissions,
+    /// Signing and printing to queue.
+    pub job: DeviceJob,
+    /// Whether to stop after the checks and return a [`BasketAmounts`]. A quote thus cannot differ from its trade.
+    pub is_quote: bool,
+}
+
+/// The content of a [`TillBasket`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum BasketTrade {
+    /// Sells all items or none.
+    #[stored(since = 20)]
+    Sale(BasketSale),
+    /// Returns the valid tickets of a basket that this till sold.
+    #[stored(since = 20, fields = 3)]
+    Void {
+        /// The number of any of the basket's receipts.
+        receipt: u64,
+        /// See [`Return::reason`].
+        reason: String,
+        /// See [`Return::frees_used_seats`].
+        frees_used_seats: bool,
+    },
+    /// Returns tickets, and pays their money into a new card.
+    #[stored(since = 20)]
+    Credit(Return),
+}
+
+/// Items of one seller, with each performance at most once.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct BasketSale {
+    /// The items to sell.
+    pub items: Vec<BasketItem>,
+    /// The gift cards and passes that pay.
+    pub cards: Vec<CardCredential>,
+    /// The buyer. Name and e-mail address may be empty, and a renewal then takes the subscriber's.
+    pub buyer: Buyer,
+    /// The seller of record.
+    pub seller: String,
+}
+
+/// One item of a [`BasketSale`].
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum BasketItem {
+    /// Seats of one performance. Their promo code is dropped if it fails here but applies to another item.
+    #[stored(since = 20, fields = 3)]
+    Tickets(PerformanceId, RequestedSeats, Option<Box<HoldOptions>>),
+    /// A complete set. A series lists only its next date. A renewal can also select its kept seats.
+    #[stored(since = 20, fields = 3)]
+    Package(PackageId, Option<RenewalId>, Vec<(PerformanceId, Selection)>),
+    /// One card of a [product](crate::card_products), with its amount and its preprinted code.
+    #[stored(since = 20, fields = 3)]
+    Card(PerformanceId, Option<i64>, Option<CardCredential>),
+}
+
+/// The quote for a [`TillBasket`], in minor units. Refunds are negative.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct BasketAmounts {
+    /// The money that passes through the drawer and the terminal.
+    pub payments: Vec<TillPayment>,
+    /// The sum that gift cards and passes pay.
+    pub cards: i64,
+    /// The all-in price of each ticket and card that is sold.
+    pub prices: Vec<i64>,
+    /// The lines of all new orders.
+    pub lines: Vec<OrderLine>,
+}
+
+/// Accompanies each receipt of a [`TillBasket`], and any other receipt that refunds to a card.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 20, fields = 4)]
+#[non_exhaustive]
+pub struct ReceiptExtension {
+    /// The number of the trade's first receipt.
+    pub first_receipt: u64,
+    /// The number of the trade's last receipt.
+    pub last_receipt: u64,
+    /// The minor units that each card paid for this receipt. Refunds are negative.
+    pub cards: Vec<(CardId, i64)>,
+    /// The card that this receipt sold or issued as credit.
+    pub issued: Option<CardId>,
+}
+
+impl TillBasket {
+    /// Creates a trade with the default permissions, whose receipts are neither signed nor printed.
+    #[must_use]
+    pub fn new(till: TillId, trade: BasketTrade, tender: Tender, secret: Secret, clerk: String) -> Self {
+        let permissions = ClerkPermissions::default();
+        let job = DeviceJob::default();
+        Self { till, trade, tender, expected: None, secret, clerk, permissions, job, is_quote: false }
+    }
+}
+
+impl BasketItem {
+    /// Returns a performance or product that identifies the item's seller.
+    #[must_use]
+    pub fn performance(&self) -> Option<PerformanceId> {
+        match self {
+            Self::Tickets(id, ..) | Self::Card(id, ..) => Some(*id),
+            Self::Package(.., dates) => dates.first().map(|date| date.0),
+        }
+    }
+}
+
+/// Each query fails on a storage error or a corrupt record.
+impl Reader<'_> {
+    /// Returns `None` for a plain receipt.
+    pub fn receipt_extension(
+        &self,
+        till: TillId,
+        number: u64,
+    ) -> Result<Option<ReceiptExtension>, FatalError> {
+        self.read_office_record(till.0, number.into())
+    }
+
+    /// Sums the amounts that gift cards and passes paid on the receipts `first..=last`, minus the refunds to them.
+    pub fn receipts_paid_by_cards(&self, till: TillId, first: u64, last: u64) -> Result<i64, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(0) };
+        let mut sum = 0;
+        for number in rows.items_between::<ReceiptExtension>(till.0, first.into(), last.into())? {
+            let extension: Option<ReceiptExtension> = rows.one(till.0, number)?;
+            sum += extension.iter().flat_map(|extension| &extension.cards).map(|part| part.1).sum::<i64>();
+        }
+        Ok(sum)
+    }
+}
