@@ -63,7 +63,7 @@ fn issue(ledger: &mut TestLedger, seller: u128, order: OrderId, address: &str) -
     )))))
 }
 
-fn document_request(seller: u128, order: OrderId, address: &str) -> DocumentRequest {
+pub(crate) fn document_request(seller: u128, order: OrderId, address: &str) -> DocumentRequest {
     let heading = DocumentHeading {
         organization: OrganizationId(seller),
         seller: "Riverside Ltd".to_owned(),

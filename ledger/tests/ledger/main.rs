@@ -17,6 +17,7 @@
 
 mod accounting;
 mod bank_transfers;
+mod baskets;
 mod booking_numbers;
 mod buyer_corrections;
 mod caches;

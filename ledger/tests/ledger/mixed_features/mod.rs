@@ -19,6 +19,7 @@
 //! | [`answers`] | separate sequences in which staff correct answers |
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
+//! | [`baskets`] | separate sequences, with their own model, in which several orders share a payment |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
@@ -66,6 +67,7 @@
 mod abandoned_exchanges;
 mod answers;
 mod bank_transfers;
+mod baskets;
 mod bookkeeping;
 mod books;
 mod cancellations;
