@@ -240,9 +240,9 @@ impl LedgerEntry<'_> {
     ) -> Result<Vec<(Order, SeatAvailability)>, ApplyError> {
         let mut members: Vec<(Order, SeatAvailability)> = Vec::new();
         for member in self.basket_members(first)? {
-            let mut earlier = members.iter().map(|(other, _seats)| other).chain([first]);
             // Each order is checked by itself, which cannot show that one capacity or code has room for two.
-            let competes = earlier.any(|other| shares_limits(&member, other));
+            let competes = shares_limits(&member, first)
+                || members.iter().any(|(other, _seats)| shares_limits(&member, other));
             let seats = if competes && !member.occupies_seats() {
                 SeatAvailability::Gone("the basket had expired when the payment arrived")
             } else if came == CaptureTiming::Now && self.is_claim_displaced(&member)? {
