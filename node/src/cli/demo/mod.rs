@@ -1,5 +1,6 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
+mod cards;
 mod customer;
 mod history;
 mod ports;
@@ -160,6 +161,11 @@ impl DemoOutput {
             text.push_str(&format!(
                 "\nTo try fees and add-ons, book \"{title}\" with the promo code {code}.\n\
                  \"Halcyon All Night\" is a standing night, and the Grand Lake Theatre uses price lists.\n"
+            ));
+            text.push_str(&format!(
+                "That cinema accepts the gift card {} and the pass {}.\n",
+                cards::GIFT_CARD_CODE,
+                cards::PASS_CODE
             ));
         }
         if self.nodes.len() > 1 {

@@ -44,7 +44,7 @@ pub(super) async fn allow_exchanges(node: &Node) -> Result<(), CliError> {
     DemoSeller::new(node).await?.add_layer(TermsScope::Organization, layer).await
 }
 
-/// Adds the events' terms, the promo code, and the cinema's price lists and clerk to the imported catalog.
+/// Adds the events' terms, the promo code, and the cinema's price lists, cards and clerk to the imported catalog.
 pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
     let seller = DemoSeller::new(node).await?;
     let forms: BTreeMap<String, PartialTermsForm> = serde_json::from_str(EVENT_TERMS)?;
@@ -54,7 +54,8 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
         faults.finish().map_err(|_faults| CliError::new("config/demo-rules.json is invalid"))?;
         seller.add_layer(TermsScope::Event(seller.first_performance(&key)?.event), layer).await?;
     }
-    let cinema = seller.first_performance(PRICE_LISTS[0].2)?.venue;
+    let matinee = seller.first_performance(PRICE_LISTS[0].2)?;
+    let cinema = matinee.venue;
     for (number, (name, minutes, film)) in (1..).zip(PRICE_LISTS) {
         let performance = seller.first_performance(film)?;
         let mut list = TermsLayer::new(node.app().replica.catalog_cache().read().current_terms(&performance));
@@ -65,6 +66,7 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
     }
     seller.remove_redundant_overrides(cinema).await?;
     Box::pin(enroll_clerk(node, cinema)).await?;
+    Box::pin(super::cards::add(&seller.context, seller.organization, &matinee)).await?;
     let (selling, event) = (&node.app().selling, seller.first_performance(EVENT_KEY)?.event);
     if Box::pin(selling.promo_codes(event, Some(PROMO_CODE))).await?.codes.is_empty() {
         let code = PromoCode {
