@@ -487,6 +487,7 @@ routes! {
     DELETE "/v1/holds/{id}"                                       Id       Holder                      Usual Small Api  1 Never  NoStore Off    => HOLD_DELETE;
     POST   "/v1/holds/{id}/extension"                             Id       Holder                      Usual Small Api  1 Never  NoStore Off    => HOLD_EXTENSION;
     POST   "/v1/bookings"                                         HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => BOOKINGS;
+    POST   "/v1/purchases"                                        HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => PURCHASES;
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
@@ -756,6 +757,7 @@ routes! {
     POST   "/checkout/{id}/changes"                               Id       Holder                      Usual Small Page 4 Never  NoStore Off    +SellerHost => PAGE_CHECKOUT_CHANGES_POST;
     POST   "/checkout/{id}/extension"                             Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_EXTENSION;
     POST   "/checkout/{id}/release"                               Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_RELEASE;
+    GET    "/basket"                                              FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BASKET;
     GET    "/bookings"                                            FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BOOKINGS;
     POST   "/bookings"                                            FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_BOOKINGS_FORGET;
     GET    "/bookings/{id}"                                       Id       Holder(ViewOrders)          Usual Small Page 1 Never  NoStore Read("bookings.view") +SellerHost => PAGE_BOOKING;

@@ -4,7 +4,7 @@
  */
 
 import { announcer, make } from "./elements.js";
-import { amend } from "./hold/own.js";
+import { noteCheckout } from "./hold/own.js";
 import { markLimits } from "./steppers.js";
 import { t } from "./texts.js";
 
@@ -94,11 +94,10 @@ function show(page) {
   find("[data-testid=pay]").dataset.busy = find("[data-testid=pay]", page).dataset.busy;
   markLimits(order);
   if (wasOpen) find("#code-box")?.setAttribute("open", "");
-  if (focused) (document.getElementById(focused) ?? find("#code-button"))?.focus({ preventScroll: true });
+  if (focused) (document.getElementById(focused) ?? find("#code-button, #remove-code"))?.focus({ preventScroll: true });
   find("#checkout-notices > *")?.scrollIntoView({ block: "nearest" });
   say(find(".fault", order)?.textContent ?? find(".total", order).innerText);
-  const { hold = "", seats = "[]" } = find("[data-hold]", page).dataset;
-  amend(hold, { seats: JSON.parse(seats) });
+  noteCheckout(find("[data-hold]", page).dataset);
   showPayment(page);
 }
 

@@ -1,7 +1,7 @@
 /** The checkout: how long the seats are kept, and that a payment takes a moment. */
 
 import { announcer, make } from "./elements.js";
-import { amend } from "./hold/own.js";
+import { noteCheckout } from "./hold/own.js";
 import { t } from "./texts.js";
 import { clock } from "./words.js";
 
@@ -34,7 +34,7 @@ async function extendHold(button) {
     const line = box.querySelector("p");
     document.querySelector(".timer p").replaceWith(line);
     count(line.querySelector("[data-testid=countdown]"));
-    amend(box.dataset.hold, { until: Date.now() + Number(box.dataset.holdLeft) });
+    noteCheckout(box.dataset);
     notices.querySelector("[data-extension-failed]")?.remove();
     // The button disappears, so the new deadline takes the focus and is read out.
     line.tabIndex = -1;

@@ -127,6 +127,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_WAITLIST_ACCEPTANCE, selling::waitlist::accept)
         .route(&routes::PAGE_CARD_BALANCE, selling::card_balance::show_balance_form)
         .route(&routes::PAGE_CARD_BALANCE_POST, selling::card_balance::show_balance)
+        .route(&routes::PAGE_BASKET, selling::basket_cookie::show_basket)
         .route(&routes::PAGE_CHECKOUT, selling::checkout::show_checkout)
         .route(&routes::PAGE_CHECKOUT_POST, selling::checkout::place_order)
         .route(&routes::PAGE_CHECKOUT_CHANGES, selling::checkout::show_checkout)

@@ -162,18 +162,33 @@ pub fn render_pdf_with_seller(
     seller: &PrintableSeller,
     paper: PaperFormat,
 ) -> Result<Vec<u8>, PrintError> {
-    build_document(&sheet.title, &sheet.language, |document, tags| match paper {
-        PaperFormat::A4 => sheet.tickets.chunks(2).try_for_each(|pair| {
-            add_page(document, tags, A4_SIZE, |pen| draw_two_tickets(pen, sheet, seller, pair))
-        }),
-        PaperFormat::Home => sheet.tickets.iter().try_for_each(|ticket| {
-            add_page(document, tags, A4_SIZE, |pen| draw_foldable_ticket(pen, sheet, seller, ticket))
-        }),
-        PaperFormat::Receipt => sheet.tickets.iter().try_for_each(|ticket| {
-            let mut column = lay_out_roll_ticket(sheet, ticket);
-            column.push_styled_text(SMALL_STYLE, &seller.legal_details, SELLER_LINES_MAX);
-            add_roll_page(document, tags, &column)
-        }),
+    render_bookings_pdf(std::slice::from_ref(sheet), seller, paper)
+}
+
+/// Like [`render_pdf_with_seller`], for several bookings. Each starts on a new page, and the first names the document.
+///
+/// # Errors
+/// Fails if there is no booking, a code is too long or the PDF cannot be written.
+pub fn render_bookings_pdf(
+    sheets: &[PrintableBooking],
+    seller: &PrintableSeller,
+    paper: PaperFormat,
+) -> Result<Vec<u8>, PrintError> {
+    let first = sheets.first().ok_or_else(|| PrintError::Pdf("no booking to print".to_owned()))?;
+    build_document(&first.title, &first.language, |document, tags| {
+        sheets.iter().try_for_each(|sheet| match paper {
+            PaperFormat::A4 => sheet.tickets.chunks(2).try_for_each(|pair| {
+                add_page(document, tags, A4_SIZE, |pen| draw_two_tickets(pen, sheet, seller, pair))
+            }),
+            PaperFormat::Home => sheet.tickets.iter().try_for_each(|ticket| {
+                add_page(document, tags, A4_SIZE, |pen| draw_foldable_ticket(pen, sheet, seller, ticket))
+            }),
+            PaperFormat::Receipt => sheet.tickets.iter().try_for_each(|ticket| {
+                let mut column = lay_out_roll_ticket(sheet, ticket);
+                column.push_styled_text(SMALL_STYLE, &seller.legal_details, SELLER_LINES_MAX);
+                add_roll_page(document, tags, &column)
+            }),
+        })
     })
 }
 

@@ -197,6 +197,17 @@ impl<'a> Quotas<'a> {
         self
     }
 
+    /// Adds the quotas of another order in the same basket. Its free seats add up, and the shared e-mail counts once.
+    pub(crate) fn merge(&mut self, other: Self) {
+        for added in other.charges {
+            match self.charges.iter_mut().find(|known| known.0.subject == added.0.subject) {
+                Some(known) if added.0.kind == QuotaKind::FreeSeats => known.0.amount += added.0.amount,
+                Some(_counted) => {}
+                None => self.charges.push(added),
+            }
+        }
+    }
+
     /// Returns the quotas for a payment method. An order by bank transfer adds numbered documents to the seller's
     /// books, even if it is withdrawn.
     pub(crate) fn for_payment(node: &'a dyn NodeServices, payment: &PaymentChoice, buyer: &Buyer) -> Self {

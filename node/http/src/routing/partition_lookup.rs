@@ -65,6 +65,10 @@ impl RoutingInput<'_> {
                 Some(key) => Some(Partition::Venue(key.office.partition())),
                 None => self.scanned_venue().map(Partition::Venue),
             },
+            RoutingRule::HoldId if self.found.is(&routes::PURCHASES) => {
+                let body: Value = serde_json::from_slice(self.body).ok()?;
+                partition_of_id(body["holds"][0]["hold_id"].as_str()?)
+            }
             RoutingRule::HoldId => partition_of_id(&self.body_field("hold_id")?),
             RoutingRule::HallId => partition_of_id(&self.body_field("hall_id")?),
             RoutingRule::PerformanceId => partition_of_id(&self.body_field("performance_id")?),

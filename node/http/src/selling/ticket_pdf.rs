@@ -53,7 +53,7 @@ impl PaperSizeQuery {
 }
 
 /// Returns a PDF response with the order's valid tickets that the caller holds. If `only` is set, includes
-/// just the ticket with that index.
+/// just the ticket with that index. Otherwise, an order of a basket brings those of its whole purchase.
 ///
 /// # Errors
 /// `unknown-ticket` if there is no such ticket; `invalid-query` for an unknown paper format.
@@ -66,7 +66,8 @@ pub async fn tickets_pdf_response(
     query: &PaperSizeQuery,
     texts: Texts,
 ) -> Result<Response, Problem> {
-    let printed = render_tickets_pdf(app, order, only, asker, query.parse_size()?, texts).await?;
+    let orders = if only.is_some() { vec![order.clone()] } else { app.selling.dated_orders(order, asker)? };
+    let printed = render_orders_pdf(app, &orders, only, asker, query.parse_size()?, texts).await?;
     let bytes = printed.ok_or_else(|| {
         let words = "the order has no valid ticket that you hold";
         Problem::not_found("ticket").detail(words)
@@ -100,12 +101,29 @@ pub async fn render_tickets_pdf(
     paper: PaperFormat,
     texts: Texts,
 ) -> Result<Option<Vec<u8>>, Problem> {
-    let sheet = build_ticket_sheet(app, order, only, asker, texts)?;
-    if sheet.tickets.is_empty() {
-        return Ok(None);
+    render_orders_pdf(app, std::slice::from_ref(order), only, asker, paper, texts).await
+}
+
+/// Like [`render_tickets_pdf`], for several orders of one seller.
+///
+/// # Errors
+/// If rendering fails.
+pub async fn render_orders_pdf(
+    app: &App,
+    orders: &[Order],
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    paper: PaperFormat,
+    texts: Texts,
+) -> Result<Option<Vec<u8>>, Problem> {
+    let mut sheets = Vec::new();
+    for order in orders {
+        sheets.push(build_ticket_sheet(app, order, only, asker, texts)?);
     }
+    sheets.retain(|sheet| !sheet.tickets.is_empty());
+    let Some(order) = orders.first().filter(|_order| !sheets.is_empty()) else { return Ok(None) };
     let seller = printable_seller(app, order, texts).await?;
-    run_render_job(move || ticket::render_pdf_with_seller(&sheet, &seller, paper)).await.map(Some)
+    run_render_job(move || ticket::render_bookings_pdf(&sheets, &seller, paper)).await.map(Some)
 }
 
 pub(super) async fn printable_seller(

@@ -1,10 +1,10 @@
-/** The bar at the foot of the window with one's own hold: how long it lasts, and after its end the way back to the same show. */
+/** Shows the basket on shop pages: its count in the header, and a bar with the time left or, once it has expired, a link back. */
 
 import { sendForm, visit } from "../api.js";
 import { announcer, make } from "../elements.js";
 import { t } from "../texts.js";
 import { clock } from "../words.js";
-import { amend, holds, isLive, watch } from "./own.js";
+import { amend, amendBasket, holds, isLive, watch } from "./own.js";
 
 /** @import { Hold } from "./own.js" */
 
@@ -12,6 +12,7 @@ const bar = make("aside", { class: "hold-bar", "aria-label": t("own-hold"), "dat
 const spoken = make("span", { class: "visually-hidden", "aria-live": "polite" });
 const content = make("div");
 const timer = make("span", { role: "timer" });
+const badge = make("b", { "data-testid": "basket-count" });
 const say = announcer(spoken);
 let shown = "";
 let ticking = 0;
@@ -22,16 +23,22 @@ watch(show);
 /** Of several holds, the one that ends first; one that has lapsed only if no other is running. */
 function show() {
   clearTimeout(ticking);
+  const live = holds().filter(isLive);
+  const count = live.reduce((sum, hold) => sum + (hold.count ?? 0), 0);
+  badge.textContent = String(count);
+  if (count === 0) badge.remove();
+  else if (!badge.isConnected) document.querySelector(".basket-link")?.append(" ", badge);
   const open = holds().filter((hold) => hold.state === "held" && !hold.isDismissed);
-  const hold = open.filter(isLive).sort((one, other) => one.until - other.until)[0] ?? open[0];
+  const hold = open.filter(isLive).sort((one, other) => one.until - other.until)[0] ?? open.find((ended) => !ended.isCard);
   if (!hold) return bar.remove();
   const left = hold.until - Date.now();
   const state = left > 0 ? "held" : "lapsed";
+  const more = live.filter((other) => other.id !== hold.id && hold.basket && other.basket === hold.basket).length;
   // Only the time is written every second, so that a button keeps the focus.
-  if (shown !== `${hold.id} ${state}`) {
-    shown = `${hold.id} ${state}`;
+  if (shown !== `${hold.id} ${state} ${more}`) {
+    shown = `${hold.id} ${state} ${more}`;
     bar.dataset.state = state;
-    content.replaceChildren(...(left > 0 ? running(hold) : lapsed(hold)), dismissal(hold));
+    content.replaceChildren(...(left > 0 ? running(hold, more) : lapsed(hold)), dismissal(hold));
     say(left > 0 ? "" : t("problem-hold-lapsed"));
   }
   timer.textContent = t("still-held", { left: clock(left) });
@@ -39,8 +46,8 @@ function show() {
   if (left > 0) ticking = window.setTimeout(show, (left % 1000) + 1);
 }
 
-/** @param {Hold} hold */
-function running({ id, title }) {
+/** @param {Hold} hold @param {number} more the number of other holds in its basket */
+function running({ id, title }, more) {
   const release = async () => {
     // The policy of a confined box office's page blocks this request, so the checkout has to offer the release.
     document.addEventListener("securitypolicyviolation", ({ blockedURI }) => blockedURI.endsWith("/release") && visit(`/checkout/${id}`), { once: true });
@@ -52,10 +59,10 @@ function running({ id, title }) {
     else visit(`/checkout/${id}`);
   };
   return [
-    make("p", {}, make("strong", {}, title), timer),
+    make("p", {}, make("strong", {}, more > 0 ? t("basket-and-more", { title, count: more }) : title), timer),
     make("div", { class: "row" },
       make("a", { class: "button compact", href: `/checkout/${id}` }, t("go-to-checkout")),
-      make("button", { type: "button", class: "link-button", onclick: release }, t("give-back"))),
+      more > 0 ? "" : make("button", { type: "button", class: "link-button", onclick: release }, t("give-back"))),
   ];
 }
 
@@ -69,5 +76,5 @@ function lapsed({ performance, title }) {
 
 /** @param {Hold} hold */
 function dismissal({ id }) {
-  return make("button", { type: "button", class: "hold-dismiss", "aria-label": t("dismiss"), onclick: () => amend(id, { isDismissed: true }) }, "×");
+  return make("button", { type: "button", class: "hold-dismiss", "aria-label": t("dismiss"), onclick: () => amendBasket(id, { isDismissed: true }) }, "×");
 }

@@ -7,6 +7,9 @@
 /**
  * @typedef {object} Hold
  * @property {string} id
+ * @property {string} [basket] equal for holds that are paid together
+ * @property {number} [count] the tickets or cards that it adds to the basket
+ * @property {boolean} [isCard]
  * @property {string} performance
  * @property {string} title
  * @property {[string, string][]} seats ids with their concessions
@@ -16,7 +19,7 @@
  */
 
 const KEY = "marquee.holds";
-const HOLDS_MAX = 8;
+const HOLDS_MAX = 30;
 /** For so long after its end a hold's seats are offered again. */
 const OFFERED_MS = 30 * 60_000;
 /** @type {Set<() => void>} */
@@ -39,6 +42,21 @@ export function isLive(hold) {
 /** @param {string} id @param {Partial<Hold>} facts */
 export function amend(id, facts) {
   store(holds().map((hold) => (hold.id === id ? { ...hold, ...facts } : hold)));
+}
+
+/** Changes the note of a hold, and those of the other holds in its basket. @param {string} id @param {Partial<Hold>} facts */
+export function amendBasket(id, facts) {
+  const basket = holds().find((hold) => hold.id === id)?.basket;
+  store(holds().map((hold) => (hold.id === id || (basket && hold.basket === basket && hold.state === "held") ? { ...hold, ...facts } : hold)));
+}
+
+/** Notes the holds that a checkout shows. Others have left its basket. @param {DOMStringMap} checkout */
+export function noteCheckout({ notes = "[]", holdLeft }) {
+  /** @type {Hold[]} */
+  const shown = JSON.parse(notes).map((/** @type {Hold} */ hold) => ({ ...hold, until: Date.now() + Number(holdLeft), state: "held" }));
+  const others = holds().filter((other) => shown.every((hold) => hold.id !== other.id && (isLive(other) || other.performance !== hold.performance)));
+  for (const other of others) if (other.state === "held" && other.basket === shown[0]?.basket) other.state = "over";
+  store([...shown, ...others]);
 }
 
 /** Calls `listener` at once, and whenever a tab changes the notes. @param {() => void} listener */
@@ -70,21 +88,20 @@ function dataOf(selector) {
 
 function readPage() {
   const [checkout, booking] = [dataOf("[data-hold]"), dataOf("[data-ordered-hold]")];
-  if (checkout) {
-    const { hold: id, performance, title, seats, holdLeft } = checkout;
-    const others = holds().filter((other) => other.id !== id && (isLive(other) || other.performance !== performance));
-    store([{ id, performance, title, seats: JSON.parse(seats), until: Date.now() + Number(holdLeft), state: "held" }, ...others]);
-  }
-  if (booking) amend(booking.orderedHold, { state: "open" in booking ? "held" : "ordered" });
-  if (dataOf("[data-code=hold-lapsed]")) amend(location.pathname.split("/")[2], { state: "over" });
+  if (checkout) noteCheckout(checkout);
+  if (booking) for (const id of booking.orderedHold.split(".")) amend(id, { state: "open" in booking ? "held" : "ordered" });
+  if (dataOf("[data-code=hold-lapsed]")) amendBasket(location.pathname.split("/")[2], { state: "over" });
 }
 
-addEventListener("submit", ({ target, defaultPrevented }) => {
+addEventListener("submit", ({ target, submitter, defaultPrevented }) => {
   if (defaultPrevented || !(target instanceof HTMLFormElement)) return;
   const [, page, id, step] = new URL(target.getAttribute("action") ?? "", location.href).pathname.split("/");
   if (page === "sign-out") store([]);
   // Not only when the booking is shown: whoever closes the tab while paying must not be told to buy again.
-  if (page === "checkout" && step !== "extension") amend(id, { state: step === "release" ? "over" : "ordered" });
+  if (page === "checkout" && !step) amendBasket(id, { state: "ordered" });
+  if (page === "checkout" && step === "release") {
+    for (const released of (submitter?.dataset.holds ?? id).split(".")) amend(released, { state: "over" });
+  }
 });
 addEventListener("storage", ({ key }) => (key === KEY || key === null) && tell());
 addEventListener("pageshow", ({ persisted }) => persisted && tell());

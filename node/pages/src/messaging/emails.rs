@@ -38,6 +38,7 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
+use crate::messaging::basket_emails::{is_covered, mention_others};
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
@@ -331,6 +332,10 @@ impl MessageComposer {
             return Ok(None);
         }
         self.require_venue_change(&showing, notice, written_ms)?;
+        let basket = self.fetch_basket(&message.draft, &order, notice).await?;
+        if is_covered(&message.draft, &order, notice, &basket) {
+            return Ok(None);
+        }
         if notice == OrderNotice::Declined {
             let words = self.compose_declined_email(texts, &order, &showing, written_ms).await?;
             return Ok(words.map(|words| (words, Vec::new())));
@@ -339,6 +344,9 @@ impl MessageComposer {
         // order.
         if is_outdated(&order, notice) || !has_email(&order.buyer, to) {
             return Ok(None);
+        }
+        if basket.len() > 1 && notice == OrderNotice::Booked {
+            return Box::pin(self.compose_basket_tickets(texts, &message.draft, &order, &basket)).await;
         }
         let may_be_split = order.has_other_orders()
             && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. });
@@ -368,11 +376,15 @@ impl MessageComposer {
         {
             let kept = places.collect::<Vec<_>>().join("; ");
             words.paragraphs.push(texts.with("letter-kept", "places", kept));
+        } else if basket.len() > 1 {
+            mention_others(texts, &mut words, basket.len());
+            words.facts = self.list_dates(texts, &basket)?;
         } else {
             words.facts.extend(places.map(EmailListItem::from));
         }
         if notice == OrderNotice::Booked {
-            words.receipt = Some(Box::new(self.receipt(texts, &order, &showing, &hall)));
+            words.receipt =
+                Some(Box::new(self.receipt(texts, &order, &showing, std::slice::from_ref(&order))?));
         }
         let number = BookingNumber::from(order.id);
         words.facts.push(format!("{}: {number}", texts.t("booking-number")).into());
@@ -520,12 +532,10 @@ impl MessageComposer {
             ticket_pdf::render_tickets_pdf(&self.0, order, only, asker, PaperFormat::default(), texts)
                 .await?;
         let Some(content) = printed else { return Ok(Vec::new()) };
-        let pdf = Attachment { name: "tickets.pdf".to_owned(), media_type: "application/pdf", content };
         let valid = order.valid_tickets();
         let valid = valid.filter(|(index, _ticket)| only.is_none_or(|only| *index == usize::from(only)));
         let entry = render_calendar_entry(&self.0, order, valid, named, &self.0.shop_url())?;
-        let (name, content) = ("calendar.ics".to_owned(), entry.into_bytes());
-        Ok(vec![pdf, Attachment { name, media_type: "text/calendar; charset=utf-8", content }])
+        Ok(ticket_attachments(content, entry))
     }
 
     fn compose_password_reset(&self, texts: Texts, link: &AccountLink) -> EmailContent {
@@ -651,7 +661,15 @@ fn compose_error(problem: &Problem) -> ComposeError {
     ComposeError(if is_over_quota { POSTPONED_REASON.to_owned() } else { problem.message() })
 }
 
-fn buyer_credentials(order: &Order) -> CallerCredentials {
+pub(super) fn ticket_attachments(pdf: Vec<u8>, calendar: String) -> Vec<Attachment> {
+    let file = |name: &str, media_type, content| Attachment { name: name.to_owned(), media_type, content };
+    vec![
+        file("tickets.pdf", "application/pdf", pdf),
+        file("calendar.ics", "text/calendar; charset=utf-8", calendar.into_bytes()),
+    ]
+}
+
+pub(super) fn buyer_credentials(order: &Order) -> CallerCredentials {
     let account = order.buyer.account.map(|account| (account, Roles::default()));
     CallerCredentials { account, token: Some(order.secret), ticket_token: None }
 }

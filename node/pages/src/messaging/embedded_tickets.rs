@@ -12,9 +12,11 @@ use marquee_texts::Texts;
 use crate::messaging::emails::MessageComposer;
 
 /// A larger group has its tickets only in the PDF, because some of its codes could be mistaken for all of them.
-const EMBEDDED_TICKETS_MAX: usize = 8;
+pub(super) const EMBEDDED_TICKETS_MAX: usize = 8;
 
 pub(crate) struct EmbeddedTicket {
+    /// Set if the e-mail has tickets for several performances.
+    pub(super) performance: String,
     pub(super) seat: String,
     pub(super) kind: String,
     pub(super) alt: String,
@@ -52,7 +54,13 @@ impl MessageComposer {
             };
             let item = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
             let alt = texts.with("printed-code", "place", &item.place);
-            tickets.push(EmbeddedTicket { seat: item.place, kind: item.kind, alt, image });
+            tickets.push(EmbeddedTicket {
+                performance: String::new(),
+                seat: item.place,
+                kind: item.kind,
+                alt,
+                image,
+            });
         }
         Ok(tickets)
     }

@@ -1,5 +1,6 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
+mod basket_emails;
 mod email_branding;
 pub mod emails;
 mod embedded_tickets;

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_ledger::Order;
 use marquee_ledger::pricing::LineKind;
@@ -15,6 +16,7 @@ use marquee_texts::Texts;
 use crate::messaging::emails::MessageComposer;
 use crate::selling::booking::describe_payment;
 use crate::selling::order_summary::{OrderSummary, SummaryRow};
+use crate::selling::purchase_dates::merge_terms;
 
 /// The displayed widths of a portrait and of a landscape image, in CSS pixels.
 const POSTER_WIDTH: u32 = 160;
@@ -61,20 +63,44 @@ impl MessageComposer {
         texts: Texts,
         order: &Order,
         showing: &PerformanceDetails,
-        hall: &HallMap,
-    ) -> EmailReceipt {
-        let summary = OrderSummary::for_order(texts, order, &self.0.selling.tax_descriptions(showing));
-        let mut rows = ticket_rows(texts, order, showing, hall);
+        paid_together: &[Order],
+    ) -> Result<EmailReceipt, Problem> {
+        let summary = OrderSummary::for_orders(
+            texts,
+            paid_together,
+            order.currency,
+            &self.0.selling.tax_descriptions(showing),
+        );
+        let mut rows = Vec::new();
+        let mut terms = Vec::new();
+        for part in paid_together {
+            let details = self.details_of(part)?;
+            let hall = self.0.selling.seat_map(&details.performance)?;
+            let title = if paid_together.len() > 1 {
+                format!("{}: ", details.event.facts.title)
+            } else {
+                String::new()
+            };
+            for row in ticket_rows(texts, part, &details, &hall) {
+                rows.push(SummaryRow { label: format!("{title}{}", row.label), ..row });
+            }
+            if !part.is_card_sale() {
+                let when = |at_ms| texts.format_time(at_ms, &details.zone, 0);
+                terms.push((
+                    details.event.facts.title.clone(),
+                    format_order_refund_terms(texts, part, when, self.0.now_ms()),
+                ));
+            }
+        }
         // The summary's first row is the sum of the tickets, which are itemized here.
         rows.extend(summary.rows.into_iter().skip(1));
         let mut notes: Vec<String> = Vec::new();
         notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
         notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
-        let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
-        notes.push(format_order_refund_terms(texts, order, when, self.0.now_ms()));
+        notes.extend(merge_terms(terms));
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
-        EmailReceipt {
+        Ok(EmailReceipt {
             artwork: self.artwork(showing),
             heading: texts.t("confirmation-receipt").into_owned(),
             rows,
@@ -87,7 +113,7 @@ impl MessageComposer {
                     format!("{}#documents", self.booking_url(order)),
                 )
             }),
-        }
+        })
     }
 
     /// Selects the uploaded poster or hero image, or else the event's generated link preview.

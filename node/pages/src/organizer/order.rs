@@ -64,6 +64,8 @@ struct OrderPage {
     /// The operator's fee and its refunded part, for an order on a connected account.
     platform_fee: Option<(String, String)>,
     payment: String,
+    /// The number and URL of the order that has a basket's payment, if that is another one.
+    payer: Option<(String, String)>,
     gateway: String,
     is_paid_at_counter: bool,
     /// The message key of the label for `gateway`.
@@ -264,6 +266,9 @@ pub(super) async fn show_order(
         breakdown: OrderLinesView::new(localizer, &purchase, &seats),
         platform_fee: view.platform_fee.map(|fee| (money(fee), money(order.refunded_platform_fee()))),
         payment: describe_payment(localizer, order),
+        payer: order.is_basket_member().then(|| {
+            (BookingNumber::from(order.payer_id()).to_string(), organizer.order_path(order.payer_id()))
+        }),
         gateway: order.intent.clone().unwrap_or_default(),
         is_paid_at_counter: order.is_paid_at_counter(),
         reference_label: reference_label(order),

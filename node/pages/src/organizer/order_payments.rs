@@ -24,7 +24,7 @@ pub(super) fn channel_name(order: &Order) -> &'static str {
 
 /// Names a single method only if it covers the order's whole total.
 pub(super) fn method_name(order: &Order) -> &str {
-    if order.amount_due() < order.total {
+    if !order.is_basket_member() && order.amount_due() < order.total {
         if order.amount_due() == 0 { "exchange_credit" } else { Method::Split.name() }
     } else if let method @ (Method::Reseller | Method::Elsewhere) = Method::chosen_for(order) {
         method.name()

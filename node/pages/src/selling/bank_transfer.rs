@@ -8,6 +8,7 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_services::selling::use_cases;
 
+use super::basket::Basket;
 use crate::messaging::refund_text::describe_transfer_request;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
@@ -31,16 +32,21 @@ pub(crate) struct BankTransferSection {
 }
 
 impl BankTransferChoice {
-    /// Returns `None` if the performance does not offer bank transfers, or starts too soon.
+    /// Returns `None` if any of the performances does not offer bank transfers, or starts too soon.
     pub(super) fn new(
         page_context: &PageContext,
-        details: &PerformanceDetails,
+        basket: &Basket,
         is_allowed: bool,
         is_chosen: bool,
     ) -> Option<Self> {
         let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
-        let due_at_ms = page_context.app.selling.transfer_due_at_ms(details)?;
-        let due = texts.format_time(due_at_ms, &details.zone, now_ms);
+        // `None` is less than any due date.
+        let due_at_ms = basket
+            .lines
+            .iter()
+            .map(|line| page_context.app.selling.transfer_due_at_ms(&line.details))
+            .min()??;
+        let due = texts.format_time(due_at_ms, &basket.first().details.zone, now_ms);
         Some(Self { hint: texts.with("bank-transfer-choose-words", "due", due.text), is_allowed, is_chosen })
     }
 }

@@ -38,6 +38,8 @@ use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
 use crate::selling::bank_transfer::BankTransferSection;
+use crate::selling::basket::{checkout_path, format_holds};
+use crate::selling::basket_cookie::BasketCookie;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
@@ -48,6 +50,7 @@ use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
     PaymentNotice, RefundView, build_balance_notices, build_extras_notice, build_payment_notice, refund_view,
 };
+use crate::selling::purchase_dates::{PurchaseDate, booking_path, checkout_orders, has_own_page};
 use crate::selling::remembered_bookings;
 use crate::selling::transfers::{self, TransferControls, TransferForm, describe_recipient};
 use crate::selling::wallets;
@@ -85,7 +88,8 @@ struct BookingPage {
     goes_on: bool,
     seller: String,
     is_pending: bool,
-    /// Id of the order's seat hold. If `can_retry_payment` is set, the buyer can retry the payment with this hold.
+    dates: Vec<PurchaseDate>,
+    /// Ids of the holds that were ordered together. If `hold_is_open` is set, the buyer can retry the payment.
     hold: String,
     hold_is_open: bool,
     payment: &'static str,
@@ -232,6 +236,12 @@ pub(crate) async fn show_booking(
             };
         }
     };
+    let together = checkout_orders(&page_context, &stored.order)?;
+    if !has_own_page(&stored.order)
+        && let Some(path) = together.first().and_then(|first| booking_path(&page_context, first))
+    {
+        return Ok(redirect_to(&path));
+    }
     if is_back {
         page_context.app.outbox.request_payment_poll(id);
     }
@@ -253,8 +263,17 @@ pub(crate) async fn show_booking(
         _other => None,
     };
     let mut response = page_context.render(&page)?;
-    let cookie = remembered_bookings::remember(&page_context, &stored.order);
-    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    // A declined payment returns the holds to the basket.
+    let may_retry = matches!(stored.order.status, OrderStatus::AwaitingPayment | OrderStatus::Declined)
+        && !stored.order.is_paid_by_transfer();
+    let holds: Vec<_> = together.iter().map(|order| order.hold).collect();
+    let cookies = [
+        remembered_bookings::remember(&page_context, &together),
+        BasketCookie::remove(&page_context, &holds).filter(|_cookie| !may_retry),
+    ];
+    for cookie in cookies.into_iter().flatten() {
+        response.headers_mut().append(header::SET_COOKIE, cookie);
+    }
     Ok(response)
 }
 
@@ -301,14 +320,29 @@ fn build_page(
     let can_cancel = cancellable_tickets(order, role, &door, now_ms).is_ok();
     let here = format!("/bookings/{}", order.id);
     let tickets = ticket_views(page_context, order, &door, &details, &hall);
-    let hold_is_open = can_retry_payment(page_context, order)?;
-    let payment_notice = build_payment_notice(texts, order, hold_is_open, arrival == NavigationSource::Back);
+    let together = checkout_orders(page_context, order)?;
+    let mut open_holds = Vec::new();
+    for other in &together {
+        open_holds.extend(can_retry_payment(page_context, other)?.then_some(other.hold));
+    }
+    let hold_is_open = !open_holds.is_empty();
+    let retry_path = hold_is_open.then(|| checkout_path(&open_holds));
+    let payment_notice = build_payment_notice(texts, order, retry_path, arrival == NavigationSource::Back);
     let purchase = selling.purchase_view(order)?;
-    let summary = OrderSummary::for_purchase(texts, &purchase, &selling.tax_descriptions(&details));
+    let taxes = selling.tax_descriptions(&details);
+    let summary = if together.len() > 1 {
+        OrderSummary::for_orders(texts, &together, order.currency, &taxes)
+    } else {
+        OrderSummary::for_purchase(texts, &purchase, &taxes)
+    };
     // Staff may have given another order of the purchase to somebody else.
     let own: Vec<Order> =
         purchase.orders().iter().filter(|other| other.buyer.email == order.buyer.email).cloned().collect();
     let mut purchase = PurchaseSummary::new(&page_context.app, texts, order, &own)?;
+    let dates = PurchaseDate::list(page_context, order, &own);
+    if !dates.is_empty() {
+        purchase.bookings.clear();
+    }
     for booking in &mut purchase.bookings {
         let is_open = |other: &Order| {
             other.id == booking.id && selling.order_role(other, &page_context.credentials()).is_some()
@@ -338,7 +372,8 @@ fn build_page(
         result: None,
         confirmation: Confirmation::new(page_context, order, role).filter(|_thanks| !is_off),
         problem: problem.map(ProblemView::new),
-        hold: order.hold.to_string(),
+        dates,
+        hold: format_holds(&together.iter().map(|order| order.hold).collect::<Vec<_>>()),
         hold_is_open,
         notices: payment_notice
             .into_iter()
@@ -377,7 +412,9 @@ fn build_page(
             .into_iter()
             .filter_map(|(payer, refund)| refund_view(texts, payer, refund))
             .collect(),
-        shows_purchase: own.len() > 1 || purchase.payments.len() > 1 || !order.refunds.is_empty(),
+        shows_purchase: own.len() > together.len()
+            || purchase.payments.len() > 1
+            || !order.refunds.is_empty(),
         purchase,
         summary,
         is_tax_recorded: order.pricing.is_some(),

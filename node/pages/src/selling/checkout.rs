@@ -1,148 +1,90 @@
-//! `/checkout/{hold}`: the order's choices, buyer details, payment, and the time left on the hold.
+//! `/checkout/{hold}`: adds the hold to its [basket](super::basket), and changes, extends, releases or orders that.
 
 use std::convert::identity;
-use std::sync::Arc;
 use std::time::Duration;
 
-use askama::Template;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
-use marquee_http::Problem;
-use marquee_http::api::display_text::{
-    distinct_hall_name, format_refund_policy, format_venue, title_with_formats,
-};
-use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
-use marquee_http::kinds;
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::campaigns::visitor_campaign;
-use marquee_ledger::command::SeatOrArea;
+use marquee_http::{Problem, kinds};
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::waitlist::offer_deadline_ms;
-use marquee_ledger::{Hold, HoldId, Money, OrderId, Outcome, PerformanceId};
-use marquee_payments::PaymentForm;
+use marquee_ledger::{HoldId, OrderId};
 use marquee_services::office::read_ledger;
-use marquee_services::selling::hall::HallMap;
-use marquee_services::selling::use_cases::{self, Contact, OrderInput};
-use marquee_services::selling::{LegalSeller, PerformanceDetails};
-use marquee_state::catalog::entity::Performance;
-use marquee_texts::{FormattedTime, Language, Texts};
+use marquee_services::selling::use_cases::{self, BasketItem, Contact, OrderInput};
+use serde::Deserialize;
 
-use super::bank_transfer::BankTransferChoice;
-use super::booking::GuestTokenQuery;
-use super::checkout_access::{
-    HoldLookup, checkout_proof_cookie, find_own_hold, grant_booking, redirect_to_booking,
-};
-use super::checkout_choices::{ChoicesView, apply_choices, hold_lines, refresh_prices};
-use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
-use super::checkout_quantities::{QuantityRow, quantity_rows};
-use super::exchange_review::{ExchangeReview, open_checkout};
-use super::order_summary::OrderSummary;
-use crate::web::error_pages::ProblemView;
-use crate::web::formatting::format_countdown;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use super::basket::{Basket, BasketLookup, checkout_path, parse_holds};
+use super::basket_cookie::BasketCookie;
+use super::checkout_access::{checkout_proof_cookie, grant_booking, redirect_to_booking};
+use super::checkout_choices::{apply_choices, refresh_prices, share_codes};
+use super::checkout_form::{CheckoutForm, Feedback};
+use super::checkout_page::{render_checkout, render_expired, selection_path};
+use super::exchange_review::open_checkout;
+use crate::web::visit::{PageContext, PostedForm, redirect_to};
 
 /// How long the request waits for the payment result before showing the payment as pending.
 const PAYMENT_RESULT_TIMEOUT: Duration = Duration::from_secs(4);
-/// A deadline that is further away than this is shown with its date.
-const DATED_DEADLINE_MS: u64 = 12 * 3_600_000;
 
-/// Countries where an order binds a consumer only if the button states the obligation to pay: the European
-/// Economic Area (Directive 2011/83/EU, article 8(2)) and the United Kingdom, which retained the rule.
-const PAY_OBLIGATION_COUNTRIES: [&str; 31] = [
-    "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GB", "GR", "HR", "HU", "IE", "IS",
-    "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE", "SI", "SK",
-];
-
-#[derive(Template)]
-#[template(path = "checkout.html")]
-struct CheckoutPage {
-    frame: PageLayout,
-    hold: String,
-    performance: PerformanceId,
-    /// The held seats as JSON pairs of seat id and concession (ticket type). A script shares them with the
-    /// browser's other tabs.
-    seats: String,
-    has_seats: bool,
-    order_button: String,
-    title: String,
-    when: FormattedTime,
-    venue: String,
-    /// Set for an exchange, which takes no buyer details and no choices.
-    exchange: Option<ExchangeReview>,
-    is_phone_order: bool,
-    quantities: Vec<QuantityRow>,
-    choices: ChoicesView,
-    summary: OrderSummary,
-    /// The displayed total in minor units. An order for another total is rejected.
-    expected_total: i64,
-    is_free: bool,
-    left_ms: u64,
-    left_words: String,
-    until: FormattedTime,
-    can_extend: bool,
-    extension_words: String,
-    account: Option<AccountView>,
-    email: String,
-    name: String,
-    email_fault: String,
-    name_fault: String,
-    questions: Vec<QuestionView>,
-    billing_address: String,
-    billing_fault: String,
-    /// Label of the marketing checkbox, if it is offered.
-    consent_label: Option<String>,
-    has_consent: bool,
-    /// The gateway's embedded payment form.
-    form: Option<PaymentForm>,
-    /// The connected account for which the form collects the payment details.
-    payment_account: Option<String>,
-    bank_transfer: Option<BankTransferChoice>,
-    is_payment_blocked: bool,
-    seller: LegalSeller,
-    policy: String,
-    problem: Option<ProblemView>,
-    /// See [`Feedback::needs_review`].
-    needs_review: bool,
-    request: String,
+/// Evaluates to the open basket of a lookup, or returns the response for one that is ordered or has expired.
+macro_rules! open_basket {
+    ($page_context:expr, $lookup:expr) => {
+        match $lookup {
+            BasketLookup::Open(basket) => basket,
+            BasketLookup::Ordered(order) => return redirect_to_booking($page_context, order),
+            BasketLookup::Lapsed(lost) => return render_expired($page_context, &lost),
+        }
+    };
 }
 
-impl CheckoutPage {
-    /// Seats that staff chose stay, because the buyer may not be allowed to choose others.
-    fn can_release(&self) -> bool {
-        !self.is_phone_order && self.exchange.as_ref().is_none_or(|review| review.is_by_buyer)
-    }
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct CheckoutQuery {
+    /// The token of a payment link.
+    key: String,
+    /// Further holds to add.
+    with: String,
+    /// Set after holds were released because the basket is full.
+    full: String,
 }
 
-#[derive(Template)]
-#[template(path = "lapsed.html")]
-struct HoldExpiredPage {
-    frame: PageLayout,
-    performance: PerformanceId,
-    event_href: String,
-    title: String,
-    when: FormattedTime,
-    venue: String,
-}
-
-struct AccountView {
-    name: String,
-    email: String,
+/// Names the line to release. It defaults to changing the hold in the URL.
+#[derive(Deserialize)]
+pub(crate) struct ReleaseForm {
+    /// Returns to the basket afterward.
+    remove: Option<String>,
+    /// Continues at the seat selection.
+    change: Option<String>,
 }
 
 /// Shows the checkout page. The token in a payment link is moved to a cookie.
 pub(crate) async fn show_checkout(
     page_context: PageContext,
     Id(id): Id<HoldId>,
-    Query(GuestTokenQuery { key }): Query<GuestTokenQuery>,
+    Query(query): Query<CheckoutQuery>,
 ) -> Result<Response, Problem> {
-    if let Some(secret) = guest_tokens::decode(&key) {
+    if let Some(secret) = guest_tokens::decode(&query.key) {
         return Ok(open_checkout(&page_context, id, secret));
     }
-    let hold = match find_own_hold(&page_context, id)? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
+    let named = parse_holds(&query.with);
+    let mut basket = open_basket!(&page_context, Basket::load(&page_context, id, &named)?);
+    let (known, added): (Vec<HoldId>, Vec<HoldId>) =
+        basket.ids().into_iter().partition(|hold| page_context.basket.find(*hold).is_some());
+    if !known.is_empty() && !added.is_empty() {
+        match use_cases::join_holds(&page_context.context(), None, basket.secrets(), false).await {
+            Err(problem) if problem.code() == kinds::BASKET_LIMIT.code => {
+                return release(&page_context, &basket, &added, &format!("/checkout/{}?full=yes", known[0]))
+                    .await;
+            }
+            Err(problem) if problem.status().is_server_error() => return Err(problem),
+            // Holds that were not joined keep their own expiry times, and can still be ordered together.
+            Ok(()) | Err(_) => Box::pin(share_codes(&page_context, &basket, &added)).await?,
+        }
+        basket = open_basket!(&page_context, Basket::load(&page_context, id, &named)?);
+    }
+    let Some(hold) = basket.line(id).map(|line| &line.hold) else {
+        return Ok(redirect_to(&checkout_path(&basket.ids())));
     };
     let mut form = CheckoutForm::default();
     if hold.is_reservation()
@@ -151,11 +93,14 @@ pub(crate) async fn show_checkout(
         form.email = order.link.email;
         form.name = order.reservation.name;
     }
-    let page = build_page(&page_context, id, &hold, &form, Feedback::default()).await?;
-    let mut response = allow_payment_form(&page_context, &page, page_context.render(&page)?);
+    let feedback = match query.full.as_str() {
+        "" => Feedback::default(),
+        _set => Feedback::rejected(page_context.texts(), &Problem::new(kinds::BASKET_LIMIT), &basket),
+    };
+    let mut response = render_checkout(&page_context, &basket, &form, StatusCode::OK, feedback).await?;
     let cookies = [
         page_context.held_performance_cookie(id, hold.performance),
-        checkout_proof_cookie(&page_context, id, &hold),
+        checkout_proof_cookie(&page_context, id, hold),
     ];
     for cookie in cookies.into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
@@ -163,7 +108,7 @@ pub(crate) async fn show_checkout(
     Ok(response)
 }
 
-/// Responds to a submission with the hold as it is now, and with everything that the buyer has typed.
+/// Responds to a submission with the basket as it is now.
 async fn show_again(
     page_context: &PageContext,
     id: HoldId,
@@ -171,231 +116,52 @@ async fn show_again(
     status: StatusCode,
     feedback: Feedback,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(page_context, id)? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(page_context, performance),
-    };
-    let page = build_page(page_context, id, &hold, form, feedback).await?;
-    Ok(allow_payment_form(page_context, &page, page_context.render_with_status(status, &page)?))
+    let basket = open_basket!(page_context, Basket::load(page_context, id, &form.holds())?);
+    Box::pin(render_checkout(page_context, &basket, form, status, feedback)).await
 }
 
 /// Responds to a rejected submission. `adjust` can change where the page shows the problem.
 async fn show_rejection(
     page_context: &PageContext,
-    (id, hold): (HoldId, &Hold),
+    basket: &Basket,
     form: &CheckoutForm,
     problem: Problem,
     adjust: fn(Feedback) -> Feedback,
 ) -> Result<Response, Problem> {
     if problem.code() == "hold-lapsed" {
-        return show_hold_expired(page_context, hold.performance);
+        return show_again(page_context, basket.id, form, StatusCode::CONFLICT, Feedback::review()).await;
     }
     if !problem.status().is_client_error() {
         return Err(problem);
     }
-    let currency = find_performance(page_context, hold)?.sale.currency;
-    let feedback = adjust(Feedback::rejected(page_context.texts(), &problem, currency));
-    Box::pin(show_again(page_context, id, form, problem.status(), feedback)).await
+    let feedback = adjust(Feedback::rejected(page_context.texts(), &problem, basket));
+    show_again(page_context, basket.id, form, problem.status(), feedback).await
 }
 
-fn find_performance(page_context: &PageContext, hold: &Hold) -> Result<Arc<Performance>, Problem> {
-    page_context.app.selling.performance(hold.performance).ok_or_else(|| Problem::not_found("performance"))
-}
-
-/// Shows the page for an expired hold, with a link back to its performance.
-fn show_hold_expired(page_context: &PageContext, performance: PerformanceId) -> Result<Response, Problem> {
-    let details =
-        page_context.app.selling.performance_details(performance).ok_or_else(Problem::hold_expired)?;
-    let page = HoldExpiredPage {
-        frame: page_context.performance_layout(&details),
-        performance,
-        event_href: page_context.event_href(&details.event),
-        title: details.event.facts.title.clone(),
-        when: format_start(
-            page_context.texts(),
-            details.performance.schedule.starts_at_ms,
-            &details.zone,
-            page_context.app.now_ms(),
-        ),
-        venue: format_venue(&details),
-    };
-    page_context.render_with_status(StatusCode::GONE, &page)
-}
-
-/// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's
-/// origin.
-fn allow_payment_form(page_context: &PageContext, page: &CheckoutPage, mut response: Response) -> Response {
-    let app = &page_context.app;
-    let policy = page.form.as_ref().and_then(|form| app.siblings.payment_page_csp(&app.geo, form));
-    if let Some(policy) = policy {
-        let headers = response.headers_mut();
-        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
-        marquee_http::web::siblings::allow_payment_popups(headers);
-    }
-    response
-}
-
-async fn build_page(
-    page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
-    form: &CheckoutForm,
-    feedback: Feedback,
-) -> Result<CheckoutPage, Problem> {
-    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
-    let selling = &page_context.app.selling;
-    let details =
-        selling.performance_details(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
-    let hall = selling.seat_map(&details.performance)?;
-    let sale = &details.performance.sale;
-    let account = page_context.load_account().await?;
-    let is_verified = account.as_ref().is_some_and(|account| account.address.is_proved);
-    let account = account.map(|account| AccountView {
-        name: account.name.as_str().to_owned(),
-        email: account.email.to_string(),
-    });
-    // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
-    let is_long = hold.expires_at_ms > now_ms + sale.pace.hold_ms + sale.pace.extension_ms;
-    let deadline_ms = if is_long && !hold.is_reservation() {
-        offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms)
-    } else {
-        hold.expires_at_ms
-    };
-    let left_ms = deadline_ms.saturating_sub(now_ms);
-    let hall_name = distinct_hall_name(&details);
-    let venue = format_venue(&details);
-    let total = texts.money(hold.amount_due(), sale.currency);
-    let seats = held_seats(hold, &hall, &sale.concessions);
-    let payment_account = selling.connected_seller(hold.performance).map(|(account, _name)| account);
-    let questions = details.performance.rules().questions.iter();
-    let questions = questions.map(|question| QuestionView::new(question, form, &feedback)).collect();
-    Ok(CheckoutPage {
-        frame: page_context.event_layout(NavItem::Events, &details.event),
-        hold: id.to_string(),
-        performance: hold.performance,
-        has_seats: !seats.is_empty(),
-        seats: serde_json::json!(seats).to_string(),
-        order_button: texts.with(
-            order_button_key(&details.venue.facts.country, texts.language()),
-            "amount",
-            &total,
-        ),
-        title: title_with_formats(texts, &details),
-        when: format_start(texts, details.performance.schedule.starts_at_ms, &details.zone, now_ms),
-        venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
-        is_phone_order: hold.is_reservation(),
-        quantities: quantity_rows(page_context, id, hold, &details.performance, &hall)?,
-        exchange: ExchangeReview::new(page_context, hold, false)?,
-        choices: ChoicesView::new(page_context, id, hold, &details.performance, &hall, form, &feedback)?,
-        summary: OrderSummary::new(
-            texts,
-            hold_lines(hold),
-            hold.total(),
-            sale.currency,
-            &page_context.app.selling.tax_descriptions(&details),
-        ),
-        expected_total: hold.total(),
-        is_free: hold.amount_due() == 0,
-        left_ms,
-        left_words: format_countdown(left_ms),
-        until: format_hold_deadline(texts, deadline_ms, &details, now_ms),
-        can_extend: !hold.extended && sale.pace.extension_ms > 0,
-        extension_words: texts.duration(sale.pace.extension_ms),
-        account,
-        email: form.email.clone(),
-        name: form.name.clone(),
-        email_fault: feedback.fault_at("email"),
-        name_fault: feedback.fault_at("name"),
-        questions,
-        billing_address: form.field("billing_address").to_owned(),
-        billing_fault: feedback.fault_at("billing_address"),
-        consent_label: super::consent::checkbox_label(page_context, &details),
-        has_consent: form.marketing_consent == "yes",
-        form: page_context.app.outbox.payment_form(
-            selling.gateway_name(),
-            Money { amount: hold.amount_due(), currency: sale.currency },
-        ),
-        bank_transfer: BankTransferChoice::new(page_context, &details, is_verified, form.is_paid_later()),
-        is_payment_blocked: page_context.app.selling.is_payment_blocked(details.performance.id),
-        payment_account,
-        seller: selling.legal_seller(&details, None),
-        policy: cancellation_policy_text(texts, &details, now_ms),
-        needs_review: feedback.needs_review,
-        problem: feedback.notice,
-        request: random_token(),
-    })
-}
-
-fn held_seats<'c>(hold: &Hold, hall: &HallMap, concessions: &'c [String]) -> Vec<(String, &'c String)> {
-    let seats = hold.places.iter().filter_map(|priced| {
-        let SeatOrArea::Seat(seat) = priced.place else { return None };
-        Some((hall.id_prefix().seat_id(seat).to_string(), concessions.get(usize::from(priced.concession))?))
-    });
-    seats.collect()
-}
-
-/// Returns the translation key of the order button. The label must state the obligation to pay if the venue's
-/// country requires that, or if the page is in German and so targets consumers in Germany and Austria.
-fn order_button_key(country: &str, language: Language) -> &'static str {
-    if language == Language::German || PAY_OBLIGATION_COUNTRIES.contains(&country) {
-        "order-and-pay"
-    } else {
-        "pay-amount"
-    }
-}
-
-fn format_hold_deadline(
-    texts: Texts,
-    at_ms: u64,
-    details: &PerformanceDetails,
-    now_ms: u64,
-) -> FormattedTime {
-    let when = texts.format_time(at_ms, &details.zone, now_ms);
-    if at_ms > now_ms + DATED_DEADLINE_MS {
-        return when;
-    }
-    FormattedTime { text: format!("{} {}", when.time, when.zone), ..when }
-}
-
-/// Formats the cancellation policy shown before purchase.
-fn cancellation_policy_text(texts: Texts, details: &PerformanceDetails, now_ms: u64) -> String {
-    let performance = &details.performance;
-    let policy = performance.sale.refund;
-    let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
-    let until = texts.format_time(until_ms, &details.zone, now_ms);
-    format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
-}
-
-/// Changes the hold's quantities, ticket types, add-ons, donation or promo code.
+/// Changes the basket's quantities, ticket types, add-ons, donation or promo code.
 pub(crate) async fn change_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&page_context, id)? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
-    };
-    save_choices(&page_context, id, &hold, &posted.form).await
+    let basket = open_basket!(&page_context, Basket::load(&page_context, id, &posted.form.holds())?);
+    save_choices(&page_context, &basket, &posted.form).await
 }
 
 async fn save_choices(
     page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
+    basket: &Basket,
     form: &CheckoutForm,
 ) -> Result<Response, Problem> {
-    match apply_choices(page_context, id, hold, form).await {
-        Ok(_is_changed) => show_again(page_context, id, form, StatusCode::OK, Feedback::default()).await,
-        Err(problem) => {
-            show_rejection(page_context, (id, hold), form, problem, Feedback::preferring_field).await
+    match apply_choices(page_context, basket, form).await {
+        Ok(_is_changed) => {
+            show_again(page_context, basket.id, form, StatusCode::OK, Feedback::default()).await
         }
+        Err(problem) => show_rejection(page_context, basket, form, problem, Feedback::preferring_field).await,
     }
 }
 
-/// Orders the held seats and redirects to the booking.
+/// Orders the holds that the page showed, and redirects to the booking.
 pub(crate) async fn place_order(
     page_context: PageContext,
     Id(id): Id<HoldId>,
@@ -403,42 +169,46 @@ pub(crate) async fn place_order(
     storefront: StorefrontUrl,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let lookup = find_own_hold(&page_context, id);
+    let form = &posted.form;
+    let shown = Some(form.holds()).filter(|holds| !holds.is_empty()).unwrap_or_else(|| vec![id]);
+    let lookup = Basket::load(&page_context, id, &shown);
+    let is_complete = |basket: &Basket| shown.iter().all(|hold| basket.line(*hold).is_some());
     let may_have_missed_response = match &lookup {
-        Ok(HoldLookup::Open(_)) => false,
-        Ok(HoldLookup::Ordered(order)) => page_context.paid != Some(*order),
-        Ok(HoldLookup::Lapsed(_)) | Err(_) => true,
+        Ok(BasketLookup::Open(basket)) => !is_complete(basket),
+        Ok(BasketLookup::Ordered(order)) => page_context.paid != Some(*order),
+        Ok(BasketLookup::Lapsed(_)) | Err(_) => true,
     };
     if may_have_missed_response
-        && let Some(Outcome::Ordered { order, .. }) =
-            page_context.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?
+        && let Some(order) =
+            Box::pin(page_context.app.selling.recorded_order(id.partition(), posted.idempotency_key()))
+                .await?
     {
         return complete_order(&page_context, order).await;
     }
-    let hold = match lookup? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
-    };
-    let form = &posted.form;
-    // The buyer has not seen the total of choices that were never saved.
-    match Box::pin(apply_choices(&page_context, id, &hold, form)).await {
-        Ok(false) => {}
-        Ok(true) => {
-            return Box::pin(show_again(&page_context, id, form, StatusCode::OK, Feedback::review())).await;
-        }
-        Err(problem) => return show_rejection(&page_context, (id, &hold), form, problem, identity).await,
+    let mut basket = open_basket!(&page_context, lookup?);
+    if !is_complete(&basket) {
+        return show_again(&page_context, id, form, StatusCode::CONFLICT, Feedback::review()).await;
     }
-    let order = match book_hold(&page_context, id, &hold, &posted, &storefront, &headers).await {
-        Ok(order) => order,
-        Err(mut problem) => {
-            if problem.code() == kinds::TAX_CHANGED.code && hold.exchange.is_none() {
-                problem = refresh_prices(&page_context, id, &hold).await.err().unwrap_or(problem);
-            }
-            return show_rejection(&page_context, (id, &hold), form, problem, identity).await;
+    // A hold that another tab has added stays in the basket.
+    basket.lines.retain(|line| shown.contains(&line.id));
+    // The buyer has not seen the total of choices that were never saved.
+    match Box::pin(apply_choices(&page_context, &basket, form)).await {
+        Ok(false) => {}
+        Ok(true) => return show_again(&page_context, id, form, StatusCode::OK, Feedback::review()).await,
+        Err(problem) => return show_rejection(&page_context, &basket, form, problem, identity).await,
+    }
+    let problem = match book(&page_context, &basket, &posted, &storefront, &headers).await {
+        Ok(order) => return complete_order(&page_context, order).await,
+        Err(problem) if problem.code() == kinds::TAX_CHANGED.code => {
+            refresh_prices(&page_context, &basket).await.err().unwrap_or(problem)
         }
+        // Buyers do not type the token, so a message about its format would not help them.
+        Err(problem) if problem.errors().iter().any(|error| error.pointer == "/payment/method") => {
+            Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
+        }
+        Err(problem) => problem,
     };
-    complete_order(&page_context, order).await
+    show_rejection(&page_context, &basket, form, problem, identity).await
 }
 
 /// Waits briefly for the payment result, and redirects to the booking.
@@ -447,74 +217,118 @@ async fn complete_order(page_context: &PageContext, order: OrderId) -> Result<Re
     Ok(grant_booking(page_context, &found.ok_or_else(|| Problem::not_found("order"))?.order))
 }
 
-async fn book_hold(
+/// Places the basket's orders, and returns the one that carries the payment.
+async fn book(
     page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
+    basket: &Basket,
     posted: &PostedForm<CheckoutForm>,
     storefront: &StorefrontUrl,
     headers: &HeaderMap,
 ) -> Result<OrderId, Problem> {
     let form = &posted.form;
+    let first = basket.first();
     // A free order never reaches the gateway.
-    let method =
-        if form.method.is_empty() && hold.amount_due() == 0 { "hosted" } else { form.method.as_str() };
-    let method = if form.is_paid_later() && hold.total() > 0 { BANK_TRANSFER_GATEWAY } else { method };
+    let is_free = basket.lines.iter().all(|line| line.hold.amount_due() == 0);
+    let method = if form.method.is_empty() && is_free { "hosted" } else { form.method.as_str() };
+    let method = if form.is_paid_later() && !is_free { BANK_TRANSFER_GATEWAY } else { method };
     let mut input = OrderInput::new(storefront.bookings_url());
     input.method = Some(method.to_owned());
+    let is_single = basket.lines.len() == 1 && !first.hold.is_package();
     // An exchange keeps the buyer and the answers of the old order.
-    if hold.exchange.is_none() {
+    if first.hold.exchange.is_none() {
         input.contact = Contact::from_page(&form.email, &form.name);
-        input.campaign = visitor_campaign(&page_context.app, headers, hold.performance).map(Box::new);
+        input.campaign = visitor_campaign(&page_context.app, headers, first.hold.performance).map(Box::new);
         input.marketing_consent = form.marketing_consent == "yes";
         if page_context.app.selling.has_order_lines() {
-            input.checkout = form.checkout(&find_performance(page_context, hold)?.rules().questions)?;
+            input.checkout = form.checkout()?;
+            if is_single {
+                input.checkout.get_or_insert_default().answers = form.answers(basket, first)?;
+            }
         }
     }
+    let context = page_context.context();
     let key = posted.idempotency_key();
-    use_cases::book_hold(&page_context.context(), key, id, Some(hold.secret), input).await.map_err(
-        |problem| {
-            // Buyers do not type the token, so a message about its format would not help them.
-            let is_about_token = problem.errors().iter().any(|error| error.pointer == "/payment/method");
-            if is_about_token { Problem::new(kinds::PAYMENT_METHOD_UNKNOWN) } else { problem }
-        },
-    )
+    if is_single {
+        return use_cases::book_hold(&context, key, first.id, Some(first.hold.secret), input).await;
+    }
+    let mut items = Vec::new();
+    for line in &basket.lines {
+        let mut item = BasketItem::new(line.id, Some(line.hold.secret));
+        item.answers = form.answers(basket, line)?;
+        items.push(item);
+    }
+    Ok(use_cases::book_basket(&context, key, items, input).await?.first_order)
 }
 
-/// Extends the hold and saves the form's choices. A request without checkout fields is redirected to the checkout.
+/// Extends the basket and saves the form's choices. A request without checkout fields is redirected to the checkout.
 pub(crate) async fn extend_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&page_context, id)? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
-    };
+    let basket = open_basket!(&page_context, Basket::load(&page_context, id, &posted.form.holds())?);
+    let context = page_context.context();
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();
-    match use_cases::extend_hold(&page_context.context(), key, id, Some(hold.secret)).await {
-        Ok(_until_ms) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
-        Ok(_until_ms) => Box::pin(save_choices(&page_context, id, &hold, &posted.form)).await,
-        Err(problem) => show_rejection(&page_context, (id, &hold), &posted.form, problem, identity).await,
+    let extended = match basket.lines.as_slice() {
+        [only] => use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret)).await.map(drop),
+        _several => use_cases::join_holds(&context, key, basket.secrets(), true).await,
+    };
+    match extended {
+        Ok(()) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
+        Ok(()) => Box::pin(save_choices(&page_context, &basket, &posted.form)).await,
+        Err(problem) => show_rejection(&page_context, &basket, &posted.form, problem, identity).await,
     }
 }
 
-/// Releases the hold and redirects to the seat selection.
+/// Releases one line of the basket.
 pub(crate) async fn release_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
-    posted: PostedForm<EmptyForm>,
+    posted: PostedForm<ReleaseForm>,
 ) -> Result<Response, Problem> {
-    let hold = match find_own_hold(&page_context, id)? {
-        HoldLookup::Open(hold) => hold,
-        HoldLookup::Ordered(order) => return redirect_to_booking(&page_context, order),
-        HoldLookup::Lapsed(performance) => return show_hold_expired(&page_context, performance),
+    let ReleaseForm { remove, change } = &posted.form;
+    let basket = open_basket!(&page_context, Basket::load(&page_context, id, &[])?);
+    let named = remove.as_ref().or(change.as_ref()).map_or(Some(id), |hold| hold.parse().ok());
+    let Some(line) = named.and_then(|hold| basket.line(hold)) else {
+        return Ok(redirect_to(&format!("/checkout/{id}")));
     };
-    use_cases::release_hold(&page_context.context(), posted.idempotency_key(), id, Some(hold.secret)).await?;
-    Ok(redirect_to(&match &hold.exchange {
-        Some(replacement) => format!("/bookings/{}/exchange", replacement.order),
-        None => format!("/performances/{}", hold.performance),
-    }))
+    let released: Vec<HoldId> = basket.set_of(line).iter().map(|line| line.id).collect();
+    let next = if remove.is_some() {
+        checkout_path(basket.ids().into_iter().find(|hold| !released.contains(hold)).as_slice())
+    } else if let Some(replacement) = &line.hold.exchange {
+        format!("/bookings/{}/exchange", replacement.order)
+    } else if line.hold.is_package()
+        && let Some(held) = read_ledger(&page_context.app.replica, |ledger| {
+            ledger.package_hold(line.hold.performance, line.id)
+        })?
+    {
+        format!("/packages/{}", held.package)
+    } else {
+        selection_path(&line.details)
+    };
+    release(&page_context, &basket, &released, &next).await
+}
+
+/// Releases holds, takes them out of the basket, and redirects to `next`.
+async fn release(
+    page_context: &PageContext,
+    basket: &Basket,
+    holds: &[HoldId],
+    next: &str,
+) -> Result<Response, Problem> {
+    for (id, secret) in basket.secrets() {
+        if holds.contains(&id)
+            && let Err(problem) =
+                use_cases::release_hold(&page_context.context(), None, id, Some(secret)).await
+            && problem.code() != "hold-lapsed"
+        {
+            return Err(problem);
+        }
+    }
+    let mut response = redirect_to(next);
+    response
+        .headers_mut()
+        .extend(BasketCookie::remove(page_context, holds).map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
 }

@@ -92,8 +92,11 @@ pub(super) fn checkout_proof_cookie(
 
 /// Responds to a request for a checkout that is complete.
 pub(super) fn redirect_to_booking(page_context: &PageContext, id: OrderId) -> Result<Response, Problem> {
+    // The proofs of a basket's holds are not all deleted, so they count only until its booking has been shown.
+    let is_unseen =
+        |order: &Order| !order.is_basket_member() || page_context.basket.find(order.hold).is_some();
     Ok(match page_context.app.selling.order_with_receipt(id)? {
-        Some(found) if has_missed_order(page_context, &found.order) => {
+        Some(found) if has_missed_order(page_context, &found.order) && is_unseen(&found.order) => {
             grant_booking(page_context, &found.order)
         }
         Some(_) | None => redirect_to(&format!("/bookings/{id}")),

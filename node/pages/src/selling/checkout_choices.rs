@@ -2,71 +2,18 @@
 //!
 //! A field that a form omits keeps the hold's value. A rejected choice releases no ticket.
 
-use marquee_cluster::replica::Failure;
-use marquee_formats::amount::format_decimal;
 use marquee_formats::forms::amount::parse_amount;
-use marquee_http::api::display_text::format_line_item;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::checkout::{HoldOptions, HoldResize, Repricing};
-use marquee_ledger::command::PricedSeat;
-use marquee_ledger::pricing::{Donation, LineKind, OrderLine};
 use marquee_ledger::{Currency, Hold, HoldId};
-use marquee_services::office::read_ledger;
-use marquee_services::selling::hall::HallMap;
-use marquee_state::catalog::entity::Performance;
-use marquee_state::sanitize::{normalize_promo_code, parse_promo_code};
-use marquee_texts::Texts;
+use marquee_state::sanitize::parse_promo_code;
 
-use super::checkout_form::{CheckoutForm, Feedback, SelectOption};
+use super::basket::{Basket, BasketLine};
+use super::checkout_codes::{applied_codes, holds_for_code, holds_to_try, is_about_code};
+use super::checkout_form::CheckoutForm;
 use super::checkout_quantities::{Quantities, type_field};
 use super::ticket_form::concession_index;
 use crate::web::visit::PageContext;
-
-/// The controls of `checkout_choices.html`.
-pub(super) struct ChoicesView {
-    /// False for a phone order, whose choices the clerk made, and below feature level 12.
-    pub(super) can_change: bool,
-    pub(super) tickets: Vec<TicketRow>,
-    pub(super) add_ons: Vec<AddOnRow>,
-    pub(super) donation: Option<DonationView>,
-    /// The hold's code, or empty.
-    pub(super) applied_code: String,
-    /// Explains that the code benefits only some tickets or none. Otherwise empty.
-    pub(super) code_note: String,
-    /// A code that was entered and rejected, or empty.
-    pub(super) rejected_code: String,
-    pub(super) code_fault: String,
-}
-
-pub(super) struct TicketRow {
-    pub(super) place: String,
-    pub(super) kind: String,
-    /// The all-in price before the discount, which the summary subtracts.
-    pub(super) price: String,
-    pub(super) type_field: String,
-    /// Empty if there is no other type to choose.
-    pub(super) types: Vec<SelectOption>,
-}
-
-pub(super) struct AddOnRow {
-    pub(super) field: String,
-    pub(super) name: String,
-    pub(super) price: String,
-    pub(super) quantity: u16,
-    pub(super) max: u16,
-    /// Empty unless the stock is below the limit per order.
-    pub(super) stock_note: String,
-    pub(super) fault: String,
-}
-
-pub(super) struct DonationView {
-    pub(super) cause: String,
-    pub(super) amounts: Vec<SelectOption>,
-    /// An amount that is not one of the suggested ones, or empty.
-    pub(super) own: String,
-    pub(super) currency: String,
-    pub(super) fault: String,
-}
 
 /// Everything that a buyer can change about a hold.
 #[derive(Clone, PartialEq, Eq)]
@@ -75,25 +22,78 @@ struct Choices {
     options: HoldOptions,
 }
 
-/// Applies the form's choices to the hold. Returns whether they differed from the hold's.
+/// Applies the form's choices to the basket. Returns whether they differed from its holds'.
 ///
-/// If a new code or quantity is rejected, the other choices still apply.
+/// If a new code or quantity is rejected, the other choices still apply. A code is accepted if any line takes it.
 pub(super) async fn apply_choices(
     page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
+    basket: &Basket,
     form: &CheckoutForm,
 ) -> Result<bool, Problem> {
-    let selling = &page_context.app.selling;
-    if !selling.has_order_lines() || hold.exchange.is_some() || hold.is_reservation() {
+    if !can_change(page_context, &basket.first().hold) {
         return Ok(false);
     }
-    let performance =
-        selling.performance(hold.performance).ok_or_else(|| Problem::not_found("performance"))?;
-    let (current, chosen) = (Choices::of(hold), Choices::parse(form, hold, &performance)?);
-    let quantities = Quantities::parse_change(selling, hold, form)?;
+    let code_holds = holds_to_try(page_context, basket, form.field("code"))?;
+    let mut is_changed = false;
+    let mut is_code_accepted = false;
+    let mut problems = Vec::new();
+    for line in &basket.lines {
+        let tries_code = code_holds.contains(&line.id);
+        match apply_to_line(page_context, basket, line, form, tries_code).await {
+            Ok(changed) => {
+                is_changed |= changed;
+                is_code_accepted |= tries_code;
+            }
+            Err(problem) if problem.status().is_server_error() => return Err(problem),
+            Err(problem) => problems.push(line.blame(problem)),
+        }
+    }
+    problems
+        .into_iter()
+        .find(|problem| !(is_code_accepted && is_about_code(problem)))
+        .map_or(Ok(is_changed), Err)
+}
+
+/// Tries the codes that the buyer has already entered on the `added` holds.
+pub(super) async fn share_codes(
+    page_context: &PageContext,
+    basket: &Basket,
+    added: &[HoldId],
+) -> Result<(), Problem> {
+    for code in applied_codes(basket) {
+        let holds = holds_for_code(page_context, basket, &code)?;
+        for BasketLine { id, hold, .. } in &basket.lines {
+            let mut choices = Choices::of(hold);
+            if added.contains(id) && holds.contains(id) && choices.options.promo_code.is_empty() {
+                choices.options.promo_code.clone_from(&code);
+                if let Err(problem) = reprice(page_context, *id, hold, choices).await {
+                    tracing::debug!(hold = %id, reason = problem.code(), "a basket's promo code does not apply to its new hold");
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// False for an exchange, for a phone order, whose choices the clerk made, and below feature level 12.
+pub(super) fn can_change(page_context: &PageContext, hold: &Hold) -> bool {
+    page_context.app.selling.has_order_lines() && hold.exchange.is_none() && !hold.is_reservation()
+}
+
+async fn apply_to_line(
+    page_context: &PageContext,
+    basket: &Basket,
+    line: &BasketLine,
+    form: &CheckoutForm,
+    tries_code: bool,
+) -> Result<bool, Problem> {
+    let id = line.id;
+    let hold = &line.hold;
+    let current = Choices::of(hold);
+    let chosen = Choices::parse(form, basket, line)?;
+    let quantities = Quantities::parse_change(&page_context.app.selling, line, form)?;
     let mut rejection = None;
-    if !form.field("code").is_empty() {
+    if tries_code {
         let result = match parse_promo_code(form.field("code")) {
             Some(code) => {
                 let mut with_code = chosen.clone();
@@ -114,22 +114,14 @@ pub(super) async fn apply_choices(
     rejection.map_or(result, Err).map(|()| is_changed)
 }
 
-/// Prices the hold's current choices again, with the current tax.
-pub(super) async fn refresh_prices(
-    page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
-) -> Result<(), Problem> {
-    reprice(page_context, id, hold, Choices::of(hold)).await
-}
-
-pub(super) fn is_about_code(problem: &Problem) -> bool {
-    problem.code().starts_with("promo-code-")
-}
-
-/// Returns the hold's order lines. There are none below feature level 12.
-pub(super) fn hold_lines(hold: &Hold) -> &[OrderLine] {
-    hold.pricing.as_ref().map_or(&[], |pricing| &pricing.lines)
+/// Prices the current choices again, with the current tax.
+pub(super) async fn refresh_prices(page_context: &PageContext, basket: &Basket) -> Result<(), Problem> {
+    for BasketLine { id, hold, details, .. } in &basket.lines {
+        if hold.exchange.is_none() && !details.is_undated() {
+            reprice(page_context, *id, hold, Choices::of(hold)).await?;
+        }
+    }
+    Ok(())
 }
 
 async fn save(
@@ -178,14 +170,16 @@ impl Choices {
     }
 
     /// Reads every choice except a newly entered code.
-    fn parse(form: &CheckoutForm, hold: &Hold, performance: &Performance) -> Result<Self, Problem> {
+    fn parse(form: &CheckoutForm, basket: &Basket, line: &BasketLine) -> Result<Self, Problem> {
+        let hold = &line.hold;
+        let performance = &line.details.performance;
         let (sale, rules) = (&performance.sale, performance.rules());
         let Self { mut concessions, mut options } = Self::of(hold);
-        let removes_code = !form.field("remove_code").is_empty();
+        let removes_code = !form.field("remove_code").is_empty() && !line.has_fixed_price();
         for (index, (concession, seat)) in concessions.iter_mut().zip(&hold.places).enumerate() {
             let key = form
-                .optional_field(&type_field(hold, index))
-                .unwrap_or_else(|| form.field(&format!("type.{index}")));
+                .optional_field(&type_field(line, index))
+                .unwrap_or_else(|| form.field(&line.field(&format!("type.{index}"))));
             if !key.is_empty() {
                 *concession = concession_index(performance, key)?;
             }
@@ -202,7 +196,7 @@ impl Choices {
         }
         let mut add_ons = Vec::new();
         for add_on in &rules.add_ons {
-            let quantity = match form.optional_field(&add_on_field(&add_on.key)) {
+            let quantity = match form.optional_field(&add_on_field(line, &add_on.key)) {
                 None => quantity_of(&options, &add_on.key),
                 Some("") => 0,
                 Some(text) => text.parse::<u16>().map_err(|_invalid| {
@@ -214,8 +208,10 @@ impl Choices {
             }
         }
         options.add_ons = add_ons;
+        let takes_donation = basket.donation_line().is_some_and(|chosen| chosen.id == line.id);
         options.donation = match rules.donation {
-            Some(_) => parse_donation(form, options.donation, sale.currency)?,
+            Some(_) if takes_donation => parse_donation(form, options.donation, sale.currency)?,
+            Some(_) => options.donation,
             None => 0,
         };
         Ok(Self { concessions, options })
@@ -247,163 +243,10 @@ fn parse_donation(form: &CheckoutForm, current: i64, currency: Currency) -> Resu
     }
 }
 
-fn add_on_field(key: &str) -> String {
-    format!("add_on.{key}")
+pub(super) fn add_on_field(line: &BasketLine, key: &str) -> String {
+    line.field(&format!("add_on.{key}"))
 }
 
-fn quantity_of(options: &HoldOptions, key: &str) -> u16 {
+pub(super) fn quantity_of(options: &HoldOptions, key: &str) -> u16 {
     options.add_ons.iter().find(|chosen| chosen.0 == key).map_or(0, |chosen| chosen.1)
-}
-
-impl ChoicesView {
-    /// Returns whether there is anything to choose besides a code.
-    pub(super) fn has_options(&self) -> bool {
-        self.donation.is_some()
-            || !self.add_ons.is_empty()
-            || self.tickets.iter().any(|ticket| !ticket.types.is_empty())
-    }
-
-    pub(super) fn new(
-        page_context: &PageContext,
-        id: HoldId,
-        hold: &Hold,
-        performance: &Performance,
-        hall: &HallMap,
-        form: &CheckoutForm,
-        feedback: &Feedback,
-    ) -> Result<Self, Problem> {
-        let (texts, sale, rules) = (page_context.texts(), &performance.sale, performance.rules());
-        let options = hold.options();
-        let can_change = page_context.app.selling.has_order_lines() && !hold.is_reservation();
-        // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
-        let is_pending =
-            feedback.is_caused_by(kinds::PROMO_CODE_NOT_APPLICABLE.code) && !form.field("code").is_empty();
-        let code = if is_pending { form.field("code") } else { options.promo_code.as_str() };
-        let mut unlocked = listed_concessions(page_context, performance, code)?;
-        unlocked.extend(hold.places.iter().map(|seat| seat.concession));
-        let at_ms =
-            hold.pricing.as_ref().map_or_else(|| page_context.app.now_ms(), |pricing| pricing.priced_at_ms);
-        let unlimited_table = performance.price_table(at_ms, &unlocked);
-        let available = match rules.tiers.is_empty() && rules.add_ons.is_empty() {
-            true => Vec::new(),
-            false => read_ledger(&page_context.app.replica, |ledger| ledger.available_per_ticket(id, hold))?,
-        };
-
-        let ticket = |(index, seat): (usize, &PricedSeat)| {
-            // The tickets of one hold can be in different tiers.
-            let own_table = available.get(index).map(|available| {
-                performance
-                    .without_tiers(&|tier| available.tier(&tier.name) == Some(0))
-                    .price_table(at_ms, &unlocked)
-            });
-            let table = own_table.as_ref().unwrap_or(&unlimited_table);
-            let own_key = sale.concessions.get(usize::from(seat.concession));
-            let prices = table.prices.iter().filter(|price| can_change && price.category == seat.category);
-            let mut types: Vec<_> = prices
-                .filter_map(|price| {
-                    let key = table.concessions.get(usize::from(price.concession))?;
-                    let amount = texts.money(price.amount, sale.currency);
-                    let label = format!("{} – {amount}", texts.word("concession", key));
-                    Some(SelectOption { value: key.clone(), label, is_selected: own_key == Some(key) })
-                })
-                .collect();
-            if types.len() < 2 {
-                types.clear();
-            }
-            let is_own = |line: &&OrderLine| line.kind == LineKind::Ticket(index as u8);
-            let discount = hold_lines(hold).iter().find(is_own).map_or(0, |line| line.discount);
-            let item = format_line_item(texts, hall, sale, seat);
-            let price = texts.money(seat.price + discount, sale.currency);
-            // An area's price category often has the area's name.
-            let kind =
-                item.kind.strip_suffix(format!(", {}", item.place).as_str()).unwrap_or(&item.kind).to_owned();
-            TicketRow { place: item.place, kind, price, type_field: type_field(hold, index), types }
-        };
-        let stock_of = |key: &str| u16::try_from(available.first()?.add_on(key)?).ok();
-        let add_ons = rules.add_ons.iter().map(|add_on| AddOnRow {
-            field: add_on_field(&add_on.key),
-            name: add_on.name.clone(),
-            price: texts.money(performance.price_list().add_on_price(add_on), sale.currency),
-            quantity: quantity_of(&options, &add_on.key),
-            max: add_on.max_per_order.min(stock_of(&add_on.key).unwrap_or(u16::MAX)),
-            stock_note: match stock_of(&add_on.key).filter(|stock| *stock < add_on.max_per_order) {
-                Some(0) => texts.t("sold-out").into_owned(),
-                Some(stock) => texts.count("checkout-add-on-left", u32::from(stock)),
-                None => String::new(),
-            },
-            fault: feedback.fault_at(&add_on_field(&add_on.key)),
-        });
-        let donation = rules.donation.as_ref().map(|appeal| {
-            let mut view = DonationView::new(texts, appeal, options.donation, sale.currency);
-            view.fault = feedback.fault_at("own_donation");
-            if !view.fault.is_empty() {
-                form.field("own_donation").clone_into(&mut view.own);
-            }
-            view
-        });
-        // After any error, an entered code stays in its field unless it was applied.
-        let is_rejected =
-            feedback.is_error() && normalize_promo_code(form.field("code")) != options.promo_code;
-        Ok(Self {
-            can_change,
-            tickets: hold.places.iter().enumerate().map(ticket).collect(),
-            add_ons: add_ons.collect(),
-            donation,
-            applied_code: options.promo_code,
-            code_note: code_note(page_context, hold),
-            rejected_code: if is_rejected { form.field("code").to_owned() } else { String::new() },
-            code_fault: feedback.fault_at("code"),
-        })
-    }
-}
-
-impl DonationView {
-    fn new(texts: Texts, appeal: &Donation, given: i64, currency: Currency) -> Self {
-        let suggested = appeal.suggested.iter().copied().filter(|amount| *amount > 0);
-        let option = |amount: i64| SelectOption {
-            value: amount.to_string(),
-            label: match amount {
-                0 => texts.t("checkout-no-donation").into_owned(),
-                amount => texts.money(amount, currency),
-            },
-            is_selected: amount == given,
-        };
-        let amounts: Vec<_> = std::iter::once(0).chain(suggested).map(option).collect();
-        let is_suggested = amounts.iter().any(|amount| amount.is_selected);
-        Self {
-            cause: appeal.name.clone(),
-            amounts,
-            own: if is_suggested { String::new() } else { format_decimal(given, currency) },
-            currency: currency.code().to_owned(),
-            fault: String::new(),
-        }
-    }
-}
-
-fn code_note(page_context: &PageContext, hold: &Hold) -> String {
-    let taken = hold.pricing.as_ref().and_then(|pricing| pricing.code.as_deref());
-    match taken.map(|taken| taken.tickets).filter(|uses| (*uses as usize) < hold.places.len()) {
-        Some(0) => page_context.texts().t("checkout-code-unused").into_owned(),
-        Some(uses) => page_context.texts().with("checkout-code-partial", "uses", uses),
-        None => String::new(),
-    }
-}
-
-/// Returns the concessions that a code lists. This lookup is not rate-limited, so the code must be known to exist.
-fn listed_concessions(
-    page_context: &PageContext,
-    performance: &Performance,
-    code: &str,
-) -> Result<Vec<u8>, Problem> {
-    if code.is_empty() {
-        return Ok(Vec::new());
-    }
-    let snapshot = page_context.app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let found = ledger
-        .valid_code(performance.id, &normalize_promo_code(code), page_context.app.now_ms())
-        .map_err(Failure::from)?;
-    let keys = found.map(|found| found.concessions).unwrap_or_default();
-    let all = (0..=u8::MAX).zip(&performance.sale.concessions);
-    Ok(all.filter(|(_index, key)| keys.contains(*key)).map(|(index, _key)| index).collect())
 }

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use marquee_http::selling::checkout_input::validate_checkout;
+use marquee_http::selling::checkout_input::{validate_answers, validate_checkout};
 use marquee_http::{Problem, kinds};
-use marquee_ledger::Currency;
+use marquee_ledger::HoldId;
 use marquee_ledger::checkout::Checkout;
 use marquee_ledger::pricing::Question;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use super::checkout_choices::is_about_code;
+use super::basket::{Basket, BasketLine, parse_holds};
+use super::checkout_codes::is_about_code;
+use super::purchase_dates::describe_performance;
 use crate::web::error_pages::ProblemView;
 
 /// The checkout form. Ordering and changing the hold submit the same fields.
@@ -81,22 +83,55 @@ impl CheckoutForm {
         self.field("pay_later") == "yes"
     }
 
-    /// Returns the displayed total, the answers and the billing address, for the ledger to check.
-    pub(super) fn checkout(&self, questions: &[Question]) -> Result<Option<Box<Checkout>>, Problem> {
-        let answer =
-            |question: &Question| (question.key.clone(), self.field(&answer_field(&question.key)).to_owned());
+    /// Returns the holds that the submitted page showed. Empty if the form does not list them.
+    pub(super) fn holds(&self) -> Vec<HoldId> {
+        parse_holds(self.field("holds"))
+    }
+
+    /// Returns the answers to a line's questions, by key.
+    pub(super) fn answers(
+        &self,
+        basket: &Basket,
+        line: &BasketLine,
+    ) -> Result<Vec<(String, String)>, Problem> {
+        let answer = |question: &Question| {
+            (question.key.clone(), self.field(&question_field(basket, question)).to_owned())
+        };
+        let answers = line.details.performance.rules().questions.iter().map(answer).collect();
+        validate_answers(answers).map_err(|problem| line.blame(problem))
+    }
+
+    /// Returns the displayed total and the billing address, for the ledger to check.
+    pub(super) fn checkout(&self) -> Result<Option<Box<Checkout>>, Problem> {
         let expected_total = self.optional_field("expected_total").map(str::parse::<i64>).transpose();
         validate_checkout(
             expected_total.map_err(|_invalid| Problem::new(kinds::TOTAL_CHANGED))?,
-            Some(questions.iter().map(answer).collect()),
+            None,
             Some(&self.field("billing_address").replace("\r\n", "\n")),
         )
     }
 }
 
 impl QuestionView {
-    pub(super) fn new(question: &Question, form: &CheckoutForm, feedback: &Feedback) -> Self {
-        let field = answer_field(&question.key);
+    /// Lists each distinct question once. One that only some events ask names them.
+    pub(super) fn list(basket: &Basket, form: &CheckoutForm, feedback: &Feedback) -> Vec<Self> {
+        let mut views = Vec::<Self>::new();
+        for question in basket.lines.iter().flat_map(|line| &line.details.performance.rules().questions) {
+            let mut view = Self::new(question, question_field(basket, question), form, feedback);
+            let asking = basket.lines.iter().filter(|line| asks(line, question));
+            let mut titles: Vec<&str> = asking.map(|line| line.details.event.facts.title.as_str()).collect();
+            if titles.len() < basket.lines.len() {
+                titles.dedup();
+                view.label = format!("{}: {}", titles.join(", "), view.label);
+            }
+            if views.iter().all(|known| known.field != view.field) {
+                views.push(view);
+            }
+        }
+        views
+    }
+
+    fn new(question: &Question, field: String, form: &CheckoutForm, feedback: &Feedback) -> Self {
         let answer = form.field(&field);
         let option = |choice: &String| SelectOption {
             value: choice.clone(),
@@ -120,20 +155,26 @@ impl Feedback {
     }
 
     /// Shows a problem at the top of the page, and also at its field if it has one.
-    pub(super) fn rejected(texts: Texts, problem: &Problem, currency: Currency) -> Self {
+    pub(super) fn rejected(texts: Texts, problem: &Problem, basket: &Basket) -> Self {
+        let currency = basket.first().details.performance.sale.currency;
+        let line = problem.extension("hold_id").and_then(|id| basket.line(id.as_str()?.parse().ok()?));
         let minimum = problem.extension("minimum").and_then(|minimum| minimum.get("amount")?.as_i64());
-        let notice = match minimum {
+        let mut notice = match minimum {
             Some(minimum) => {
                 let words = texts.with("checkout-below-minimum", "amount", texts.money(minimum, currency));
                 ProblemView::with_words(problem, words)
             }
             None => ProblemView::new(problem),
         };
-        let fault = field_of(problem).map(|field| {
+        let fault = field_of(problem, line.unwrap_or(basket.first())).map(|field| {
             let text = notice.translate(texts);
             let is_generic = problem.code() == "invalid";
             (field, if is_generic { text.words } else { format!("{}. {}", text.title, text.words) })
         });
+        if let Some(line) = line.filter(|_line| basket.lines.len() > 1 && !is_about_code(problem)) {
+            let name = describe_performance(texts, &line.details, 0);
+            notice = ProblemView::with_words(problem, format!("{name}: {}", notice.translate(texts).words));
+        }
         Self { notice: Some(notice), needs_review: false, code: Some(problem.code()), fault }
     }
 
@@ -159,19 +200,26 @@ impl Feedback {
     }
 }
 
-fn answer_field(key: &str) -> String {
-    format!("answer.{key}")
+fn asks(line: &BasketLine, question: &Question) -> bool {
+    line.details.performance.rules().questions.contains(question)
+}
+
+/// The field belongs to the first line that asks the question, which is also the first to reject the answer.
+fn question_field(basket: &Basket, question: &Question) -> String {
+    let line = basket.lines.iter().find(|line| asks(line, question)).unwrap_or(basket.first());
+    line.field(&format!("answer.{}", question.key))
 }
 
 /// Returns the name of the form field that a problem is about.
-fn field_of(problem: &Problem) -> Option<String> {
+fn field_of(problem: &Problem, line: &BasketLine) -> Option<String> {
+    let answer_field = |key: &str| line.field(&format!("answer.{key}"));
     let (code, key) = (problem.code(), problem.extension("key").and_then(|key| key.as_str()));
     if is_about_code(problem) {
         Some("code".to_owned())
     } else if code == kinds::INVALID_DONATION.code {
         Some("own_donation".to_owned())
     } else if code == kinds::TOO_MANY_ADD_ONS.code || code == kinds::ADD_ON_SOLD_OUT.code {
-        key.map(|key| format!("add_on.{key}"))
+        key.map(|key| line.field(&format!("add_on.{key}")))
     } else if code == kinds::INVALID_ANSWER.code {
         key.map(answer_field)
     } else {

@@ -3,12 +3,12 @@
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::api::display_text::format_seat;
+use marquee_ledger::Hold;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::{Hold, HoldId};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::hall::HallMap;
-use marquee_state::catalog::entity::Performance;
 
+use super::basket::BasketLine;
 use super::checkout_form::CheckoutForm;
 use super::ticket_form::{Stepper, parse_quantity, tickets_per_hold};
 use crate::web::visit::PageContext;
@@ -23,8 +23,13 @@ pub(super) struct QuantityRow {
 }
 
 impl Quantities {
-    pub(super) fn of(selling: &SalesService, hold: &Hold) -> Self {
-        if !selling.can_resize_holds() || hold.exchange.is_some() || hold.is_reservation() {
+    pub(super) fn of(selling: &SalesService, line: &BasketLine) -> Self {
+        let hold = &line.hold;
+        if !selling.can_resize_holds()
+            || hold.exchange.is_some()
+            || hold.is_reservation()
+            || line.has_fixed_price()
+        {
             return Self(Vec::new());
         }
         let groups = hold.places.chunk_by(|one, other| one.place == other.place);
@@ -38,19 +43,19 @@ impl Quantities {
     /// Returns the form's quantities if they differ from the hold's. An empty field keeps its quantity.
     pub(super) fn parse_change(
         selling: &SalesService,
-        hold: &Hold,
+        line: &BasketLine,
         form: &CheckoutForm,
     ) -> Result<Option<Self>, Problem> {
-        let current = Self::of(selling, hold);
+        let current = Self::of(selling, line);
         let mut chosen = current.clone();
         for (area, quantity) in &mut chosen.0 {
-            let text = form.field(&quantity_field(*area));
+            let text = form.field(&quantity_field(line, *area));
             if !text.is_empty() {
                 *quantity = parse_quantity(text)?.into();
             }
         }
         let total: usize = chosen.0.iter().map(|(_area, quantity)| quantity).sum();
-        if total > hold.places.len().max(selling.max_seats_per_hold() as usize) {
+        if total > line.hold.places.len().max(selling.max_seats_per_hold() as usize) {
             return Err(Problem::too_many_seats());
         }
         Ok((chosen != current).then_some(chosen))
@@ -77,19 +82,19 @@ impl Quantities {
 
 pub(super) fn quantity_rows(
     page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
-    performance: &Performance,
+    line: &BasketLine,
     hall: &HallMap,
 ) -> Result<Vec<QuantityRow>, Failure> {
     let (app, texts) = (&page_context.app, page_context.texts());
-    let Quantities(counts) = Quantities::of(&app.selling, hold);
+    let hold = &line.hold;
+    let performance = &line.details.performance;
+    let Quantities(counts) = Quantities::of(&app.selling, line);
     if counts.is_empty() {
         return Ok(Vec::new());
     }
     let snapshot = app.replica.snapshot()?;
     let ledger = snapshot.ledger()?;
-    let cannot_grow = ledger.is_open_offer(hold.performance, id)?
+    let cannot_grow = ledger.is_open_offer(hold.performance, line.id)?
         || (!performance.rules().tiers.is_empty()
             && ledger
                 .performance(hold.performance)?
@@ -101,8 +106,13 @@ pub(super) fn quantity_rows(
     };
     let rows = counts.iter().map(|&(index, quantity)| {
         let (area, quantity) = (format_seat(texts, hall, SeatOrArea::Area(index)), quantity as u32);
-        let stepper =
-            Stepper::new(texts, quantity_field(index), &texts.t("crumb-tickets"), &area, quantity + addable);
+        let stepper = Stepper::new(
+            texts,
+            quantity_field(line, index),
+            &texts.t("crumb-tickets"),
+            &area,
+            quantity + addable,
+        );
         QuantityRow { area, stepper: Stepper { quantity, min: u32::from(counts.len() == 1), ..stepper } }
     });
     Ok(rows.collect())
@@ -110,16 +120,20 @@ pub(super) fn quantity_rows(
 
 /// Returns the name of a ticket's type field. Standing tickets are numbered within their area, so that a
 /// form stays valid when another area is resized.
-pub(super) fn type_field(hold: &Hold, index: usize) -> String {
+pub(super) fn type_field(line: &BasketLine, index: usize) -> String {
+    let BasketLine { hold, prefix, .. } = line;
     let place = hold.places[index].place;
     match place {
-        SeatOrArea::Seat(_) => format!("type.{index}"),
+        SeatOrArea::Seat(_) => format!("{prefix}type.{index}"),
         SeatOrArea::Area(area) => {
-            format!("type.{area}.{}", hold.places[..index].iter().filter(|held| held.place == place).count())
+            format!(
+                "{prefix}type.{area}.{}",
+                hold.places[..index].iter().filter(|held| held.place == place).count()
+            )
         }
     }
 }
 
-fn quantity_field(area: u16) -> String {
-    format!("quantity.{area}")
+fn quantity_field(line: &BasketLine, area: u16) -> String {
+    line.field(&format!("quantity.{area}"))
 }

@@ -2,7 +2,7 @@
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use icalendar::{Component, EventStatus};
+use icalendar::{Calendar, Component, EventStatus};
 use marquee_formats::calendar;
 use marquee_http::api::display_text::format_seat;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
@@ -52,9 +52,11 @@ pub(crate) async fn download_calendar_entry(
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
     let (proved, _standing) = load_visible_order(&page_context, id)?;
-    let named = (id.to_string(), format!("{}/bookings/{id}", front.0));
-    let valid = proved.order.valid_tickets();
-    calendar_response(&page_context.app, &proved.order, valid, named, &front)
+    let app = &page_context.app;
+    let orders = app.selling.dated_orders(&proved.order, &page_context.credentials())?;
+    let document =
+        render_orders_calendar(app, &orders, &front.0, |order| format!("{}/bookings/{}", front.0, order.id))?;
+    Ok(calendar_download(app, &proved.order, document))
 }
 
 /// Serves a calendar entry for an order's performance that lists the seats of the `valid` tickets. `id` and
@@ -67,6 +69,10 @@ pub(crate) fn calendar_response<'t>(
     front: &CanonicalUrl,
 ) -> Result<Response, Problem> {
     let document = render_calendar_entry(app, order, valid, (id, page), &front.0)?;
+    Ok(calendar_download(app, order, document))
+}
+
+fn calendar_download(app: &App, order: &Order, document: String) -> Response {
     let brand = Branding::for_performance(&app.selling, order.performance);
     let disposition = format!("attachment; filename=\"{}\"", brand.file_name("booking.ics"));
     let headers = [
@@ -74,7 +80,7 @@ pub(crate) fn calendar_response<'t>(
         (header::CONTENT_DISPOSITION, disposition.as_str()),
         (header::CACHE_CONTROL, "private, no-store"),
     ];
-    Ok((headers, document).into_response())
+    (headers, document).into_response()
 }
 
 /// Builds the iCalendar text for an order's performance, listing the seats of the `valid` tickets.
@@ -85,6 +91,33 @@ pub(crate) fn render_calendar_entry<'t>(
     (id, page): (String, String),
     front: &str,
 ) -> Result<String, Problem> {
+    Ok(build_calendar(app, order, valid, (id, page), front)?.to_string())
+}
+
+/// Builds the iCalendar text with an entry for each order. `page` returns the URL of a booking.
+pub(crate) fn render_orders_calendar(
+    app: &App,
+    orders: &[Order],
+    front: &str,
+    page: impl Fn(&Order) -> String,
+) -> Result<String, Problem> {
+    let mut calendars = orders.iter().map(|order| {
+        build_calendar(app, order, order.valid_tickets(), (order.id.to_string(), page(order)), front)
+    });
+    let mut document = calendars.next().ok_or_else(|| Problem::not_found("ticket"))??;
+    for other in calendars {
+        document.append(&mut other?);
+    }
+    Ok(document.to_string())
+}
+
+fn build_calendar<'t>(
+    app: &App,
+    order: &Order,
+    valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
+    (id, page): (String, String),
+    front: &str,
+) -> Result<Calendar, Problem> {
     let showing = app
         .selling
         .performance_details_or_draft(order.performance)
@@ -117,5 +150,5 @@ pub(crate) fn render_calendar_entry<'t>(
     entry.description(&format!("{}\n{named}{organizer}", places.join("\n")));
     let mut document = calendar::new_calendar(&showing.event.facts.title);
     document.push(entry.done());
-    Ok(document.to_string())
+    Ok(document)
 }

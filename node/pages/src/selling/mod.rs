@@ -1,6 +1,8 @@
 //! Pages for choosing seats, paying, and managing bookings and tickets.
 
 pub(crate) mod bank_transfer;
+pub(crate) mod basket;
+pub(crate) mod basket_cookie;
 pub(crate) mod booking;
 pub(crate) mod bookings;
 pub(crate) mod cancellation;
@@ -9,7 +11,10 @@ pub(crate) mod card_shop;
 pub(crate) mod checkout;
 mod checkout_access;
 mod checkout_choices;
+mod checkout_codes;
 mod checkout_form;
+mod checkout_lines;
+mod checkout_page;
 mod checkout_quantities;
 mod code_link;
 pub(crate) mod confirmation;
@@ -22,6 +27,7 @@ pub(crate) mod exchange_review;
 pub mod legal;
 pub(crate) mod order_summary;
 mod payment_notices;
+pub(crate) mod purchase_dates;
 pub(crate) mod remembered_bookings;
 pub(crate) mod seat_selection;
 pub(crate) mod ticket;

@@ -26,6 +26,17 @@ impl OrderSummary {
         Self::new(texts, order.lines(), order.total, order.currency, descriptions)
     }
 
+    /// Like [`for_order`](Self::for_order), for orders that were paid together.
+    pub(crate) fn for_orders(
+        texts: Texts,
+        orders: &[Order],
+        currency: Currency,
+        descriptions: &[TaxDescription],
+    ) -> Self {
+        let lines: Vec<OrderLine> = orders.iter().flat_map(Order::lines).cloned().collect();
+        Self::new(texts, &lines, orders.iter().map(|order| order.total).sum(), currency, descriptions)
+    }
+
     /// Summarizes an order as it was placed, and marks the extras that were refunded without the tickets.
     pub(crate) fn for_purchase(
         texts: Texts,

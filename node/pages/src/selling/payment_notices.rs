@@ -35,7 +35,7 @@ pub(super) struct RefundView {
 pub(super) fn build_payment_notice(
     texts: Texts,
     order: &Order,
-    hold_is_open: bool,
+    retry_path: Option<String>,
     is_back: bool,
 ) -> Option<PaymentNotice> {
     let step = |href, name| NextStepLink { href, name: texts.t(name) };
@@ -69,11 +69,7 @@ pub(super) fn build_payment_notice(
         }
         (OrderStatus::Declined, payment) => {
             let words = if let PaymentStatus::Declined { message, .. } = payment { message } else { "" };
-            let link = if hold_is_open {
-                step(format!("/checkout/{}", order.hold), "try-another-card")
-            } else {
-                again
-            };
+            let link = retry_path.map_or(again, |path| step(path, "try-another-card"));
             Some(PaymentNotice {
                 kind: "bad",
                 title: texts.t("payment-declined"),

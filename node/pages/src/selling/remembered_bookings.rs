@@ -11,6 +11,7 @@ use marquee_http::web::cookies;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
 
+use super::purchase_dates::has_own_page;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// Order ids with their unverified tokens, the most recently added first.
@@ -45,22 +46,26 @@ impl RememberedBookings {
         self.0.iter().find(|(order, _token)| *order == id).map(|(_order, token)| *token)
     }
 
-    /// Returns the cookie's value with this booking first. The oldest one is dropped if the list is full.
-    fn encode_with(&self, id: OrderId, token: Secret) -> String {
-        let others = self.0.iter().copied().filter(|(order, _token)| *order != id);
-        let entries = std::iter::once((id, token)).chain(others).take(BOOKINGS_MAX);
+    /// Returns the cookie's value with these bookings first. The oldest ones are dropped if the list is full.
+    fn encode_with(&self, ids: &[OrderId], token: Secret) -> String {
+        let others = self.0.iter().copied().filter(|(order, _token)| !ids.contains(order));
+        let entries = ids.iter().map(|id| (*id, token)).chain(others).take(BOOKINGS_MAX);
         let entries = entries.map(|(order, token)| format!("{order}:{}", guest_tokens::encode(token)));
         entries.collect::<Vec<_>>().join(".")
     }
 }
 
-/// Builds the cookie that adds an order to the list, if the visitor has its token and it is not listed yet.
-pub(crate) fn remember(page_context: &PageContext, order: &Order) -> Option<HeaderValue> {
-    if page_context.credentials().token != Some(order.secret) || page_context.remembered.grants_access(order)
-    {
+/// Builds the cookie that adds those orders to the list that the visitor's token opens and that are not listed yet.
+pub(crate) fn remember(page_context: &PageContext, orders: &[Order]) -> Option<HeaderValue> {
+    let token = page_context.credentials().token?;
+    let added = orders.iter().filter(|order| {
+        order.secret == token && has_own_page(order) && !page_context.remembered.grants_access(order)
+    });
+    let ids: Vec<OrderId> = added.map(|order| order.id).collect();
+    if ids.is_empty() {
         return None;
     }
-    let value = page_context.remembered.encode_with(order.id, order.secret);
+    let value = page_context.remembered.encode_with(&ids, token);
     bookings_cookie::set_cookie_header(&page_context.app, &value)
 }
 
@@ -97,9 +102,9 @@ mod tests {
         let id = |counter: u64| OrderId::from_parts(1, 1, counter);
         let mut value = "junk.ord_1:x".to_owned();
         for number in 1..=30 {
-            value = parse(&value).encode_with(id(number), Secret(number.into()));
+            value = parse(&value).encode_with(&[id(number)], Secret(number.into()));
         }
-        value = parse(&value).encode_with(id(25), Secret(0));
+        value = parse(&value).encode_with(&[id(25)], Secret(0));
         assert!(value.len() < 1_200, "{value}");
         let list = parse(&value);
         assert_eq!(list.order_ids(), (11..=30).map(id).collect::<Vec<_>>());

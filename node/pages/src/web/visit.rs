@@ -39,6 +39,7 @@ use serde::de::DeserializeOwned;
 
 use crate::catalog::preview::DraftPreview;
 use crate::organizer::navigation::OrganizerNavigation;
+use crate::selling::basket_cookie::BasketCookie;
 use crate::selling::remembered_bookings::RememberedBookings;
 use crate::web::branding::StorefrontLinks;
 use crate::{web::assets, web::style_sheets};
@@ -63,6 +64,7 @@ pub(crate) struct PageContext {
     pub(crate) buyer_proof: Option<Secret>,
     /// Under `/bookings`, the guest bookings that this browser has opened.
     pub(crate) remembered: RememberedBookings,
+    pub(crate) basket: BasketCookie,
     /// On a checkout page, the order that this browser has already placed there. Read from a cookie.
     pub(crate) paid: Option<OrderId>,
     /// On a checkout page, the proof that this browser placed the hold. Read from a cookie, and not verified.
@@ -594,6 +596,7 @@ impl FromRequestParts<App> for PageContext {
             buyer_proof,
             checkout_proof,
             remembered,
+            basket: BasketCookie::from_headers(&parts.headers),
             paid: cookies::get(&parts.headers, PAID_CHECKOUT_COOKIE).and_then(|order| order.parse().ok()),
             held: cookies::get(&parts.headers, HELD_PERFORMANCE_COOKIE).and_then(|held| held.parse().ok()),
             ticket_token,

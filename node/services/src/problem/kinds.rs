@@ -317,6 +317,10 @@ kinds! {
     HOLD_LAPSED = 410 "hold-lapsed", "The hold has expired or does not exist", "Place a new hold.";
     NOT_EXTENDABLE = 409 "not-extendable", "The hold cannot be extended",
         "Book before the hold expires. A hold can be extended once, and only before it is booked.";
+    BASKET_LIMIT = 422 "basket-limit", "The basket is empty or too large",
+        "Book 1 to 20 holds with at most 200 tickets in one purchase.";
+    PAID_SEPARATELY = 422 "paid-separately", "Only holds of one venue, seller and currency can be paid together",
+        "Book the hold in \"hold_id\" by itself. That also applies to an exchange.";
     HOLD_ORDERED = 409 "hold-ordered", "An order already exists for this hold",
         "See the order whose id is in \"order\".";
     UNKNOWN_ORDER = 404 "unknown-order", "Order not found, or it is not yours",

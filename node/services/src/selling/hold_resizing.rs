@@ -4,7 +4,7 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::HoldResize;
 use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Hold, HoldId, levels};
-use tokio::sync::RwLock;
+use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -39,6 +39,17 @@ impl SalesService {
     /// Returns the lock whose readers keep the hold from being resized.
     pub(super) fn size_lock(&self, hold: HoldId) -> &RwLock<()> {
         &self.0.size_locks[(hold.0 % SIZE_LOCKS as u128) as usize]
+    }
+
+    /// Keeps several holds from being resized. Each lock is taken once and in a fixed order, which avoids deadlocks.
+    pub(super) async fn lock_sizes(&self, holds: &[HoldId]) -> Vec<RwLockReadGuard<'_, ()>> {
+        let mut guards = Vec::new();
+        for lock in &self.0.size_locks[..] {
+            if holds.iter().any(|hold| std::ptr::eq(lock, self.size_lock(*hold))) {
+                guards.push(lock.read().await);
+            }
+        }
+        guards
     }
 
     async fn resize_with_lock(

@@ -13,6 +13,7 @@
 //! whether a seat is available.
 
 mod bank_transfers;
+pub(crate) mod baskets;
 pub mod branding;
 mod campaigns;
 mod code_guesses;

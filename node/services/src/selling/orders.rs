@@ -5,15 +5,15 @@ use std::time::Duration;
 use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
+use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, PaymentChoice};
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::placement::OrderPlacement;
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::{
-    AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Order, OrderId,
-    Outcome, PerformanceId, Refusal, RequestKey, TicketId,
+    AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order,
+    OrderId, Outcome, PerformanceId, Refusal, RequestKey, TicketId,
 };
 use marquee_state::levels;
 use tokio::time::Instant;
@@ -52,9 +52,8 @@ impl SalesService {
             self.check_on_sale(key, performance).await?;
             self.choose_account(&mut placement.payment, Some(performance));
         }
-        let is_transfer = placement.payment.method == BANK_TRANSFER_GATEWAY;
-        let needs_invoice = is_transfer || has_billing_address(&placement.payment);
-        if is_transfer {
+        let needs_invoice = needs_invoice(&placement.payment);
+        if placement.payment.method == BANK_TRANSFER_GATEWAY {
             Box::pin(self.choose_bank_transfer(&mut placement.payment, &placement.buyer)).await?;
         }
         let find_performance = || match hold {
@@ -86,11 +85,8 @@ impl SalesService {
         let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         pending.finish(order);
 
-        if let Some(hold) = hold
-            && let Some(performance) = self.0.unpaid.performance_of(hold.0)
-        {
-            self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
-            self.stop_counting_if_paid(order)?;
+        if let Some(hold) = hold {
+            self.count_as_ordered(hold, order)?;
         } else if let (Some(counted), Some(performance)) = (&counted, requested) {
             let until_ms = self.payment_deadline_ms(performance);
             self.0.unpaid.record_grant(counted, order.0, until_ms, self.0.replica.now_ms());
@@ -116,6 +112,13 @@ impl SalesService {
             Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
             other => Err(unexpected_outcome(&other)),
         }
+    }
+
+    /// Keeps counting a hold's seats toward the unpaid-seat limit until its order is paid or expires.
+    pub(super) fn count_as_ordered(&self, hold: HoldId, order: OrderId) -> Result<(), Failure> {
+        let Some(performance) = self.0.unpaid.performance_of(hold.0) else { return Ok(()) };
+        self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
+        self.stop_counting_if_paid(order)
     }
 
     /// Returns the earliest time at which an order placed now could expire unpaid.
@@ -356,6 +359,10 @@ impl SalesService {
         tracing::info!(%order, %by, "canceling or refunding an order on the buyer's behalf");
         (self.0.replica.feature_level() >= levels::REFUND_ISSUERS).then_some(by)
     }
+}
+
+pub(super) fn needs_invoice(payment: &PaymentChoice) -> bool {
+    payment.method == BANK_TRANSFER_GATEWAY || has_billing_address(payment)
 }
 
 /// Returns whether the order's payment is pending and needs no action from the buyer.

@@ -13,5 +13,6 @@ distance-from-stage = Etwa { $distance } bis zur Bühne
 distance-from-screen = Etwa { $distance } bis zur Leinwand
 distance-from-pitch = Etwa { $distance } bis zum Spielfeld
 own-hold = Ihre Reservierung
+basket-and-more = { $title } und { $count } weitere
 own-hold-again = Tickets neu wählen
 seat-is-own = für Sie reserviert

@@ -15,5 +15,6 @@ distance-from-stage = About { $distance } from the stage
 distance-from-screen = About { $distance } from the screen
 distance-from-pitch = About { $distance } from the field
 own-hold = Your reservation
+basket-and-more = { $title } and { $count } more
 own-hold-again = Choose tickets again
 seat-is-own = reserved for you

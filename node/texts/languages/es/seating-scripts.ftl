@@ -13,5 +13,6 @@ distance-from-stage = A unos { $distance } del escenario
 distance-from-screen = A unos { $distance } de la pantalla
 distance-from-pitch = A unos { $distance } del campo
 own-hold = Su reserva
+basket-and-more = { $title } y { $count } más
 own-hold-again = Volver a elegir entradas
 seat-is-own = reservada para usted

@@ -1,6 +1,7 @@
 //! Constraints on request bodies, by schema and field.
 
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
+use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::campaigns::{CAMPAIGN_CHARS_MAX, CAMPAIGN_PARAMETERS};
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::ids::{
@@ -225,6 +226,15 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("Purchase", hold_options()),
         ("Purchase", checkout()),
         ("Booking", checkout()),
+        ("Basket", checkout()),
+        (
+            "Basket",
+            json!({"holds": array_of(1..=MAX_HOLDS, json!({})), "email": email_constraint(), "name": holder()}),
+        ),
+        (
+            "BasketHold",
+            json!({"hold_id": prefixed_id(HoldId::PREFIX), "hold_token": token_constraint(), "answers": checkout()["answers"]}),
+        ),
         (
             "AddOnChoice",
             json!({"key": {"maxLength": marquee_ledger::pricing::MAX_TEXT_CHARS}, "quantity": at_most(u16::MAX)}),

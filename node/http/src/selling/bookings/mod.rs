@@ -1,5 +1,6 @@
 //! Booking routes: orders, payment, cancellation and refunds.
 
+mod baskets;
 pub mod body;
 pub mod buyer_change;
 pub mod comps;
@@ -61,6 +62,7 @@ const MAX_PAYMENT_WAIT: Duration = Duration::from_secs(30);
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::BOOKINGS, routes!(book_hold))
+        .api_route(&routes::PURCHASES, routes!(baskets::book_basket))
         .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
         .merge(comps::router(app))
         .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
@@ -443,9 +445,21 @@ async fn await_payment_and_respond(
     context: &RequestContext,
     prefer: PreferHeader,
 ) -> Result<Response, Problem> {
-    let longest = MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2);
-    let settled = app.selling.await_payment(id, prefer.wait_duration(DEFAULT_PAYMENT_WAIT, longest)).await?;
+    let settled = app.selling.await_payment(id, payment_wait(app, prefer)).await?;
     let stored = settled.ok_or_else(|| Problem::not_found("order"))?;
+    created_response(format!("/v1/bookings/{id}"), &render_new_order(app, &stored, context)?)
+}
+
+fn payment_wait(app: &App, prefer: PreferHeader) -> Duration {
+    prefer.wait_duration(DEFAULT_PAYMENT_WAIT, MAX_PAYMENT_WAIT.min(app.settings.limits.request_timeout / 2))
+}
+
+/// Renders an order for the caller who has just placed it. A guest gets its token.
+fn render_new_order(
+    app: &App,
+    stored: &OrderWithReceipt,
+    context: &RequestContext,
+) -> Result<OrderBody, Problem> {
     let signed_in = context.claims.as_ref().map(CallerCredentials::from_claims);
     // The exchange of a guest's order stays a guest's order, even if the caller is signed in.
     let signed_in = signed_in.filter(|credentials| {
@@ -458,12 +472,11 @@ async fn await_payment_and_respond(
         token: is_guest.then_some(stored.order.secret),
         ticket_token: None,
     });
-    let body = OrderRenderer::for_performance(app, stored.order.performance)?.render_order(
-        &stored,
+    OrderRenderer::for_performance(app, stored.order.performance)?.render_order(
+        stored,
         &credentials,
         is_guest,
-    )?;
-    created_response(format!("/v1/bookings/{id}"), &body)
+    )
 }
 
 fn order_response(

@@ -50,7 +50,7 @@ impl OrderInput {
     }
 
     /// Returns the contact, and a placement whose buyer the caller must set from it.
-    fn validate(
+    pub(super) fn validate(
         self,
         context: &RequestContext,
         seats: OrderSeats,

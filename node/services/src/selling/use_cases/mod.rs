@@ -3,6 +3,7 @@
 mod access;
 mod after_sales;
 mod balances;
+mod baskets;
 mod card_sales;
 mod checkout;
 mod documents;
@@ -18,6 +19,7 @@ mod wallet_passes;
 pub use access::*;
 pub use after_sales::*;
 pub use balances::*;
+pub use baskets::*;
 pub use card_sales::*;
 pub use checkout::*;
 pub use documents::*;

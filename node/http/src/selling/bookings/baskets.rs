@@ -1,0 +1,126 @@
+//! `POST /v1/purchases`: books several holds with one payment.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+use marquee_ledger::{HoldId, OrderId};
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases::{self, BasketItem, Contact, OrderInput};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::body::OrderBody;
+use super::{PaymentMethodForm, payment_wait, render_new_order};
+use crate::api::created::created_response;
+use crate::api::references::MoneyBody;
+use crate::extract::{IdempotencyKey, Json, PreferHeader, StorefrontUrl};
+use crate::problem::Problem;
+use crate::selling::checkout_input::{CampaignForm, validate_answers, validate_campaign, validate_checkout};
+use crate::selling::guest_tokens;
+use crate::{App, routes};
+
+/// Holds to book together, with payment details.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Basket)]
+pub(super) struct BasketForm {
+    /// Up to 20 holds of one venue, seller and currency, with at most 200 tickets in total.
+    holds: Vec<BasketHoldForm>,
+    /// The payment method.
+    payment: Option<PaymentMethodForm>,
+    /// E-mail address for the tickets. Required for guests; defaults to the account's.
+    #[schema(example = "ada@example.com")]
+    email: Option<String>,
+    /// The name on the tickets.
+    name: Option<String>,
+    /// Whether the buyer agreed to marketing e-mail from the seller. False does not withdraw earlier consent.
+    #[serde(default)]
+    marketing_consent: bool,
+    /// The total that the buyer agreed to for all holds, in minor units. The purchase is rejected if its total differs.
+    expected_total: Option<i64>,
+    /// Answers to checkout questions, by the questions' keys. Each performance gets those that it asks for.
+    answers: Option<BTreeMap<String, String>>,
+    /// The recipient of the invoices, as lines of text.
+    billing_address: Option<String>,
+    /// The campaign that the sales report credits with the bookings.
+    campaign: Option<CampaignForm>,
+}
+
+/// One hold of a basket.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = BasketHold)]
+struct BasketHoldForm {
+    /// Unique id of the hold.
+    #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
+    hold_id: HoldId,
+    /// The hold's token. Omit it if your account placed the hold.
+    hold_token: Option<String>,
+    /// Answers for this hold only. They override those for the whole basket.
+    answers: Option<BTreeMap<String, String>>,
+}
+
+/// The bookings that share one payment.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = BookedBasket)]
+struct BookedBasketBody {
+    /// Id of the booking that carries the payment. It also identifies the purchase.
+    #[schema(value_type = String)]
+    id: OrderId,
+    /// The sum of the bookings' totals.
+    total: MoneyBody,
+    /// One booking for each hold, in the sequence of the request.
+    bookings: Vec<OrderBody>,
+}
+
+impl BasketHoldForm {
+    fn validate(self) -> Result<BasketItem, Problem> {
+        // A malformed token is treated like a token that matches no hold.
+        let unknown = || Problem::hold_expired().with_extension("hold_id", self.hold_id.to_string());
+        let token = self.hold_token.as_deref().map(|text| guest_tokens::decode(text).ok_or_else(unknown));
+        let mut item = BasketItem::new(self.hold_id, token.transpose()?);
+        item.answers = validate_answers(self.answers.unwrap_or_default())?;
+        Ok(item)
+    }
+}
+
+/// Book several holds with one payment
+///
+/// Places one booking for each hold, and waits for the payment like `POST /v1/bookings`. The payment books all holds
+/// or none. Only the highest of the performances' order fees is charged. If one hold is rejected, the error's `hold_id`
+/// names it. After a rejection or a declined payment, the holds are unchanged and can be booked again.
+#[utoipa::path(
+    post, operation_id = "book_basket", path = routes::PURCHASES.path, tag = "selling",
+    params(("prefer" = Option<String>, Header, description = "`wait=SECONDS`: how long to wait for the payment")),
+    request_body = BasketForm,
+    responses((status = 201, description = "The bookings", body = BookedBasketBody)),
+)]
+pub(super) async fn book_basket(
+    State(app): State<App>,
+    context: RequestContext,
+    prefer: PreferHeader,
+    storefront: StorefrontUrl,
+    idempotency: IdempotencyKey,
+    Json(body): Json<BasketForm>,
+) -> Result<Response, Problem> {
+    let items = body.holds.into_iter().map(BasketHoldForm::validate).collect::<Result<Vec<_>, _>>()?;
+    let mut input = OrderInput::new(storefront.bookings_url());
+    input.contact = Contact::new(body.email, body.name);
+    input.marketing_consent = body.marketing_consent;
+    input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    input.campaign = validate_campaign(body.campaign.as_ref())?;
+    if let Some(payment) = body.payment {
+        input.method = Some(payment.method);
+        input.gateway = payment.gateway;
+    }
+    let placed = use_cases::book_basket(&context, idempotency.key(), items, input).await?;
+    let id = placed.first_order;
+    app.selling.await_payment(id, payment_wait(&app, prefer)).await?;
+    let mut bookings = Vec::new();
+    for stored in app.selling.orders_with_receipts(&placed.orders)? {
+        bookings.push(render_new_order(&app, &stored, &context)?);
+    }
+    let total = MoneyBody::new(placed.total.amount, placed.total.currency);
+    created_response(format!("/v1/bookings/{id}"), &BookedBasketBody { id, total, bookings })
+}

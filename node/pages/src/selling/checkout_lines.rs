@@ -1,0 +1,289 @@
+//! The view of a basket's lines and donation at checkout.
+
+use marquee_cluster::replica::Failure;
+use marquee_formats::amount::format_decimal;
+use marquee_http::api::display_text::{
+    distinct_hall_name, format_line_item, format_seat, format_venue, title_with_formats,
+};
+use marquee_http::api::start_text::format_start;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::command::PricedSeat;
+use marquee_ledger::pricing::{LineKind, OrderLine};
+use marquee_ledger::{Hold, HoldId};
+use marquee_services::office::read_ledger;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::sanitize::normalize_promo_code;
+use marquee_texts::FormattedTime;
+
+use super::basket::{Basket, BasketLine, format_holds};
+use super::checkout_choices::{add_on_field, can_change, quantity_of};
+use super::checkout_form::{CheckoutForm, Feedback, SelectOption};
+use super::checkout_quantities::{QuantityRow, quantity_rows, type_field};
+use super::purchase_dates::describe_performance;
+use crate::web::visit::PageContext;
+
+/// A performance, a package or a card in `checkout_choices.html`.
+pub(super) struct LineView {
+    pub(super) hold: HoldId,
+    /// All holds that are released with `hold`.
+    pub(super) holds: String,
+    /// Makes the ids of the line's elements unique.
+    pub(super) prefix: String,
+    pub(super) title: String,
+    /// `None` for a package or a card.
+    pub(super) when: Option<FormattedTime>,
+    pub(super) venue: String,
+    pub(super) quantities: Vec<QuantityRow>,
+    pub(super) tickets: Vec<TicketRow>,
+    pub(super) add_ons: Vec<AddOnRow>,
+}
+
+#[derive(Default)]
+pub(super) struct TicketRow {
+    pub(super) place: String,
+    pub(super) kind: String,
+    /// The all-in price before the discount, which the summary subtracts.
+    pub(super) price: String,
+    pub(super) type_field: String,
+    /// Empty if there is no other type to choose.
+    pub(super) types: Vec<SelectOption>,
+}
+
+pub(super) struct AddOnRow {
+    pub(super) field: String,
+    pub(super) name: String,
+    pub(super) price: String,
+    pub(super) quantity: u16,
+    pub(super) max: u16,
+    /// Empty unless the stock is below the limit per order.
+    pub(super) stock_note: String,
+    pub(super) fault: String,
+}
+
+pub(super) struct DonationView {
+    pub(super) cause: String,
+    pub(super) amounts: Vec<SelectOption>,
+    /// An amount that is not one of the suggested ones, or empty.
+    pub(super) own: String,
+    pub(super) currency: String,
+    pub(super) fault: String,
+}
+
+/// Returns the hold's order lines. There are none below feature level 12.
+pub(super) fn hold_lines(hold: &Hold) -> &[OrderLine] {
+    hold.pricing.as_ref().map_or(&[], |pricing| &pricing.lines)
+}
+
+impl LineView {
+    pub(super) fn list(
+        page_context: &PageContext,
+        basket: &Basket,
+        form: &CheckoutForm,
+        feedback: &Feedback,
+    ) -> Result<Vec<Self>, Problem> {
+        let mut views = Vec::new();
+        for line in &basket.lines {
+            let set = basket.set_of(line);
+            if !line.has_fixed_price() {
+                views.push(Self::with_choices(page_context, line, form, feedback)?);
+            } else if set[0].id == line.id {
+                views.push(Self::with_fixed_price(page_context, line, &set)?);
+            }
+        }
+        Ok(views)
+    }
+
+    /// Returns whether there is anything to choose.
+    pub(super) fn has_options(&self) -> bool {
+        !self.quantities.is_empty()
+            || !self.add_ons.is_empty()
+            || self.tickets.iter().any(|ticket| !ticket.types.is_empty())
+    }
+
+    /// Shows a package with a row for each performance, or a number of cards.
+    fn with_fixed_price(
+        page_context: &PageContext,
+        line: &BasketLine,
+        set: &[&BasketLine],
+    ) -> Result<Self, Problem> {
+        let texts = page_context.texts();
+        let mut tickets = Vec::new();
+        for BasketLine { hold, details, .. } in set.iter().copied() {
+            let mut row = TicketRow {
+                place: describe_performance(texts, details, page_context.app.now_ms()),
+                ..TicketRow::default()
+            };
+            if details.is_undated() {
+                row.place = format!("{} × {}", hold.places.len(), row.place);
+            } else {
+                let hall = page_context.app.selling.seat_map(&details.performance)?;
+                let seats: Vec<_> =
+                    hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
+                row.kind = seats.join(" · ");
+            }
+            let discounts = hold_lines(hold).iter().map(|priced| priced.discount);
+            let price: i64 = hold.places.iter().map(|seat| seat.price).chain(discounts).sum();
+            row.price = texts.money(price, details.performance.sale.currency);
+            tickets.push(row);
+        }
+        // A package's ticket lines carry its name.
+        let package = hold_lines(&line.hold).first().filter(|_ticket| line.hold.is_package());
+        Ok(Self {
+            hold: line.id,
+            prefix: line.prefix.clone(),
+            holds: format_holds(&set.iter().map(|line| line.id).collect::<Vec<_>>()),
+            title: package.map_or(&line.details.event.facts.title, |ticket| &ticket.name).clone(),
+            when: None,
+            venue: format_venue(&line.details),
+            quantities: Vec::new(),
+            tickets,
+            add_ons: Vec::new(),
+        })
+    }
+
+    fn with_choices(
+        page_context: &PageContext,
+        line: &BasketLine,
+        form: &CheckoutForm,
+        feedback: &Feedback,
+    ) -> Result<Self, Problem> {
+        let BasketLine { hold, details, .. } = line;
+        let performance: &Performance = &details.performance;
+        let hall = page_context.app.selling.seat_map(performance)?;
+        let (texts, sale, rules) = (page_context.texts(), &performance.sale, performance.rules());
+        let options = hold.options();
+        let can_change = can_change(page_context, hold);
+        // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
+        let is_pending =
+            feedback.is_caused_by(kinds::PROMO_CODE_NOT_APPLICABLE.code) && !form.field("code").is_empty();
+        let code = if is_pending { form.field("code") } else { options.promo_code.as_str() };
+        let mut unlocked = listed_concessions(page_context, performance, code)?;
+        unlocked.extend(hold.places.iter().map(|seat| seat.concession));
+        let at_ms =
+            hold.pricing.as_ref().map_or_else(|| page_context.app.now_ms(), |pricing| pricing.priced_at_ms);
+        let unlimited_table = performance.price_table(at_ms, &unlocked);
+        let available = match rules.tiers.is_empty() && rules.add_ons.is_empty() {
+            true => Vec::new(),
+            false => {
+                read_ledger(&page_context.app.replica, |ledger| ledger.available_per_ticket(line.id, hold))?
+            }
+        };
+
+        let ticket = |(index, seat): (usize, &PricedSeat)| {
+            // The tickets of one hold can be in different tiers.
+            let own_table = available.get(index).map(|available| {
+                performance
+                    .without_tiers(&|tier| available.tier(&tier.name) == Some(0))
+                    .price_table(at_ms, &unlocked)
+            });
+            let table = own_table.as_ref().unwrap_or(&unlimited_table);
+            let own_key = sale.concessions.get(usize::from(seat.concession));
+            let prices = table.prices.iter().filter(|price| can_change && price.category == seat.category);
+            let mut types: Vec<_> = prices
+                .filter_map(|price| {
+                    let key = table.concessions.get(usize::from(price.concession))?;
+                    let amount = texts.money(price.amount, sale.currency);
+                    let label = format!("{} – {amount}", texts.word("concession", key));
+                    Some(SelectOption { value: key.clone(), label, is_selected: own_key == Some(key) })
+                })
+                .collect();
+            if types.len() < 2 {
+                types.clear();
+            }
+            let is_own = |line: &&OrderLine| line.kind == LineKind::Ticket(index as u8);
+            let discount = hold_lines(hold).iter().find(is_own).map_or(0, |line| line.discount);
+            let item = format_line_item(texts, &hall, sale, seat);
+            let price = texts.money(seat.price + discount, sale.currency);
+            // An area's price category often has the area's name.
+            let kind =
+                item.kind.strip_suffix(format!(", {}", item.place).as_str()).unwrap_or(&item.kind).to_owned();
+            TicketRow { place: item.place, kind, price, type_field: type_field(line, index), types }
+        };
+        let stock_of = |key: &str| u16::try_from(available.first()?.add_on(key)?).ok();
+        let add_ons = rules.add_ons.iter().map(|add_on| AddOnRow {
+            field: add_on_field(line, &add_on.key),
+            name: add_on.name.clone(),
+            price: texts.money(performance.price_list().add_on_price(add_on), sale.currency),
+            quantity: quantity_of(&options, &add_on.key),
+            max: add_on.max_per_order.min(stock_of(&add_on.key).unwrap_or(u16::MAX)),
+            stock_note: match stock_of(&add_on.key).filter(|stock| *stock < add_on.max_per_order) {
+                Some(0) => texts.t("sold-out").into_owned(),
+                Some(stock) => texts.count("checkout-add-on-left", u32::from(stock)),
+                None => String::new(),
+            },
+            fault: feedback.fault_at(&add_on_field(line, &add_on.key)),
+        });
+        let hall_name = distinct_hall_name(details);
+        let venue = format_venue(details);
+        Ok(Self {
+            hold: line.id,
+            prefix: line.prefix.clone(),
+            holds: line.id.to_string(),
+            title: title_with_formats(texts, details),
+            when: Some(format_start(
+                texts,
+                performance.schedule.starts_at_ms,
+                &details.zone,
+                page_context.app.now_ms(),
+            )),
+            venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
+            quantities: quantity_rows(page_context, line, &hall)?,
+            tickets: hold.places.iter().enumerate().map(ticket).collect(),
+            add_ons: add_ons.filter(|_row| can_change).collect(),
+        })
+    }
+}
+
+impl DonationView {
+    /// Returns `None` if no line asks for a donation.
+    pub(super) fn new(
+        page_context: &PageContext,
+        basket: &Basket,
+        form: &CheckoutForm,
+        feedback: &Feedback,
+    ) -> Option<Self> {
+        let texts = page_context.texts();
+        let line = basket.donation_line()?;
+        let appeal = line.details.performance.rules().donation.as_ref()?;
+        let given = line.hold.options().donation;
+        let currency = line.details.performance.sale.currency;
+        let suggested = appeal.suggested.iter().copied().filter(|amount| *amount > 0);
+        let option = |amount: i64| SelectOption {
+            value: amount.to_string(),
+            label: match amount {
+                0 => texts.t("checkout-no-donation").into_owned(),
+                amount => texts.money(amount, currency),
+            },
+            is_selected: amount == given,
+        };
+        let amounts: Vec<_> = std::iter::once(0).chain(suggested).map(option).collect();
+        let fault = feedback.fault_at("own_donation");
+        let own = if !fault.is_empty() {
+            form.field("own_donation").to_owned()
+        } else if amounts.iter().any(|amount| amount.is_selected) {
+            String::new()
+        } else {
+            format_decimal(given, currency)
+        };
+        Some(Self { cause: appeal.name.clone(), amounts, own, currency: currency.code().to_owned(), fault })
+    }
+}
+
+/// Returns the concessions that a code lists. This lookup is not rate-limited, so the code must be known to exist.
+fn listed_concessions(
+    page_context: &PageContext,
+    performance: &Performance,
+    code: &str,
+) -> Result<Vec<u8>, Problem> {
+    if code.is_empty() {
+        return Ok(Vec::new());
+    }
+    let snapshot = page_context.app.replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let found = ledger
+        .valid_code(performance.id, &normalize_promo_code(code), page_context.app.now_ms())
+        .map_err(Failure::from)?;
+    let keys = found.map(|found| found.concessions).unwrap_or_default();
+    let all = (0..=u8::MAX).zip(&performance.sale.concessions);
+    Ok(all.filter(|(_index, key)| keys.contains(*key)).map(|(index, _key)| index).collect())
+}

@@ -1,0 +1,368 @@
+//! Renders the checkout of a basket, and the page for a basket that has expired.
+
+use askama::Template;
+use axum::http::{StatusCode, header};
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{format_refund_policy, format_venue, title_with_formats};
+use marquee_ledger::basket::MAX_HOLD_MS;
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::waitlist::offer_deadline_ms;
+use marquee_ledger::{Hold, HoldId, Money, PerformanceId};
+use marquee_payments::PaymentForm;
+use marquee_services::selling::hall::SeatIdPrefix;
+use marquee_services::selling::{LegalSeller, PerformanceDetails};
+use marquee_texts::{FormattedTime, Language, Texts};
+use serde_json::{Value, json};
+
+use super::bank_transfer::BankTransferChoice;
+use super::basket::{Basket, BasketLine, format_holds};
+use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
+use super::checkout_choices::can_change;
+use super::checkout_codes::CodeView;
+use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
+use super::checkout_lines::{DonationView, LineView, hold_lines};
+use super::exchange_review::ExchangeReview;
+use super::order_summary::OrderSummary;
+use super::purchase_dates::{describe_performance, merge_terms};
+use crate::web::error_pages::ProblemView;
+use crate::web::formatting::format_countdown;
+use crate::web::visit::{NavItem, PageContext, PageLayout, random_token};
+
+/// A deadline that is further away than this is shown with its date.
+const DATED_DEADLINE_MS: u64 = 12 * 3_600_000;
+
+/// Countries where an order binds a consumer only if the button states the obligation to pay: the European
+/// Economic Area (Directive 2011/83/EU, article 8(2)) and the United Kingdom, which retained the rule.
+const PAY_OBLIGATION_COUNTRIES: [&str; 31] = [
+    "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GB", "GR", "HR", "HU", "IE", "IS",
+    "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE", "SI", "SK",
+];
+
+#[derive(Template)]
+#[template(path = "checkout.html")]
+struct CheckoutPage {
+    frame: PageLayout,
+    hold: HoldId,
+    /// All displayed holds. The form orders exactly these.
+    holds: String,
+    performance: PerformanceId,
+    /// The holds as JSON, which a script shares with the browser's other tabs.
+    notes: String,
+    has_seats: bool,
+    order_button: String,
+    /// Set for an exchange, which takes no buyer details and no choices.
+    exchange: Option<ExchangeReview>,
+    is_phone_order: bool,
+    can_change: bool,
+    lines: Vec<LineView>,
+    donation: Option<DonationView>,
+    code: CodeView,
+    lost: Vec<LostLine>,
+    other_baskets: Vec<BasketLink>,
+    /// Leads to more performances that this basket can take.
+    more_href: Option<String>,
+    summary: OrderSummary,
+    /// The displayed total in minor units. An order for another total is rejected.
+    expected_total: i64,
+    is_free: bool,
+    left_ms: u64,
+    left_words: String,
+    until: FormattedTime,
+    can_extend: bool,
+    extension_words: String,
+    account: Option<AccountView>,
+    email: String,
+    name: String,
+    email_fault: String,
+    name_fault: String,
+    questions: Vec<QuestionView>,
+    billing_address: String,
+    billing_fault: String,
+    /// Label of the marketing checkbox, if it is offered.
+    consent_label: Option<String>,
+    has_consent: bool,
+    /// The gateway's embedded payment form.
+    form: Option<PaymentForm>,
+    /// The connected account for which the form collects the payment details.
+    payment_account: Option<String>,
+    bank_transfer: Option<BankTransferChoice>,
+    is_payment_blocked: bool,
+    seller: LegalSeller,
+    policies: Vec<String>,
+    problem: Option<ProblemView>,
+    /// See [`Feedback::needs_review`].
+    needs_review: bool,
+    request: String,
+}
+
+impl CheckoutPage {
+    /// Returns whether there is anything to choose besides a code.
+    fn has_options(&self) -> bool {
+        self.donation.is_some() || self.lines.iter().any(LineView::has_options)
+    }
+
+    /// Seats that staff chose stay, because the buyer may not be allowed to choose others.
+    fn can_release(&self) -> bool {
+        !self.is_phone_order && self.exchange.as_ref().is_none_or(|review| review.is_by_buyer)
+    }
+}
+
+#[derive(Template)]
+#[template(path = "lapsed.html")]
+struct HoldExpiredPage {
+    frame: PageLayout,
+    lost: Vec<LostLine>,
+}
+
+/// A performance or card that is no longer held.
+struct LostLine {
+    name: String,
+    venue: String,
+    href: String,
+    event_href: Option<String>,
+}
+
+impl LostLine {
+    fn new(page_context: &PageContext, details: &PerformanceDetails) -> Self {
+        Self {
+            name: describe_performance(page_context.texts(), details, page_context.app.now_ms()),
+            venue: format_venue(details),
+            href: format!("{}#again", selection_path(details)),
+            event_href: (!details.is_undated()).then(|| page_context.event_href(&details.event)),
+        }
+    }
+}
+
+struct AccountView {
+    name: String,
+    email: String,
+}
+
+/// Shows the basket with everything that the buyer has typed.
+pub(super) async fn render_checkout(
+    page_context: &PageContext,
+    basket: &Basket,
+    form: &CheckoutForm,
+    status: StatusCode,
+    feedback: Feedback,
+) -> Result<Response, Problem> {
+    let page = build_page(page_context, basket, form, feedback).await?;
+    let mut response =
+        allow_payment_form(page_context, &page, page_context.render_with_status(status, &page)?);
+    response.headers_mut().extend(basket.cookie(page_context).map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}
+
+/// Shows the page for expired holds, with a link back to each performance.
+pub(super) fn render_expired(
+    page_context: &PageContext,
+    lost: &[(HoldId, PerformanceDetails)],
+) -> Result<Response, Problem> {
+    let (_hold, first) = lost.first().ok_or_else(Problem::hold_expired)?;
+    let page = HoldExpiredPage {
+        frame: page_context.performance_layout(first),
+        lost: lost.iter().map(|(_hold, details)| LostLine::new(page_context, details)).collect(),
+    };
+    let mut response = page_context.render_with_status(StatusCode::GONE, &page)?;
+    let holds: Vec<HoldId> = lost.iter().map(|(hold, _details)| *hold).collect();
+    response
+        .headers_mut()
+        .extend(BasketCookie::remove(page_context, &holds).map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}
+
+/// Returns the URL path at which buyers choose a performance's tickets, or a card.
+pub(super) fn selection_path(details: &PerformanceDetails) -> String {
+    if details.is_undated() {
+        format!("/venues/{}/gift-cards", details.performance.venue)
+    } else {
+        format!("/performances/{}", details.performance.id)
+    }
+}
+
+/// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's
+/// origin.
+fn allow_payment_form(page_context: &PageContext, page: &CheckoutPage, mut response: Response) -> Response {
+    let app = &page_context.app;
+    let policy = page.form.as_ref().and_then(|form| app.siblings.payment_page_csp(&app.geo, form));
+    if let Some(policy) = policy {
+        let headers = response.headers_mut();
+        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+        marquee_http::web::siblings::allow_payment_popups(headers);
+    }
+    response
+}
+
+async fn build_page(
+    page_context: &PageContext,
+    basket: &Basket,
+    form: &CheckoutForm,
+    feedback: Feedback,
+) -> Result<CheckoutPage, Problem> {
+    let account = page_context.load_account().await?;
+    let is_verified = account.as_ref().is_some_and(|account| account.address.is_proved);
+    let account = account.map(|account| AccountView {
+        name: account.name.as_str().to_owned(),
+        email: account.email.to_string(),
+    });
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
+    let selling = &page_context.app.selling;
+    let BasketLine { hold, details, .. } = basket.first();
+    let currency = details.performance.sale.currency;
+    let deadline_ms = deadline_ms(basket, now_ms);
+    let left_ms = deadline_ms.saturating_sub(now_ms);
+    let extension_ms = extension_ms(basket, deadline_ms);
+    let priced = basket.priced_holds(page_context)?;
+    let order_lines: Vec<_> = priced.iter().flat_map(hold_lines).cloned().collect();
+    let total: i64 = priced.iter().map(Hold::total).sum();
+    let amount_due: i64 = priced.iter().map(Hold::amount_due).sum();
+    let frame = page_context.event_layout(NavItem::Events, &details.event);
+    let program = if frame.is_marketplace() {
+        format!("/venues/{}", details.performance.venue)
+    } else {
+        frame.home_path().to_owned()
+    };
+    // A buyer who has chosen the performance again knows that the earlier hold has ended.
+    let lost = basket.lost.iter().filter(|(id, lost)| {
+        form.holds().contains(id)
+            || basket.lines.iter().all(|line| line.hold.performance != lost.performance.id)
+    });
+    let dated = basket.lines.iter().filter(|line| !line.details.is_undated());
+    let policies = dated
+        .map(|line| (line.details.event.facts.title.clone(), cancellation_policy_text(texts, line, now_ms)));
+    Ok(CheckoutPage {
+        frame,
+        hold: basket.id,
+        holds: format_holds(&basket.ids()),
+        performance: hold.performance,
+        notes: basket.lines.iter().map(|line| hold_note(texts, basket, line)).collect::<Value>().to_string(),
+        has_seats: hold.places.iter().any(|held| matches!(held.place, SeatOrArea::Seat(_))),
+        order_button: texts.with(
+            order_button_key(&details.venue.facts.country, texts.language()),
+            "amount",
+            texts.money(amount_due, currency),
+        ),
+        exchange: ExchangeReview::new(page_context, hold, false)?,
+        is_phone_order: hold.is_reservation(),
+        can_change: can_change(page_context, hold),
+        lines: LineView::list(page_context, basket, form, &feedback)?,
+        donation: DonationView::new(page_context, basket, form, &feedback),
+        code: CodeView::new(page_context, basket, form, &feedback),
+        lost: lost.map(|(_id, lost)| LostLine::new(page_context, lost)).collect(),
+        other_baskets: basket_links(page_context, &basket.others),
+        more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
+        summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details)),
+        expected_total: total,
+        is_free: amount_due == 0,
+        left_ms,
+        left_words: format_countdown(left_ms),
+        until: format_hold_deadline(texts, deadline_ms, details, now_ms),
+        can_extend: extension_ms > 0,
+        extension_words: texts.duration(extension_ms),
+        account,
+        email: form.email.clone(),
+        name: form.name.clone(),
+        email_fault: feedback.fault_at("email"),
+        name_fault: feedback.fault_at("name"),
+        questions: QuestionView::list(basket, form, &feedback),
+        billing_address: form.field("billing_address").to_owned(),
+        billing_fault: feedback.fault_at("billing_address"),
+        consent_label: super::consent::checkbox_label(page_context, details),
+        has_consent: form.marketing_consent == "yes",
+        form: page_context
+            .app
+            .outbox
+            .payment_form(selling.gateway_name(), Money { amount: amount_due, currency }),
+        bank_transfer: BankTransferChoice::new(page_context, basket, is_verified, form.is_paid_later()),
+        is_payment_blocked: page_context.app.selling.is_payment_blocked(details.performance.id),
+        payment_account: selling.connected_seller(hold.performance).map(|(account, _name)| account),
+        seller: selling.legal_seller(details, None),
+        policies: merge_terms(policies.collect()),
+        needs_review: feedback.needs_review,
+        problem: feedback.notice,
+        request: random_token(),
+    })
+}
+
+/// Returns the time at which the first of the basket's holds expires.
+fn deadline_ms(basket: &Basket, now_ms: u64) -> u64 {
+    let BasketLine { hold, details, .. } = basket.first();
+    let pace = &details.performance.sale.pace;
+    // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
+    let is_long = hold.expires_at_ms > now_ms + pace.hold_ms + pace.extension_ms;
+    if basket.is_standalone && is_long && !hold.is_reservation() {
+        return offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
+    }
+    basket.lines.iter().map(|line| line.hold.expires_at_ms).min().unwrap_or(now_ms)
+}
+
+/// Returns the extra time that the buyer can ask for, or 0.
+fn extension_ms(basket: &Basket, deadline_ms: u64) -> u64 {
+    let allowed = basket.lines.iter().map(|line| {
+        let extension_ms = line.details.performance.sale.pace.extension_ms;
+        let is_used_up = match basket.lines.len() {
+            1 => line.hold.extended,
+            _ => deadline_ms + extension_ms > line.id.millis() + MAX_HOLD_MS,
+        };
+        if is_used_up { 0 } else { extension_ms }
+    });
+    allowed.min().unwrap_or(0)
+}
+
+/// Describes a hold for `hold/own.js`.
+fn hold_note(texts: Texts, basket: &Basket, line: &BasketLine) -> Value {
+    let performance = &line.details.performance;
+    let ids = SeatIdPrefix::new(performance.hall, performance.seat_map_version);
+    let seats = line.hold.places.iter().filter_map(|priced| {
+        let SeatOrArea::Seat(seat) = priced.place else { return None };
+        Some((
+            ids.seat_id(seat).to_string(),
+            performance.sale.concessions.get(usize::from(priced.concession))?,
+        ))
+    });
+    json!({
+        "id": line.id.to_string(),
+        "basket": basket.key,
+        "performance": performance.id.to_string(),
+        "isCard": line.details.is_undated(),
+        "title": title_with_formats(texts, &line.details),
+        "count": if basket.is_standalone { 0 } else { line.hold.places.len() },
+        "seats": seats.collect::<Vec<_>>(),
+    })
+}
+
+/// Returns the translation key of the order button. The label must state the obligation to pay if the venue's
+/// country requires that, or if the page is in German and so targets consumers in Germany and Austria.
+fn order_button_key(country: &str, language: Language) -> &'static str {
+    if language == Language::German || PAY_OBLIGATION_COUNTRIES.contains(&country) {
+        "order-and-pay"
+    } else {
+        "pay-amount"
+    }
+}
+
+fn format_hold_deadline(
+    texts: Texts,
+    at_ms: u64,
+    details: &PerformanceDetails,
+    now_ms: u64,
+) -> FormattedTime {
+    let when = texts.format_time(at_ms, &details.zone, now_ms);
+    if at_ms > now_ms + DATED_DEADLINE_MS {
+        return when;
+    }
+    FormattedTime { text: format!("{} {}", when.time, when.zone), ..when }
+}
+
+/// Formats the cancellation policy shown before purchase.
+fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> String {
+    let details = &line.details;
+    let performance = &details.performance;
+    let policy = performance.sale.refund;
+    let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
+    let until = texts.format_time(until_ms, &details.zone, now_ms);
+    let share = if line.hold.is_package() { 0 } else { policy.share_basis_points };
+    format_refund_policy(texts, share, &until, until_ms > now_ms)
+}

@@ -1,0 +1,129 @@
+//! Several holds that expire together and are ordered with one payment.
+
+use marquee_cluster::replica::Failure;
+use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS, PlacedBasket};
+use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
+use marquee_ledger::{
+    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order, OrderId, Refusal, RequestKey, levels,
+};
+
+use super::orders::{OrderWithReceipt, needs_invoice};
+use super::permissions::CallerCredentials;
+use super::{SalesError, SalesService};
+use crate::{Problem, kinds};
+
+impl SalesService {
+    /// Returns whether this group's feature level can order several holds together.
+    #[must_use]
+    pub fn has_baskets(&self) -> bool {
+        self.0.replica.feature_level() >= levels::BASKETS
+    }
+
+    /// Sorts orders by the start of their performances.
+    pub fn sort_by_start(&self, orders: &mut [Order]) {
+        orders.sort_by_cached_key(|order| {
+            self.performance_or_draft(order.performance).map(|known| known.schedule.starts_at_ms)
+        });
+    }
+
+    /// Returns the orders that share a ticket PDF and a calendar file with `order`, by start time. For a basket, these
+    /// are all orders for performances in its purchase that the caller may read.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn dated_orders(&self, order: &Order, caller: &CallerCredentials) -> Result<Vec<Order>, Failure> {
+        let mut orders = if order.is_in_basket() {
+            self.purchase_view(order)?.orders().to_vec()
+        } else {
+            vec![order.clone()]
+        };
+        orders.retain(|other| {
+            !other.is_card_sale() && (other.id == order.id || self.order_role(other, caller).is_some())
+        });
+        self.sort_by_start(&mut orders);
+        Ok(orders)
+    }
+
+    /// Reads orders from one snapshot, so that they agree about their shared payment.
+    ///
+    /// # Errors
+    /// If storage fails or the orders' venue has moved to another group.
+    pub fn orders_with_receipts(&self, ids: &[OrderId]) -> Result<Vec<OrderWithReceipt>, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let mut orders = Vec::new();
+        for id in ids {
+            let order = ledger.order(*id)?.ok_or(Failure::Moved { group: self.0.replica.id() })?;
+            orders.push(OrderWithReceipt { receipt: ledger.chain_link_at(order.changed_at_index)?, order });
+        }
+        Ok(orders)
+    }
+
+    /// Places an order for each hold. The payment is in progress when this returns.
+    pub(super) async fn submit_basket(
+        &self,
+        key: Option<RequestKey>,
+        mut basket: BasketOrder,
+    ) -> Result<PlacedBasket, Problem> {
+        let holds: Vec<_> = basket.holds.iter().map(|item| (item.hold, item.secret)).collect();
+        // The ledger accepts only holds of one seller and currency, so the first one stands for all.
+        let &(first, secret) = holds.first().ok_or_else(basket_limit)?;
+        self.choose_account_for_hold(&mut basket.payment, first)?;
+        self.check_hold_not_suspended(first)?;
+        let needs_invoice = needs_invoice(&basket.payment);
+        if basket.payment.method == BANK_TRANSFER_GATEWAY {
+            self.choose_bank_transfer(&mut basket.payment, &basket.buyer).await?;
+        }
+        let find_performance = || Ok::<_, Failure>(self.find_hold(first)?.map(|hold| hold.performance));
+        self.complete_checkout(&mut basket.payment, find_performance)?;
+        let explain = self.limit_to_free_orders(&mut basket.payment, find_performance)?;
+
+        let pending = self.0.replica.context().traces.begin_order(secret);
+        let command = ExtendedCommand::OrderHolds(Box::new(basket));
+        let placed = match self.0.replica.submit_extended(key, command).await?.result {
+            Ok(ExtendedOutcome::BasketOrdered(placed)) => placed,
+            Ok(other) => return Err(Problem::unexpected(&other)),
+            Err(ExtendedRefusal::Base(refusal)) => return Err(explain(SalesError::Refused(refusal)).into()),
+            // A retry with a different idempotency key learns whether the first attempt created the orders.
+            Err(ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal: Refusal::UnknownHold })) => {
+                return Err(about_hold(self.missing_hold_refusal(hold, Some(secret), None)?.into(), hold));
+            }
+            Err(refusal) => return Err(basket_problem(refusal)),
+        };
+        pending.finish(placed.first_order);
+
+        for (&(hold, _secret), &order) in holds.iter().zip(&placed.orders) {
+            self.count_as_ordered(hold, order)?;
+            if needs_invoice {
+                Box::pin(self.invoice_new_order(order)).await;
+            }
+        }
+        Ok(placed)
+    }
+}
+
+/// Converts the rejection of a basket. The extension `hold_id` names the hold that caused it.
+pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
+    #[allow(clippy::wildcard_enum_match_arm, reason = "the other refusals belong to other commands")]
+    match refusal {
+        ExtendedRefusal::Base(refusal) => refusal.into(),
+        ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal }) => about_hold(refusal.into(), hold),
+        ExtendedRefusal::Basket(BasketRefusal::HoldCount | BasketRefusal::TooManyTickets) => basket_limit(),
+        ExtendedRefusal::Basket(BasketRefusal::Duplicate(hold)) => {
+            about_hold(Problem::invalid("/holds", "must list each hold once"), hold)
+        }
+        ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(hold)) => {
+            about_hold(Problem::new(kinds::PAID_SEPARATELY), hold)
+        }
+        other => Problem::unexpected(&other),
+    }
+}
+
+pub(super) fn about_hold(problem: Problem, hold: HoldId) -> Problem {
+    problem.with_extension("hold_id", hold.to_string())
+}
+
+pub(super) fn basket_limit() -> Problem {
+    Problem::new(kinds::BASKET_LIMIT)
+        .detail(format!("a purchase has 1 to {MAX_HOLDS} holds and at most {MAX_TICKETS} tickets"))
+}

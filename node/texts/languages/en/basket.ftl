@@ -1,0 +1,14 @@
+# The basket, and purchases of several performances.
+basket-title = Basket
+basket-is-empty = Your basket is empty.
+basket-add-more = Add another performance
+basket-change = Choose again
+basket-remove = Remove
+basket-paid-separately = Tickets from different venues or sellers are paid separately.
+basket-still-held = These are still reserved for you:
+basket-lost = No longer in your basket
+basket-lost-words = The reservation has ended or the performance was canceled. You have not been charged, and the rest is still reserved for you.
+basket-bought-together = In this purchase
+problem-basket-limit = Your basket is full
+problem-basket-limit-words = A basket holds up to 20 performances and 200 tickets. Please pay for these first, and then choose more.
+basket-paid-with = Shares the payment of
