@@ -60,6 +60,9 @@ impl FeePart<'_> {
 
     /// Returns the discounted price of the tickets that pay fees, before any tax is added.
     fn fee_base(&self, rows: Option<&impl OfficeRows>) -> Result<i64, FatalError> {
+        if self.terms.is_undated() {
+            return Ok(0);
+        }
         let waiver = self.fee_waiver(rows)?;
         let is_tax_added = self.pricing.tax.is_some_and(|tax| !tax.is_included);
         let tickets = self.pricing.lines.iter().filter(|line| matches!(line.kind, LineKind::Ticket(_)));
