@@ -70,7 +70,13 @@ impl Figure {
     /// Returns whether reports sum the figure from the journal's start.
     #[must_use]
     pub const fn is_balance(self) -> bool {
-        matches!(self, Self::OperatorDebt | Self::HostDebt { .. } | Self::UnconnectedPayment)
+        matches!(
+            self,
+            Self::OperatorDebt
+                | Self::HostDebt { .. }
+                | Self::UnconnectedPayment
+                | Self::Line(Account::StoredValue, _)
+        )
     }
 
     /// Appends a compact form to a key of a node's local index, whose format must change if this one does.

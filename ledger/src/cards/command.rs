@@ -110,7 +110,7 @@ pub enum CardRefusal {
     #[error("the card is for another seller or currency")]
     #[stored(since = 20)]
     NotAccepted,
-    /// The sale has only cards, or it is an exchange and the card is a pass.
+    /// The sale has only cards, or a pass was entered for an exchange or package.
     #[error("the card cannot pay for these items")]
     #[stored(since = 20)]
     NotApplicable,

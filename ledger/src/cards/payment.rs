@@ -6,6 +6,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::CardEvent;
+use crate::accounting::Method;
 use crate::commerce::{Item, Purchase, Tender};
 use crate::error::FatalError;
 use crate::ids::{CardId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
@@ -104,6 +105,12 @@ impl Purchase {
         self.card_payments.iter().filter(|payment| payment.order == order).map(|payment| payment.amount).sum()
     }
 
+    /// Returns the method that reports use for the members of a basket, if cards paid for it.
+    pub(crate) fn method_with_cards(&self, payer: OrderId) -> Option<Method> {
+        let has_rest = self.payments.iter().any(|payment| payment.order == payer && payment.due > 0);
+        (self.paid_by_cards(payer) > 0).then_some(if has_rest { Method::Split } else { Method::StoredValue })
+    }
+
     /// Returns the details of a refund, if it went to a card.
     #[must_use]
     pub fn card_refund(&self, order: OrderId, refund: RefundId) -> Option<&CardRefund> {
@@ -169,9 +176,7 @@ impl Order {
     pub fn paid_by_cards(&self) -> i64 {
         let Some(sale) = self.purchase.as_ref().and_then(|_part| self.capture_posting()) else { return 0 };
         let line = |account| sale.lines.iter().find(|line| line.0 == account).map_or(0_i64, |line| line.1);
-        // Below feature level 15, a bank transfer was sold when its money arrived.
-        let is_old_transfer = self.is_paid_by_transfer() && line(PostingAccount::Receivable) == 0;
-        if line(PostingAccount::Sales) < 0 && !is_old_transfer { line(PostingAccount::Bank) } else { 0 }
+        if line(PostingAccount::Sales) < 0 { line(PostingAccount::Bank) } else { 0 }
     }
 }
 

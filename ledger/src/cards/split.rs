@@ -148,7 +148,7 @@ impl<R: OfficeRows> CardRows<'_, R> {
                 Err(CardRefusal::Unusable(state.status))
             } else if state.card.seller != seller || state.card.currency != rules.currency {
                 Err(CardRefusal::NotAccepted)
-            } else if state.card.pass.is_some() && item.exchange_credit.is_some() {
+            } else if state.card.pass.is_some() && !items.iter().any(SaleItem::accepts_passes) {
                 Err(CardRefusal::NotApplicable)
             } else {
                 Ok(state)
@@ -177,6 +177,13 @@ impl Reader<'_> {
     }
 }
 
+impl SaleItem<'_> {
+    /// The prices of exchanges and packages are fixed, so a pass cannot replace them.
+    fn accepts_passes(&self) -> bool {
+        !self.event.is_card_product() && self.exchange_credit.is_none() && !self.pricing.is_package()
+    }
+}
+
 impl CardSplit {
     /// Returns the sum that cards pay for one item.
     #[must_use]
@@ -198,9 +205,7 @@ impl CardSplit {
             state.card.counted_visits().map(|visit| visit.performance).collect();
         let mut available = state.available;
         let mut is_limited = false;
-        for (index, item) in
-            items.iter_mut().enumerate().filter(|(_index, item)| !item.event.is_card_product())
-        {
+        for (index, item) in items.iter_mut().enumerate().filter(|(_index, item)| item.accepts_passes()) {
             let mut lines: Vec<_> = item.pricing.lines.iter_mut().filter(|line| line.amount() > 0).collect();
             lines.sort_by_key(|line| Reverse(line.amount()));
             let mut tickets = Vec::new();

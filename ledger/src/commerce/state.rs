@@ -4,6 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Item, OrderAccount, Purchase, Seller};
+use crate::cards::ReservedCards;
 use crate::error::FatalError;
 use crate::ids::{OrderId, TicketId};
 use crate::office::rows::OfficeRows;
@@ -59,6 +60,10 @@ impl PurchaseState {
             state.purchase = Purchase::from_orders(Seller::default(), &state.orders);
         }
         let Some(rows) = rows else { return Ok(state) };
+        if order.replacement().is_some() && order.charge_task.is_some() {
+            // A pending exchange has no stored purchase, so its cards must explain the amount due.
+            state.purchase.card_payments = ReservedCards::read(rows, order)?;
+        }
         if state.purchase.seller.organization.is_none() {
             state.purchase.seller = rows.seller_of(state.orders.first().unwrap_or(order))?;
         }

@@ -371,7 +371,10 @@ impl OrderReference {
             sold_at_ms: order.placed_at_ms,
             channel: order.journal_channel(),
             is_connected: order.choice.connected.is_some(),
-            method: Method::chosen_for(order),
+            method: purchase
+                .method_with_cards(order.payer_id())
+                .filter(|_method| order.is_basket_member())
+                .unwrap_or_else(|| Method::chosen_for(order)),
             is_basket_member: order.is_basket_member(),
             first_order: purchase
                 .accounts

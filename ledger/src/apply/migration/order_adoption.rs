@@ -37,7 +37,9 @@ impl LedgerEntry<'_> {
                 Ok(Outcome::Done)
             };
         }
-        if order.has_other_orders() {
+        // A checkout with cards stores its purchase even for a single order.
+        let is_alone = order.is_in_basket() && record.is_some_and(|record| record.accounts.len() == 1);
+        if order.has_other_orders() && !is_alone {
             return Err(ExchangeRefusal::NotImportable.into());
         }
         let seats = self.unclaimed_seats(order, &valid_seats(order))?;

@@ -223,7 +223,7 @@ impl Draft<'_> {
             LineRefund::Refunded => 0,
             LineRefund::Retained => open,
         };
-        let retained: Vec<i64> = lines.iter().zip(self.open_amounts(lines)).map(keep).collect();
+        let retained: Vec<i64> = lines.iter().map(|id| (id, self.open_money(*id))).map(keep).collect();
         let granted = self.open_total(lines) - retained.iter().sum::<i64>();
         let rounding = self.spread((-granted).rem_euclid(order.currency.price_step()), &retained);
         let mut retained: Vec<i64> =

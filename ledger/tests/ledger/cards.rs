@@ -1,0 +1,381 @@
+//! Gift cards, credit and passes. The ledger is audited after every command.
+//!
+//! Seats 0 to 9 cost 10.00, and seats 10 to 19 cost 20.00. The gateway charges at least 0.50.
+
+use std::sync::Arc;
+
+use marquee_ledger::basket::{BasketHold, BasketOrder};
+use marquee_ledger::card_products::{CardHoldRequest, CardProduct, CardProductKind};
+use marquee_ledger::cards::{
+    CardAction, CardCode, CardCommand, CardCredential, CardEvent, CardRefusal, CardState, CardStatus,
+    CardTerms, CreditSource, ImportedCard, PassTerms, RENEWAL_MS,
+};
+use marquee_ledger::checkout::Checkout;
+use marquee_ledger::command::{Cancellation, CancellingParty, Holder, PaymentResult, Secret};
+use marquee_ledger::commerce::RefundCommand;
+use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
+use marquee_ledger::ids::CardId;
+use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
+use marquee_ledger::pricing::SalesRules;
+use marquee_ledger::rules::Prohibition;
+use marquee_ledger::terms::Terms;
+use marquee_ledger::{
+    AccountId, Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, HoldId,
+    Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal, levels,
+};
+
+use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
+
+const SELLER: OrganizationId = OrganizationId(1);
+const PRODUCT: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);
+
+#[test]
+fn of_two_buyers_who_spend_the_last_dollar_one_succeeds() {
+    let mut shop = Shop::new();
+    let card = shop.issue(worth(100));
+    let first = shop.buy(&[0], &[card]).unwrap();
+    let hold = shop.hold(&[1]);
+    assert_eq!(shop.order_holds(&[hold], &[card]), refused(CardRefusal::Unusable(CardStatus::Empty)));
+
+    // A decline frees the balance, and the second buyer still has the seat.
+    let result = PaymentResult::Declined { code: "declined".to_owned(), message: String::new() };
+    shop.apply(Command::SettlePayment { order: first, result }).unwrap();
+    let second = shop.order_holds(&[hold], &[card]).unwrap();
+    assert_eq!(shop.capture(first, 900), OrderStatus::Unfulfilled);
+    assert_eq!(shop.capture(second, 900), OrderStatus::Booked);
+    assert_eq!((shop.gateway_refunds(first), shop.card(card).card.balance), (900, 0));
+}
+
+#[test]
+fn an_expired_hold_frees_the_balance_and_a_late_capture_takes_it_again() {
+    let mut shop = Shop::new();
+    let card = shop.issue(worth(300));
+    let order = shop.buy(&[0], &[card]).unwrap();
+    shop.0.now_ms += 3_600_000;
+    shop.apply(Command::ExpireHolds { limit: 9 }).unwrap();
+    assert_eq!(shop.card(card).available, 300);
+    assert_eq!(shop.capture(order, 700), OrderStatus::Booked);
+    assert_eq!(shop.card(card).card.balance, 0);
+}
+
+#[test]
+fn cards_leave_the_gateways_minimum_and_each_part_returns_to_its_source() {
+    let mut shop = Shop::new();
+    let cards = [shop.issue(worth(1_500)), shop.issue(worth(1_480))];
+    let holds = [shop.hold(&[0]), shop.hold(&[10])];
+    let first = shop.order_holds(&holds, &[cards[0], cards[0], cards[1]]).unwrap();
+    assert_eq!(shop.capture(first, 50), OrderStatus::Booked);
+    assert_eq!(cards.map(|card| shop.card(card).available), [0, 30]);
+
+    shop.cancel(first, CancellingParty::Seller).unwrap();
+    assert_eq!((cards.map(|card| shop.card(card).available), shop.gateway_refunds(first)), ([0, 1_030], 0));
+    shop.apply(Command::CancelPerformance { performance: PERFORMANCE, reason: "Storm".to_owned() }).unwrap();
+    shop.apply(Command::CancelOrders { performance: PERFORMANCE, limit: 9 }).unwrap();
+    assert_eq!(
+        (cards.map(|card| shop.card(card).available), shop.gateway_refunds(first)),
+        ([1_500, 1_480], 50)
+    );
+}
+
+#[test]
+fn a_refund_renews_an_expired_card_and_follows_its_replacement() {
+    let mut shop = Shop::new();
+    let card = shop.issue(worth(1_200));
+    let old_code = shop.credential(card);
+    let order = shop.buy(&[0], &[card]).unwrap();
+    shop.staff(CardAction::SetBlocked(card, true)).unwrap();
+    assert_eq!(shop.buy(&[1], &[card]), refused(CardRefusal::Unusable(CardStatus::Blocked)));
+    shop.staff(CardAction::Replace(card, Secret(99))).unwrap();
+    assert_eq!(shop.find(&old_code, true), Err(CardRefusal::Replaced));
+    shop.staff(CardAction::Expire(card)).unwrap();
+    assert_eq!(shop.buy(&[2], &[card]), refused(CardRefusal::Unusable(CardStatus::Expired)));
+
+    shop.cancel(order, CancellingParty::Seller).unwrap();
+    let state = shop.find(&shop.credential(card), true).unwrap();
+    assert_eq!((state.status, state.available), (CardStatus::Active, 1_000));
+    assert_eq!(state.card.expires_at_ms, Some(shop.0.now_ms + RENEWAL_MS));
+    assert_eq!(state.card.code_for_buyer(), None);
+    let history = shop.0.read(|reader| reader.card_history(&state.card, 2)).unwrap();
+    let latest: Vec<_> = history.iter().map(|entry| (entry.event, entry.amount)).collect();
+    assert_eq!(latest, [(CardEvent::Refunded, 1_000), (CardEvent::Expired, -200)]);
+}
+
+#[test]
+fn no_card_buys_a_card_and_only_an_unspent_one_can_be_canceled() {
+    let mut shop = Shop::new();
+    let old = shop.issue(worth(9_000));
+    let holds = [shop.hold_card(5_000), shop.hold(&[0])];
+    assert_eq!(shop.order_holds(&holds[..1], &[old]), refused(CardRefusal::NotApplicable));
+    let sale = shop.order_holds(&holds, &[old]).unwrap();
+    assert!(shop.funded_by(sale).is_empty());
+    assert_eq!(shop.capture(sale, 5_000), OrderStatus::Booked);
+    let card = shop.funded_by(sale)[0];
+
+    let spent = shop.buy(&[1], &[card]).unwrap();
+    assert_eq!(shop.cancel(sale, CancellingParty::Seller), Err(Prohibition::TicketUsed.into()));
+    shop.cancel(spent, CancellingParty::Seller).unwrap();
+    let part =
+        RefundCommand::Cancel { cancellation: cancellation(sale, CancellingParty::Seller), refund: 100 };
+    assert_eq!(
+        shop.submit(&ExtendedCommand::Refund(Box::new(part))),
+        Err(ExtendedRefusal::Base(Refusal::AmountMismatch))
+    );
+    shop.cancel(sale, CancellingParty::Seller).unwrap();
+    assert_eq!(shop.card(card).status, CardStatus::Canceled);
+    assert_eq!((shop.gateway_refunds(sale), shop.card(old).available), (5_000, 8_000));
+}
+
+#[test]
+fn a_dispute_freezes_a_card_and_a_chargeback_takes_its_rest() {
+    let mut shop = Shop::new();
+    let hold = shop.hold_card(5_000);
+    let sale = shop.order_holds(&[hold], &[]).unwrap();
+    shop.capture(sale, 5_000);
+    let card = shop.funded_by(sale)[0];
+    shop.buy(&[10], &[card]).unwrap();
+    for (act, status, balance) in [
+        (GatewayRefundState::Disputed, CardStatus::Frozen, 3_000),
+        (GatewayRefundState::DisputeLost, CardStatus::Frozen, 0),
+        (GatewayRefundState::DisputeWon, CardStatus::Active, 3_000),
+    ] {
+        shop.report(sale, 5_000, act);
+        assert_eq!((shop.card(card).status, shop.card(card).card.balance), (status, balance), "{act:?}");
+    }
+}
+
+#[test]
+fn credit_replaces_only_the_money_and_freezes_with_its_payment() {
+    let mut shop = Shop::new();
+    let card = shop.issue(worth(500));
+    let order = shop.buy(&[10], &[card]).unwrap();
+    shop.capture(order, 1_500);
+    let source = Box::new(CreditSource::Cancellation(cancellation(order, CancellingParty::Seller)));
+    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    let cards = [card, shop.funded_by(order)[0]];
+    assert_eq!((cards.map(|card| shop.card(card).available), shop.gateway_refunds(order)), ([500, 1_500], 0));
+    let again = Command::RefundOrder { order, amount: None, reason: String::new(), by: None };
+    assert_eq!(shop.apply(again), Err(Refusal::RefundTooHigh { max: 0 }));
+    shop.report(order, 1_500, GatewayRefundState::Disputed);
+    assert_eq!(cards.map(|card| shop.card(card).status), [CardStatus::Active, CardStatus::Frozen]);
+}
+
+#[test]
+fn a_card_pays_the_difference_of_an_exchange() {
+    let mut shop = Shop::new();
+    let card = shop.issue(worth(1_400));
+    let old = shop.buy(&[0], &[card]).unwrap();
+    let hold = shop.exchange(old, &[10]).unwrap();
+    let new = shop.order_holds(&[hold], &[card]).unwrap();
+    assert_eq!(shop.capture(new, 600), OrderStatus::Booked);
+    assert_eq!(shop.card(card).card.balance, 0);
+    shop.cancel(new, CancellingParty::Seller).unwrap();
+    assert_eq!((shop.card(card).available, shop.gateway_refunds(new)), (1_400, 600));
+}
+
+#[test]
+fn a_pass_sells_visits_at_their_value_and_gets_them_back_whole() {
+    let mut shop = Shop::new();
+    let mut rules = PassTerms::new(1_200, 2);
+    rules.covers_up_to = Some(1_500);
+    let mut terms = worth(12_000);
+    terms.pass = Some(rules);
+    let pass = shop.issue(terms);
+    // The first visit gives no change, the next seat is over the limit, and the last has a surcharge.
+    let order = shop.buy(&[0, 1, 10], &[pass]).unwrap();
+    let prices: Vec<i64> = shop.order(order).tickets.iter().map(|ticket| ticket.place.price).collect();
+    assert_eq!(prices, [1_200, 1_000, 1_700]);
+    assert_eq!(shop.buy(&[2], &[pass]), refused(CardRefusal::VisitLimit(2)));
+    assert_eq!(shop.capture(order, 1_500), OrderStatus::Booked);
+    assert_eq!(shop.card(pass).visits_left(), Some(8));
+    assert_eq!(shop.exchange(order, &[4, 5, 6]), Err(ExchangeRefusal::NotAllowed.into()));
+    let too_much = Command::RefundOrder { order, amount: Some(1_501), reason: String::new(), by: None };
+    assert_eq!(shop.apply(too_much), Err(Refusal::RefundTooHigh { max: 1_500 }));
+
+    // The policy refunds half, but never takes a part of a visit.
+    shop.cancel(order, CancellingParty::Buyer).unwrap();
+    assert_eq!((shop.card(pass).visits_left(), shop.gateway_refunds(order)), (Some(10), 750));
+    shop.buy(&[3], &[pass]).unwrap();
+}
+
+#[test]
+fn an_import_never_refills_and_short_codes_need_a_pin_online() {
+    let mut shop = Shop::new();
+    let entered = |code: &str, pin: &str| CardCode::parse(code).unwrap().credential(pin);
+    let rows = [("A-1001", "42"), ("A-1002", ""), ("a 1oo1", "")];
+    let import = CardAction::Import(
+        rows.map(|(code, pin)| ImportedCard::new(entered(code, pin), worth(700))).to_vec(),
+    );
+    assert_eq!(shop.staff(import.clone()), Ok(ExtendedOutcome::CardsImported(vec![true, true, false])));
+    for (code, pin) in [("A1001", ""), ("A1001", "43"), ("A1002", "")] {
+        assert_eq!(shop.find(&entered(code, pin), true), Err(CardRefusal::Unknown));
+        assert!(shop.find(&entered(code, pin), false).is_ok());
+    }
+    let card = shop.find(&entered("A1001", "42"), true).unwrap().card.id;
+    shop.staff(CardAction::Replace(card, Secret(3))).unwrap();
+    shop.staff(CardAction::Expire(card)).unwrap();
+    assert_eq!(shop.staff(import), Ok(ExtendedOutcome::CardsImported(vec![false; 3])));
+    assert_eq!(shop.card(card).card.balance, 0);
+}
+
+#[test]
+fn another_seller_neither_accepts_nor_changes_a_card() {
+    let mut shop = Shop::new();
+    let issue =
+        CardCommand::new(VENUE, OrganizationId(2), CardAction::Issue(worth(500), Secret(1)), AccountId(5));
+    let issued = shop.submit(&ExtendedCommand::Card(Box::new(issue)));
+    let Ok(ExtendedOutcome::Card(state)) = issued else { panic!("{issued:?}") };
+    assert_eq!(shop.buy(&[0], &[state.card.id]), refused(CardRefusal::NotAccepted));
+    assert_eq!(shop.staff(CardAction::Replace(state.card.id, Secret(2))), refused(CardRefusal::Unknown));
+    assert_eq!(shop.staff(CardAction::Issue(worth(-5), Secret(2))), refused(CardRefusal::Invalid));
+}
+
+struct Shop(TestLedger);
+
+impl Shop {
+    fn new() -> Self {
+        let mut shop = Self(TestLedger::new());
+        shop.0.level = levels::CARDS;
+        let layout = fixture::parse_layout(".......... ,,,,,,,,,,");
+        shop.apply(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+        let rules = Some(Arc::new(SalesRules { allows_exchange: true, ..SalesRules::default() }));
+        let mut terms = Terms { rules, ..fixture::default_terms() };
+        terms.refund.share_basis_points = 5_000;
+        let kind = CardProductKind::GiftCard { suggested: vec![5_000], min: 500, max: 10_000 };
+        let product = Box::new(CardProduct::new("Gift card".to_owned(), terms.currency, kind));
+        let events = vec![(terms.event, SELLER), (EventId::for_card_product(PRODUCT), SELLER)];
+        shop.apply(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
+        shop.submit(&ExtendedCommand::OfferCards { performance: PRODUCT, product }).unwrap();
+        shop.submit(&ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
+        shop
+    }
+
+    #[track_caller]
+    fn apply(&mut self, command: Command) -> Result<Outcome, Refusal> {
+        let result = self.0.apply_command(command);
+        self.0.audit();
+        result
+    }
+
+    #[track_caller]
+    fn submit(&mut self, command: &ExtendedCommand) -> ExtendedResult {
+        let result = self.0.apply_extended(None, command);
+        self.0.audit();
+        result
+    }
+
+    fn staff(&mut self, action: CardAction) -> ExtendedResult {
+        self.submit(&ExtendedCommand::Card(Box::new(CardCommand::new(VENUE, SELLER, action, AccountId(5)))))
+    }
+
+    fn issue(&mut self, terms: CardTerms) -> CardId {
+        let issued = self.staff(CardAction::Issue(terms, Secret(1)));
+        let Ok(ExtendedOutcome::Card(state)) = issued else { panic!("{issued:?}") };
+        state.card.id
+    }
+
+    fn card(&self, id: CardId) -> CardState {
+        self.0.read(|reader| reader.card(id, self.0.now_ms)).unwrap().unwrap()
+    }
+
+    /// Returns the card's current code as its holder would type it.
+    fn credential(&self, id: CardId) -> CardCredential {
+        CardCode::parse(&self.card(id).card.code().unwrap().reveal().to_lowercase()).unwrap().credential("")
+    }
+
+    fn find(&self, entered: &CardCredential, is_online: bool) -> Result<CardState, CardRefusal> {
+        self.0.read(|reader| reader.find_card(VENUE, entered, is_online, self.0.now_ms)).unwrap()
+    }
+
+    fn funded_by(&self, order: OrderId) -> Vec<CardId> {
+        let cards = self.0.read(|reader| reader.cards_of_purchase(&self.order(order), 0)).unwrap();
+        cards.iter().map(|state| state.card.id).collect()
+    }
+
+    fn order(&self, id: OrderId) -> Order {
+        self.0.read(|reader| reader.order(id)).unwrap().unwrap()
+    }
+
+    fn hold(&mut self, seats: &[u32]) -> HoldId {
+        hold_id(&self.apply(Command::Hold(fixture::hold_seats("ann", seats))).unwrap())
+    }
+
+    fn hold_card(&mut self, amount: i64) -> HoldId {
+        let mut request = CardHoldRequest::new(PRODUCT, Holder::Guest(1), fixture::secret_for("ann"));
+        request.amount = Some(amount);
+        let held = self.submit(&ExtendedCommand::HoldCards(Box::new(request)));
+        let Ok(ExtendedOutcome::Base(outcome)) = held else { panic!("{held:?}") };
+        hold_id(&outcome)
+    }
+
+    fn exchange(&mut self, order: OrderId, seats: &[u32]) -> Result<HoldId, Refusal> {
+        let hold = fixture::hold_seats("ann", seats);
+        let request = ExchangeRequest {
+            order,
+            tickets: Vec::new(),
+            hold,
+            pass: None,
+            by: None,
+            waives_difference: false,
+        };
+        Ok(hold_id(&self.apply(Command::Exchange(Box::new(request)))?))
+    }
+
+    /// Returns the order that has the payment.
+    fn order_holds(&mut self, holds: &[HoldId], cards: &[CardId]) -> Result<OrderId, ExtendedRefusal> {
+        let holds = holds.iter().map(|hold| BasketHold::new(*hold, fixture::secret_for("ann"))).collect();
+        let mut request = BasketOrder::new(holds, fixture::guest_buyer("ann"), fixture::sandbox_payment());
+        request.payment.checkout = Some(Box::new(Checkout { minimum_charge: 50, ..Checkout::default() }));
+        request.cards = cards.iter().map(|card| self.credential(*card)).collect();
+        let outcome = self.submit(&ExtendedCommand::OrderHolds(Box::new(request)))?;
+        let ExtendedOutcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
+        Ok(placed.first_order)
+    }
+
+    fn buy(&mut self, seats: &[u32], cards: &[CardId]) -> Result<OrderId, ExtendedRefusal> {
+        let hold = self.hold(seats);
+        self.order_holds(&[hold], cards)
+    }
+
+    fn capture(&mut self, order: OrderId, amount: i64) -> OrderStatus {
+        self.apply(fixture::capture_command(order, amount)).unwrap();
+        self.order(order).status
+    }
+
+    fn cancel(&mut self, order: OrderId, party: CancellingParty) -> Result<Outcome, Refusal> {
+        self.apply(Command::Cancel(cancellation(order, party)))
+    }
+
+    fn report(&mut self, order: OrderId, amount: i64, act: GatewayRefundState) {
+        let intent = format!("pi-{order}");
+        self.apply(Command::NoteAtGateway { order, intent, name: "dp".to_owned(), amount, act }).unwrap();
+    }
+
+    fn gateway_refunds(&self, order: OrderId) -> i64 {
+        let refunds = self.order(order).refunds.into_iter();
+        refunds.filter(|refund| refund.status == RefundStatus::Requested).map(|refund| refund.amount).sum()
+    }
+}
+
+fn worth(amount: i64) -> CardTerms {
+    CardTerms::new(fixture::default_terms().currency, amount)
+}
+
+fn refused<T>(reason: CardRefusal) -> Result<T, ExtendedRefusal> {
+    Err(ExtendedRefusal::Card { index: 0, reason })
+}
+
+fn cancellation(order: OrderId, ground: CancellingParty) -> Cancellation {
+    Cancellation {
+        order,
+        tickets: Vec::new(),
+        ground,
+        reason: String::new(),
+        by: None,
+        frees_used_seats: false,
+    }
+}
+
+fn hold_id(outcome: &Outcome) -> HoldId {
+    let Outcome::Held(held) = outcome else { panic!("{outcome:?}") };
+    held.hold
+}
