@@ -36,6 +36,8 @@ pub struct BalanceReport {
     pub deferred: Vec<DeferredRevenue>,
     /// See [`BookBalances::debts`].
     pub debts: BTreeMap<Debt, Sides>,
+    /// See [`BookBalances::card_liability`].
+    pub card_liability: BTreeMap<Currency, i64>,
     /// The venues that did not respond. All figures omit them.
     pub unreachable: Vec<(VenueBooks, Failure)>,
 }
@@ -150,6 +152,12 @@ impl BalanceReport {
             balances.merge(page.balances);
         }
         deferred.sort_by_key(|deferred| (deferred.day, deferred.performance));
-        Ok(Self { as_of, deferred, debts: balances.debts, unreachable })
+        Ok(Self {
+            as_of,
+            deferred,
+            debts: balances.debts,
+            card_liability: balances.card_liability,
+            unreachable,
+        })
     }
 }

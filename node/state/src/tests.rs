@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 /// Files whose string literals become part of the state hash, in addition to those that [`applies_commands`]
 /// recognizes.
-const HASHED_TEXT_FILES: [&str; 8] = [
+const HASHED_TEXT_FILES: [&str; 9] = [
+    "cards/code.rs",
     "src/lost_payments.rs",
     "compiled_layout.rs",
     "src/debts.rs",

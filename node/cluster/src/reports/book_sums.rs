@@ -36,6 +36,9 @@ pub struct BookBalances {
     pub debts: BTreeMap<Debt, Sides>,
     /// Whether a gateway payment was on the operator's account, or is too old to name its account.
     pub has_unconnected_payments: bool,
+    /// The balances of gift cards, credit and passes.
+    #[serde(default)]
+    pub card_liability: BTreeMap<Currency, i64>,
 }
 
 /// The parties and currency of money that was collected for a seller.
@@ -122,6 +125,7 @@ impl BookBalances {
     pub fn merge(&mut self, other: Self) {
         add_all(&mut self.performances, other.performances);
         add_all(&mut self.debts, other.debts);
+        add_all(&mut self.card_liability, other.card_liability);
         self.has_unconnected_payments |= other.has_unconnected_payments;
     }
 
@@ -151,6 +155,9 @@ impl BookBalances {
     ) {
         for &(figure, [debit, credit]) in figures {
             self.has_unconnected_payments |= figure == Figure::UnconnectedPayment;
+            if matches!(figure, Figure::Line(Account::StoredValue, _)) {
+                add_all(&mut self.card_liability, [(currency, credit.saturating_sub(debit))]);
+            }
             let debt = if let Figure::HostDebt { guest, host } = figure {
                 Some(Debt { seller: guest, host: Some(host), currency })
             } else {

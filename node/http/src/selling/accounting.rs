@@ -110,7 +110,7 @@ struct JournalEntryBody {
     performance_id: String,
     /// `online`, `box_office`, `branch`, `reseller` or `import`.
     channel: &'static str,
-    /// `gateway`, `cash`, `card`, `split`, `bank_transfer`, `invoice`, `reseller`, `paid_elsewhere` or `credit`.
+    /// `gateway`, `cash`, `card`, `split`, `bank_transfer`, `invoice`, `reseller`, `paid_elsewhere`, `gift_card` or `credit`.
     payment_method: &'static str,
     /// The gateway's id for the payment; may be empty if no gateway money moved.
     gateway_reference: String,
@@ -211,7 +211,7 @@ struct SettlementPaymentsBody {
     /// ISO 4217 code.
     #[schema(value_type = String, example = "USD")]
     currency: Currency,
-    /// `gateway`, `cash`, `card`, `bank_transfer`, `reseller` or `paid_elsewhere`.
+    /// `gateway`, `cash`, `card`, `bank_transfer`, `reseller`, `paid_elsewhere` or `gift_card`.
     payment_method: &'static str,
     /// The money that arrived.
     received: i64,

@@ -28,6 +28,8 @@ struct BalancesBody {
     deferred_revenue: Vec<DeferredRevenueBody>,
     /// The money that the operator or a host collected for a seller.
     owed: Vec<SellerBalanceBody>,
+    /// The unspent balances of gift cards, credit and passes. Empty in the operator's report.
+    gift_cards: Vec<CardLiabilityBody>,
     /// Ids of the venues that did not respond. All figures omit them.
     unavailable_venues: Vec<String>,
 }
@@ -46,6 +48,17 @@ struct DeferredRevenueBody {
     currency: Currency,
     /// Revenue without tax and donations.
     net: i64,
+}
+
+/// The amount that a seller owes to the holders of its cards in one currency.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = GiftCardLiability)]
+struct CardLiabilityBody {
+    /// ISO 4217 code.
+    #[schema(value_type = String, example = "USD")]
+    currency: Currency,
+    /// The sum of the balances.
+    owed: i64,
 }
 
 /// The money that one party collected for one seller.
@@ -124,6 +137,11 @@ impl From<BalanceReport> for BalancesBody {
             as_of: report.as_of.to_string(),
             deferred_revenue: deferred.collect(),
             owed: owed.collect(),
+            gift_cards: report
+                .card_liability
+                .iter()
+                .map(|(&currency, &owed)| CardLiabilityBody { currency, owed })
+                .collect(),
             unavailable_venues: report
                 .unreachable
                 .iter()

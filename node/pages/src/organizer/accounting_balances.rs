@@ -23,6 +23,7 @@ const OWED: Spreadsheet = Spreadsheet {
     name: "owed",
     columns: &["seller", "owed_by", "collected", "paid_out", "owed", "currency"],
 };
+const CARDS: Spreadsheet = Spreadsheet { name: "cards", columns: &["account", "owed", "currency"] };
 const DEFERRED: Spreadsheet =
     Spreadsheet { name: "deferred", columns: &["performance_date", "event", "net", "currency"] };
 /// It has no names from the catalog, so that the export of a closed period never changes.
@@ -59,6 +60,9 @@ pub(super) async fn show_balances(
     let context = page_context.context();
     let report =
         BalanceReport::for_seller(&context, grant.organization, &venue.venue_id, &period.period, day).await?;
+    let mut sections = vec![owed_section(&page_context, &localizer, &report)];
+    sections.extend(card_section(&localizer, &report));
+    sections.push(deferred_section(&page_context, &localizer, &report));
     page_context.render(&AccountingBalancesPage {
         frame: page_context.layout(NavItem::Organize),
         title: localizer.t("accounting-balances"),
@@ -72,10 +76,7 @@ pub(super) async fn show_balances(
         venue_id: non_empty_param(&venue.venue_id).unwrap_or_default().to_owned(),
         period: non_empty_param(&period.period).unwrap_or_default().to_owned(),
         warnings: warnings(&localizer, &report),
-        sections: vec![
-            owed_section(&page_context, &localizer, &report),
-            deferred_section(&page_context, &localizer, &report),
-        ],
+        sections,
     })
 }
 
@@ -169,6 +170,17 @@ fn owed_section(page_context: &PageContext, localizer: &Localizer, report: &Bala
     });
     // The table has no download, so the page shows all of it.
     ReportSection::with_limit(localizer, OWED, &rows.collect::<Vec<Row>>(), usize::MAX)
+}
+
+/// Returns `None` for a seller who has never had a card.
+fn card_section(localizer: &Localizer, report: &BalanceReport) -> Option<ReportSection> {
+    let label = || vec![Cell::Text(localizer.t("accounting-account-gift-cards"))];
+    let rows: Vec<Row> = report
+        .card_liability
+        .iter()
+        .map(|(currency, owed)| money_row(label(), &[*owed], *currency))
+        .collect();
+    (!rows.is_empty()).then(|| ReportSection::new(localizer, CARDS, &rows))
 }
 
 /// The totals come first, because a long table is truncated.

@@ -11,6 +11,7 @@ use marquee_http::extract::{Id, Query};
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
 use marquee_ledger::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
+use marquee_ledger::commerce::Tender;
 use marquee_ledger::order::Ticket;
 use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
@@ -25,7 +26,7 @@ use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::order_filters::select_orders;
 use super::order_lines::{add_on_cell, amount_cells, detail_cells, extra_cells};
-use super::order_payments::{channel_name, method_name, paid_elsewhere_cell, tender_cells};
+use super::order_payments::{channel_name, method_name, tender_cell, tender_cells};
 use super::order_reader::{ExportedOrder, OrderReader, OrderSource};
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch, csv_response, with_byte_order_mark};
 
@@ -225,13 +226,14 @@ async fn stream_orders(
     };
     let mut more_columns: Row = keys.iter().map(|key| Cell::text(format!("answer_{key}"))).collect();
     // New columns go behind the answers, so that the earlier ones keep their positions.
-    let (table, paid_elsewhere) = match per {
-        RowUnit::Ticket => (TICKETS, "order_paid_elsewhere"),
-        RowUnit::Order => (ORDERS, "paid_elsewhere"),
+    let (table, paid_elsewhere, paid_gift_card) = match per {
+        RowUnit::Ticket => (TICKETS, "order_paid_elsewhere", "order_paid_gift_card"),
+        RowUnit::Order => (ORDERS, "paid_elsewhere", "paid_gift_card"),
     };
     more_columns.push(Cell::text(paid_elsewhere));
     more_columns.extend(CAMPAIGN_PARAMETERS.map(Cell::text));
     more_columns.push(Cell::text("old_order_number"));
+    more_columns.push(Cell::text(paid_gift_card));
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -277,13 +279,13 @@ fn build_rows(
         for (nth, row) in rows[first_row..].iter_mut().enumerate() {
             row.push(if nth == 0 { add_on_cell(&exported.order) } else { Cell::Empty });
             row.extend(question_keys.iter().map(|key| Cell::text(exported.order.answer(key))));
-            row.push(if nth == 0 {
-                paid_elsewhere_cell(&exported.order, &exported.payments)
-            } else {
-                Cell::Empty
-            });
+            let paid = |tender| {
+                if nth == 0 { tender_cell(&exported.order, &exported.payments, tender) } else { Cell::Empty }
+            };
+            row.push(paid(Tender::Elsewhere));
             row.extend(exported.campaign.as_ref().map(Campaign::values).unwrap_or_default().map(Cell::text));
             row.push(old_number.map_or(Cell::Empty, Cell::text));
+            row.push(paid(Tender::StoredValue));
         }
     }
     Ok(rows)

@@ -24,7 +24,10 @@ pub(super) fn channel_name(order: &Order) -> &'static str {
 
 /// Names a single method only if it covers the order's whole total.
 pub(super) fn method_name(order: &Order) -> &str {
-    if !order.is_basket_member() && order.amount_due() < order.total {
+    if order.paid_by_cards() > 0 {
+        let is_whole = order.paid_by_cards() >= order.amount_due().max(order.total);
+        if is_whole { Method::StoredValue.name() } else { Method::Split.name() }
+    } else if !order.is_basket_member() && order.amount_due() < order.total {
         if order.amount_due() == 0 { "exchange_credit" } else { Method::Split.name() }
     } else if let method @ (Method::Reseller | Method::Elsewhere) = Method::chosen_for(order) {
         method.name()
@@ -57,8 +60,8 @@ pub(super) fn tender_cells(order: &Order, payments: &[Payment]) -> [Cell; 8] {
     amounts.map(|amount| Cell::Money(amount, order.currency))
 }
 
-pub(super) fn paid_elsewhere_cell(order: &Order, payments: &[Payment]) -> Cell {
-    Cell::Money(paid_through(payments, Tender::Elsewhere), order.currency)
+pub(super) fn tender_cell(order: &Order, payments: &[Payment], tender: Tender) -> Cell {
+    Cell::Money(paid_through(payments, tender), order.currency)
 }
 
 fn paid_through(payments: &[Payment], tender: Tender) -> i64 {

@@ -146,7 +146,8 @@ impl Outbox {
 
     /// Reads the accounts and payments of a purchase with several orders. Returns `None` below feature level 15.
     pub(super) async fn fetch_accounts(&self, order: &Order) -> Result<Option<Purchase>, Failure> {
-        if !order.has_other_orders() {
+        let is_pending_exchange = order.replacement().is_some() && order.charge_task.is_some();
+        if !order.has_other_orders() && !is_pending_exchange {
             return Ok(None);
         }
         let replica = &self.0.replica;
