@@ -182,6 +182,8 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::OrderCampaigns(_)
             | ExtendedQuery::EventRevenue(_)
             | ExtendedQuery::BalanceAlerts(_)
+            | ExtendedQuery::Packages(_)
+            | ExtendedQuery::Renewals(_)
             | ExtendedQuery::CodePage(_)
             | ExtendedQuery::Inventory(_)
             | ExtendedQuery::Stock(_)

@@ -92,6 +92,8 @@ extended_queries! {
     OrderCampaigns(super::campaigns::OrderCampaignsQuery),
     EventRevenue(super::totals::IndexedEventRevenue),
     BalanceAlerts(super::totals::IndexedBalanceAlerts),
+    Packages(super::packages::PackagesQuery),
+    Renewals(super::packages::RenewalsQuery),
     CodePage(super::promo_codes::IndexedCodePage),
     OrderPayments(super::orders::OrderPaymentsQuery),
     PhoneOrder(super::phone_orders::PhoneOrderQuery),

@@ -31,6 +31,7 @@ pub mod order_imports;
 pub mod order_list;
 pub mod order_records;
 pub mod orders;
+pub mod packages;
 pub mod payment_list;
 pub mod payments;
 pub mod phone_orders;

@@ -3,7 +3,9 @@
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use marquee_ledger::{AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, PerformanceId, VenueId};
+use marquee_ledger::{
+    AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, PackageId, PerformanceId, VenueId,
+};
 use marquee_services::access;
 use marquee_services::office::staff::office_venue;
 use marquee_services::selling::permissions::OrderRole;
@@ -96,6 +98,11 @@ fn resource_in_path(app: &App, permission: Permission, id: &str) -> Option<Resou
         let venue = office_venue(&app.replica, OfficeId::for_venue(venue_number(id)?))?;
         return Some(Resource::Venue(venue.id));
     }
+    if let Ok(id) = id.parse::<PackageId>() {
+        let package =
+            marquee_services::office::read_ledger(&app.replica, |ledger| ledger.package(id)).ok()??;
+        return package.definition.performances.last().copied().map(Resource::Performance);
+    }
     match id.parse::<OrderId>() {
         Ok(order) => Some(Resource::sale(&app.selling.order_with_receipt(order).ok()??.order)),
         Err(_other_kind) => Resource::from_id(id),
@@ -108,6 +115,7 @@ fn venue_number(id: &str) -> Option<u32> {
     number
         .or_else(|_other_kind| id.parse().map(HallId::partition))
         .or_else(|_other_kind| id.parse().map(PerformanceId::partition))
+        .or_else(|_other_kind| id.parse().map(PackageId::partition))
         .or_else(|_other_kind| id.parse().map(AllotmentId::partition))
         .or_else(|_other_kind| id.parse().map(OfficeId::venue))
         .ok()

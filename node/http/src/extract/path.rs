@@ -69,5 +69,5 @@ named! {
     VenueId "venue", HallId "hall", EventId "event", PerformanceId "performance", HoldId "hold",
     OrderId "order", TicketId "ticket", AccountId "account", ConversationId "conversation",
     TillId "till", AllotmentId "allotment", OrganizationId "organization", PriceListId "price-list",
-    ImportId "import", CardId "card",
+    ImportId "import", PackageId "package", CardId "card",
 }

@@ -9,6 +9,7 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::door::{Denial, Scan, ScanResult, ScanUndo, Visitors};
 use marquee_ledger::office::till::DoorNote;
+use marquee_ledger::packages::SeriesTicket;
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{BookingNumber, OfficeId, Order, PerformanceId, Refusal, TicketId};
 use marquee_services::RequestContext;
@@ -478,7 +479,7 @@ async fn process_scan(
     };
     let mut shown = ScannedTicket::load(app, ticket, performance, texts)?;
     // Otherwise a lost scanner could list the guests by guessing barcodes.
-    if form.old_barcode().is_some()
+    if form.old_barcode().is_some_and(|barcode| SeriesTicket::first_ticket(barcode).is_none())
         && !worker.may_search()
         && let Some(ScannedTicket { bearer: Some(holder), .. }) = &mut shown
     {

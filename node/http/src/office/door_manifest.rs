@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use data_encoding::BASE64URL_NOPAD;
+use marquee_ledger::command::PricedSeat;
 use marquee_ledger::office::door::{Denial, GatePassage, ScanProperty, UndoneScan};
 use marquee_ledger::order::TicketStatus;
+use marquee_ledger::packages::SeriesTicket;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, Refusal, TicketId};
 use marquee_services::office::{door, office_level, read_ledger};
@@ -62,6 +64,9 @@ struct DoorManifest {
     /// Omitted if no order was ever imported for the performance.
     #[serde(skip_serializing_if = "Option::is_none")]
     old_barcodes: Option<DoorBarcodes>,
+    /// Omitted if no fixed series was sold for the performance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    series_barcodes: Option<DoorBarcodes>,
 }
 
 /// A rule that denies entry when a value is within a range.
@@ -201,6 +206,8 @@ struct ManifestQuery {
     since_ms: Option<u64>,
     /// The `old_barcodes.version` that the scanner already has.
     barcodes_version: Option<String>,
+    /// The `series_barcodes.version` that the scanner already has.
+    series_version: Option<String>,
 }
 
 /// Get the manifest for offline scanning
@@ -229,12 +236,13 @@ fn build_manifest(
     texts: Texts,
 ) -> Result<DoorManifest, Problem> {
     let (shop, now_ms) = (SeatResolver::for_published_or_draft(app, id)?, app.replica.now_ms());
-    let (rules, revoked, old_barcodes, lost, mut scanned) = read_ledger(&app.replica, |ledger| {
+    let (rules, revoked, series, old_barcodes, lost, mut scanned) = read_ledger(&app.replica, |ledger| {
         let orders = summarize_orders(ledger, id, office_level(&app.replica, id.office()))?;
         let read_barcodes = || DoorBarcodes::read(ledger, &shop, query.barcodes_version.as_deref(), texts);
         Ok((
             ledger.door_rules(id.office(), Some(id))?,
             orders.revoked,
+            orders.series,
             orders.has_imports.then(read_barcodes).transpose()?,
             ledger.lost_counters(id)?,
             ledger.scanned_tickets(id)?,
@@ -298,12 +306,15 @@ fn build_manifest(
         undone: undone.collect(),
         day_starts_ms,
         old_barcodes,
+        series_barcodes: (!series.is_empty())
+            .then(|| DoorBarcodes::for_series(&series, &shop, query.series_version.as_deref(), texts)),
     })
 }
 
 struct OrderSummary {
     revoked: Vec<RevokedTicket>,
     has_imports: bool,
+    series: Vec<(SeriesTicket, PricedSeat)>,
 }
 
 fn summarize_orders(
@@ -312,12 +323,19 @@ fn summarize_orders(
     level: marquee_ledger::Level,
 ) -> Result<OrderSummary, marquee_ledger::FatalError> {
     let (mut revoked, mut has_imports, mut after) = (Vec::new(), false, None);
+    let mut series = Vec::new();
     loop {
         let orders = ledger.performance_orders(id, after, ORDER_BATCH_SIZE)?;
-        let Some(last) = orders.last() else { return Ok(OrderSummary { revoked, has_imports }) };
+        let Some(last) = orders.last() else { return Ok(OrderSummary { revoked, has_imports, series }) };
         after = Some(last.id);
         for order in &orders {
             has_imports |= order.is_imported();
+            series.extend(
+                ledger
+                    .series_tickets(order)?
+                    .into_iter()
+                    .zip(order.tickets.iter().map(|ticket| ticket.place)),
+            );
             let is_unpaid =
                 level >= marquee_ledger::levels::CARD_CONFIRMATION && ledger.is_unconfirmed_sale(order)?;
             let blocked = (is_unpaid || ledger.door_note(order)?.is_blocked).then_some(Denial::Blocked);

@@ -5,8 +5,8 @@
 
 use axum::http::{HeaderMap, header};
 use marquee_ledger::{
-    AccountId, AllotmentId, EventId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
-    VenueId,
+    AccountId, AllotmentId, EventId, HallId, HoldId, OfficeId, OrderId, PackageId, PerformanceId, TicketId,
+    TillId, VenueId,
 };
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::selling::codes::TicketClaims;
@@ -148,6 +148,7 @@ pub(crate) fn partition_of_id(id: &str) -> Option<Partition> {
         VenueId::PREFIX => id.parse().map(VenueId::partition),
         HallId::PREFIX => id.parse().map(HallId::partition),
         PerformanceId::PREFIX => id.parse().map(PerformanceId::partition),
+        PackageId::PREFIX => id.parse().map(PackageId::partition),
         HoldId::PREFIX => id.parse().map(HoldId::partition),
         OrderId::PREFIX => id.parse().map(OrderId::partition),
         TicketId::PREFIX => id.parse().map(TicketId::partition),

@@ -4,8 +4,9 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::{HoldId, OrderId, TicketId};
+use marquee_ledger::{HoldId, OrderId, PackageId, TicketId};
 use marquee_services::SellerHost;
+use marquee_services::selling::packages::find_package;
 use marquee_state::organizations::{Resource, VenueShare};
 
 use super::{AccessRule, Route, RoutingRule, decoded_id};
@@ -47,6 +48,8 @@ pub(crate) async fn require_own(
         Some(resource)
     } else if let Some(order) = id.parse::<OrderId>().ok().or_else(|| id.parse().ok().map(TicketId::order)) {
         Box::pin(find_order(app, route, order)).await?
+    } else if let Ok(package) = id.parse::<PackageId>() {
+        Some(Resource::Organization(find_package(&app.replica, package).await?.package.seller))
     } else {
         Resource::from_id(id)
     };

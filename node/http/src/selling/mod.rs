@@ -24,6 +24,7 @@ pub mod kills;
 pub mod lines;
 pub mod lost_payments;
 pub(crate) mod order_imports;
+pub(crate) mod packages;
 pub mod payments;
 pub mod promo_codes;
 pub mod purchase_summary;

@@ -1,12 +1,14 @@
-/** Finds imported tickets by their old barcodes, which manifests list by digest. */
+/** Finds tickets by series barcodes and by the old barcodes of imports, which manifests list by digest. */
 
 import { digestOf } from "./codes.js";
 import { revocation } from "./lists.js";
 
 /** @import { Lists } from "./lists.js" */
 /** @typedef {{place: string, kind: string, category: number}} Seat */
-/** @typedef {{version: string, tickets?: Record<string, Seat & {id: string}>}} OldBarcodes */
+/** @typedef {{version: string, tickets?: Record<string, Seat & {id: string, serial?: number}>}} OldBarcodes */
 /** @typedef {{code: string, ticket: string, performance: string, serial: number, startsAtMs: number, seat: Seat}} OldTicket */
+
+export const SERIES_BARCODE = /S[0-9A-F]{52}$/;
 
 /** @type {(lists: Lists) => boolean} Whether any text can be a ticket at this door. */
 export function hasOldBarcodes(lists) {
@@ -25,11 +27,13 @@ export async function findOldTicket(lists, readings) {
     const found = [];
     for (const { id: performance, starts_at } of lists.chosen()) {
       const manifest = lists.store.manifests.rows.get(performance);
-      const entry = manifest?.old_barcodes?.tickets?.[await digestOf(`${performance}:${code}`)];
+      const digest = await digestOf(`${performance}:${code}`);
+      const series = manifest?.series_barcodes?.tickets?.[digest];
+      const entry = series ?? manifest?.old_barcodes?.tickets?.[digest];
       if (!entry) continue;
-      const { id: ticket, ...seat } = entry;
-      const old = { code, ticket, performance, serial: 0, startsAtMs: Date.parse(starts_at), seat };
-      found.push({ old, revoked: Number(Boolean(revocation(manifest, old))), distanceMs: Math.abs(old.startsAtMs - lists.clock.nowMs()) });
+      const { id: ticket, serial = 0, ...seat } = entry;
+      const old = { code, ticket, performance, serial, startsAtMs: Date.parse(starts_at), seat };
+      found.push({ old, revoked: Number(!series && Boolean(revocation(manifest, old))), distanceMs: Math.abs(old.startsAtMs - lists.clock.nowMs()) });
     }
     if (found.length > 0) return found.sort((one, other) => one.revoked - other.revoked || one.distanceMs - other.distanceMs)[0].old;
   }

@@ -6,7 +6,7 @@
  */
 
 import { decideAlone } from "./alone.js";
-import { findOldTicket, hasOldBarcodes } from "./barcodes.js";
+import { SERIES_BARCODE, findOldTicket, hasOldBarcodes } from "./barcodes.js";
 import { TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
 import { Failed } from "./line.js";
 import { dayUse, joinUse } from "./lists.js";
@@ -112,7 +112,8 @@ export class Gate extends EventTarget {
     if (typeof shown !== "string" || claimsOf(shown)) return decideEach();
     const old = await findOldTicket(this.lists, [shown, ...alternatives]);
     // Unless it may be an old barcode, other text that a camera sees, such as a boarding pass, is sent nowhere.
-    if (!old && (!hasOldBarcodes(this.lists) || shown.includes(TICKET_PREFIX))) return { result: "undecided", reason: unreadableReason(shown) };
+    const mayBeBarcode = SERIES_BARCODE.test(shown) || (hasOldBarcodes(this.lists) && !shown.includes(TICKET_PREFIX));
+    if (!old && !mayBeBarcode) return { result: "undecided", reason: unreadableReason(shown) };
     // The node also knows the barcodes of other dates, and those imported since the last refresh.
     const verdict = await (old ? this.#decide(old.code, isExit, old) : decideEach());
     return verdict.reason === "forged" ? { ...verdict, reason: "unknown_barcode" } : verdict;

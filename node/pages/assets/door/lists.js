@@ -24,6 +24,7 @@
  * @property {{from: number, to: number}[]} [lost] Ranges of id counters of bookings that a restore or takeover lost.
  * @property {number[]} [day_starts_ms]
  * @property {import("./barcodes.js").OldBarcodes} [old_barcodes]
+ * @property {import("./barcodes.js").OldBarcodes} [series_barcodes]
  */
 /** @typedef {{entries: number, exits: number}} Counts */
 /** @typedef {{starts_ms: number, entries: number, entries_less_exits: number}} DayUse */
@@ -174,9 +175,11 @@ export class Lists {
     const sinceMs = Math.max(0, (known?.now_ms ?? 0) - OVERLAP_MS);
     const query = new URLSearchParams({ gate: this.post.gate, since_ms: String(sinceMs) });
     if (known?.old_barcodes) query.set("barcodes_version", known.old_barcodes.version);
+    if (known?.series_barcodes) query.set("series_version", known.series_barcodes.version);
     /** @type {Manifest & {used: (Use & {id: string})[], undone?: (Counts & {id: string})[]}} */
     const { used, undone = [], ...manifest } = await this.line.ask(`/v1/performances/${performance}/door?${query}`);
     if (manifest.old_barcodes) manifest.old_barcodes.tickets ??= known?.old_barcodes?.tickets;
+    if (manifest.series_barcodes) manifest.series_barcodes.tickets ??= known?.series_barcodes?.tickets;
     /** @type {Map<string, Use>} */
     const uses = new Map(used.map(({ id, ...use }) => [id, { ...use, performance }]));
     for (const { id, ...counts } of undone) uses.set(id, { ...(uses.get(id) ?? { performance, entries: 0, exits: 0 }), undone: counts });

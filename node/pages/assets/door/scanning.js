@@ -3,7 +3,7 @@
 import { make } from "../elements.js";
 import { formatNumber, t, texts } from "../texts.js";
 import { Answer } from "./answer.js";
-import { hasOldBarcodes } from "./barcodes.js";
+import { SERIES_BARCODE, hasOldBarcodes } from "./barcodes.js";
 import { Camera } from "./camera.js";
 import { TICKET_CODE, checksSignatures } from "./codes.js";
 import { Failed } from "./line.js";
@@ -59,7 +59,8 @@ export class Scanning {
       make("div", { class: "card stack-s door-tally" }, this.#dates, this.#counts),
       search.results, new Camera(onCode, expectsBarcodes).element, this.#undoNotice, this.#undo, this.#directions(), search.form);
     main.append(this.#screen, this.#answer.element);
-    listenToWedge(TICKET_CODE, onCode, { isExpected: expectsBarcodes, onEntered: (...texts) => search.submit(...texts) });
+    const anyCode = new RegExp(`${TICKET_CODE.source}|${SERIES_BARCODE.source}`);
+    listenToWedge(anyCode, onCode, { isExpected: expectsBarcodes, onEntered: (...texts) => search.submit(...texts) });
     stayAwake();
     persist();
     this.#gate.addEventListener("change", () => this.#draw());

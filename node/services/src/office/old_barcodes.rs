@@ -1,4 +1,4 @@
-//! Finds the imported ticket that another system's barcode stands for.
+//! Finds the ticket that a series barcode, or the old barcode of an imported ticket, stands for.
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::replica::{Failure, Replica};
@@ -13,7 +13,7 @@ use crate::selling::codes::TicketClaims;
 /// Returns the claims with which an old barcode is scanned at a door for the performances `named`, or for today's if
 /// that is empty. `passed_at_ms` is the time of an offline scan.
 ///
-/// A season pass has one barcode for several performances. Among the door's, a valid ticket is preferred, and then
+/// A season pass has one barcode for several performances. Among the door's, a valid imported ticket is preferred, and then
 /// the nearest start. Use is ignored, so that a second scan does not spend the next ticket. If the door's performances
 /// lack the barcode, an online scan gets any upcoming ticket, which the door refuses with its date.
 pub fn find_claims(
@@ -36,9 +36,9 @@ pub fn find_claims(
     if found.is_empty() && passed_at_ms.is_none() {
         found = find_tickets(replica, barcode, &unfinished_performances(replica, office, at_ms, u64::MAX))?;
     }
-    let best = found.into_iter().min_by_key(|Candidate { claims, is_valid }| {
+    let best = found.into_iter().min_by_key(|Candidate { claims, is_preferred }| {
         let is_other_date = passed_at_ms.is_none() && !admits_performance(replica, named, claims.performance);
-        (is_other_date, !*is_valid, claims.starts_at_ms.abs_diff(at_ms))
+        (is_other_date, !*is_preferred, claims.starts_at_ms.abs_diff(at_ms))
     });
     Ok(best.map(|candidate| candidate.claims))
 }
@@ -52,7 +52,7 @@ pub fn barcode_digest(performance: PerformanceId, barcode: &str) -> String {
 
 struct Candidate {
     claims: TicketClaims,
-    is_valid: bool,
+    is_preferred: bool,
 }
 
 fn find_tickets(
@@ -63,16 +63,24 @@ fn find_tickets(
     read_ledger(replica, |ledger| {
         let mut found = Vec::new();
         for &performance in performances {
-            let Some(ticket) = ledger.ticket_by_barcode(performance, barcode)? else { continue };
-            let is_valid = ledger
-                .order(ticket.order())?
-                .zip(ticket.index())
-                .is_some_and(|(order, index)| order.denial_reason(index, OLD_BARCODE_SERIAL).is_none());
+            let (ticket, serial, is_preferred) =
+                if let Some(series) = ledger.ticket_by_series_barcode(performance, barcode)? {
+                    // Otherwise a subscriber who gave away the matinee would enter it with the evening's ticket.
+                    (series.ticket, series.serial, true)
+                } else if let Some(ticket) = ledger.ticket_by_barcode(performance, barcode)? {
+                    let is_valid =
+                        ledger.order(ticket.order())?.zip(ticket.index()).is_some_and(|(order, index)| {
+                            order.denial_reason(index, OLD_BARCODE_SERIAL).is_none()
+                        });
+                    (ticket, OLD_BARCODE_SERIAL, is_valid)
+                } else {
+                    continue;
+                };
             let catalog = replica.catalog_cache().read();
             let starts_at_ms =
                 catalog.performance_or_draft(performance).map_or(0, |known| known.schedule.starts_at_ms);
-            let claims = TicketClaims { ticket, performance, serial: OLD_BARCODE_SERIAL, starts_at_ms };
-            found.push(Candidate { claims, is_valid });
+            let claims = TicketClaims { ticket, performance, serial, starts_at_ms };
+            found.push(Candidate { claims, is_preferred });
         }
         Ok(found)
     })

@@ -232,6 +232,14 @@ kinds! {
         "Retry after the time in the Retry-After header, or use the card at a till.";
     NOT_ON_SALE_YET = 409 "not-on-sale-yet", "Tickets are not on sale yet",
         "Try again at the time in \"from\".";
+    UNKNOWN_PACKAGE = 404 "unknown-package", "The package does not exist", "Check the id, or list the venue's packages.";
+    UNKNOWN_RENEWAL = 404 "unknown-renewal", "The renewal does not exist", "Check the id or the link.";
+    PACKAGE_INCOMPLETE = 422 "package-incomplete", "The package is incomplete",
+        "Choose enough different events with the same ticket types, and buy all of the package's holds in one purchase.";
+    PACKAGE_IN_USE = 409 "package-in-use", "The package has subscribers",
+        "Keep its kind and its renewal, and add no performance to a series. To stop selling it, end its sales period.";
+    RENEWAL_CLOSED = 409 "renewal-closed", "The renewal is closed",
+        "The seats were renewed or released, or the package has no future renewal deadline.";
     SALE_OVER = 409 "sale-over", "Ticket sales have ended", "Choose another performance.";
     SALES_SUSPENDED = 409 "sales-suspended", "The organizer's sales are suspended",
         "Contact the operator. Existing tickets stay valid.";

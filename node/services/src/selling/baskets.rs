@@ -107,6 +107,7 @@ pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
     #[allow(clippy::wildcard_enum_match_arm, reason = "the other refusals belong to other commands")]
     match refusal {
         ExtendedRefusal::Base(refusal) => refusal.into(),
+        ExtendedRefusal::Package(refusal) => refusal.into(),
         ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal }) => about_hold(refusal.into(), hold),
         ExtendedRefusal::Basket(BasketRefusal::HoldCount | BasketRefusal::TooManyTickets) => basket_limit(),
         ExtendedRefusal::Basket(BasketRefusal::Duplicate(hold)) => {

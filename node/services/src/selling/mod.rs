@@ -40,6 +40,7 @@ pub mod order_imports;
 pub mod order_lists;
 pub mod order_view;
 pub mod orders;
+pub mod packages;
 pub(crate) mod payouts;
 pub mod permissions;
 pub mod promo_codes;

@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use marquee_ledger::ids::{
-    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OrderId, OrganizationId, PerformanceId,
-    PriceListId, TicketId, TillId, VenueId,
+    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OrderId, OrganizationId, PackageId,
+    PerformanceId, PriceListId, TicketId, TillId, VenueId,
 };
 use marquee_search::document::Kind;
 use marquee_search::query::{PAGE_SIZE_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
@@ -132,6 +132,7 @@ fn path_id_constraint(path: &str) -> Option<Value> {
         "organizations" => prefixed_id(OrganizationId::PREFIX),
         "halls" => prefixed_id(HallId::PREFIX),
         "performances" | "card-products" => prefixed_id(PerformanceId::PREFIX),
+        "packages" => prefixed_id(PackageId::PREFIX),
         "price-lists" => prefixed_id(PriceListId::PREFIX),
         "gift-cards" => prefixed_id(marquee_ledger::ids::CardId::PREFIX),
         "tills" => prefixed_id(TillId::PREFIX),

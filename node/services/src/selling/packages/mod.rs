@@ -1,0 +1,219 @@
+//! The use cases of [season tickets](marquee_ledger::packages). Each also fails if the venue's group does not respond.
+
+mod holds;
+mod renewals;
+
+pub use holds::{PackageHoldInput, hold_package};
+use marquee_cluster::audit_notes;
+use marquee_cluster::queries::packages::PackagesQuery;
+use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
+use marquee_ledger::packages::{
+    Package, PackageAction, PackageCommand, PackageDefinition, PackageOffer, PackageRefusal,
+};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels};
+use marquee_state::keys::random_bytes;
+use marquee_state::organizations::{Denial, Grant, Permission, Resource};
+use marquee_state::partition::Partition;
+pub use renewals::{
+    advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
+    release_renewal, renewal_page,
+};
+
+use super::baskets::basket_problem;
+use crate::{NodeServices, Problem, RequestContext, access, kinds};
+
+/// Returns the published packages of a venue whose sale has not ended. The data may lag behind the leader's.
+#[compile_once]
+pub async fn public_packages(node: &dyn NodeServices, venue: u32) -> Result<Vec<PackageOffer>, Problem> {
+    let replica = node.replica();
+    if replica.feature_level() < levels::PACKAGES {
+        return Ok(Vec::new());
+    }
+    let mut offers = replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue)).await?;
+    offers.retain(|offer| {
+        !offer.prices.is_empty() && replica.now_ms() < offer.package.definition.on_sale_until_ms
+    });
+    Ok(offers.into_iter().filter_map(|offer| published(node, offer)).collect())
+}
+
+/// Returns a published package, even outside its sales period.
+///
+/// # Errors
+/// `unknown-package`.
+#[compile_once]
+pub async fn public_package(node: &dyn NodeServices, id: PackageId) -> Result<PackageOffer, Problem> {
+    let offer = find_package(node.replica(), id).await?;
+    Ok(published(node, offer).ok_or(PackageRefusal::Unknown)?)
+}
+
+/// Returns the packages at a venue that the caller may view as staff.
+#[compile_once]
+pub async fn managed_packages(context: &RequestContext, venue: u32) -> Result<Vec<PackageOffer>, Problem> {
+    let claims = context.account()?;
+    let mut offers = query_packages(context.replica(), venue, PackagesQuery::venue(venue)).await?;
+    offers.retain(|PackageOffer { package, .. }| {
+        let seller = Resource::AnyVenueOf(package.seller);
+        context.is_allowed(Permission::View, seller)
+            && access::authorize(context.replica(), claims, Permission::View, seller)
+                .is_ok_and(|grant| covers(&grant, package))
+    });
+    Ok(offers)
+}
+
+/// Returns a package to its seller's staff.
+///
+/// # Errors
+/// `unknown-package`, or the reason for the denial.
+#[compile_once]
+pub async fn managed_package(context: &RequestContext, id: PackageId) -> Result<PackageOffer, Problem> {
+    authorize_package(context, Permission::View, id).await
+}
+
+/// Returns a package if the caller has a permission for it.
+///
+/// # Errors
+/// `unknown-package`, or the reason for the denial.
+#[compile_once]
+pub async fn authorize_package(
+    context: &RequestContext,
+    permission: Permission,
+    id: PackageId,
+) -> Result<PackageOffer, Problem> {
+    context.account()?;
+    let offer = find_package(context.replica(), id).await?;
+    let grant = context.authorize(permission, Resource::AnyVenueOf(offer.package.seller))?;
+    if !covers(&grant, &offer.package) {
+        return Err(Denial::Venue.into());
+    }
+    audit_notes::note_organization(Some(offer.package.seller));
+    Ok(offer)
+}
+
+/// Creates a package, or replaces the one with this id. A worker continues a renewal that needs several steps.
+///
+/// # Errors
+/// If the caller may not edit every performance, or the definition is invalid.
+#[compile_once]
+pub async fn save_package(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: Option<PackageId>,
+    definition: PackageDefinition,
+) -> Result<PackageId, Problem> {
+    let mut seller = None;
+    if let Some(id) = id {
+        seller = Some(authorize_package(context, Permission::EditCatalog, id).await?.package.seller);
+    }
+    definition.check()?;
+    for performance in &definition.performances {
+        context.selling().performance_or_draft(*performance).ok_or(PackageRefusal::InvalidPerformances)?;
+        let owner =
+            context.authorize(Permission::EditCatalog, Resource::Performance(*performance))?.organization;
+        if *seller.get_or_insert(owner) != owner {
+            return Err(PackageRefusal::InvalidPerformances.into());
+        }
+    }
+    let seller = seller.ok_or(PackageRefusal::InvalidPerformances)?;
+    let venue = definition.performances[0].partition();
+    let id = id.unwrap_or_else(|| {
+        PackageId::from_parts(context.now_ms(), venue, u64::from_be_bytes(random_bytes()))
+    });
+    let outcome = submit(context.replica(), key, id, PackageAction::Save { seller, definition }).await?;
+    // A retry gets the id of the first attempt.
+    let ExtendedOutcome::PackageSaved(id) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    audit_notes::note_change(Some(seller), format!("package {id}"));
+    Ok(id)
+}
+
+/// Deletes a package.
+///
+/// # Errors
+/// If the caller is not authorized, or the package has subscribers.
+#[compile_once]
+pub async fn delete_package(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: PackageId,
+) -> Result<(), Problem> {
+    authorize_package(context, Permission::EditCatalog, id).await?;
+    submit(context.replica(), key, id, PackageAction::Delete).await.map(drop)
+}
+
+/// Submits a change without checking any permission.
+///
+/// # Errors
+/// If the ledger rejects it.
+#[compile_once]
+pub async fn submit(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    id: PackageId,
+    action: PackageAction,
+) -> Result<ExtendedOutcome, Problem> {
+    replica.submit_extended(key, command(id, action)).await?.result.map_err(basket_problem)
+}
+
+/// Reads a package from its leader without checking any permission.
+///
+/// # Errors
+/// `unknown-package`.
+#[compile_once]
+pub async fn find_package(replica: &Replica, id: PackageId) -> Result<PackageOffer, Problem> {
+    Ok(query_packages(replica, id.partition(), PackagesQuery::one(id))
+        .await?
+        .pop()
+        .ok_or(PackageRefusal::Unknown)?)
+}
+
+async fn query_packages(
+    replica: &Replica,
+    venue: u32,
+    query: PackagesQuery,
+) -> Result<Vec<PackageOffer>, Problem> {
+    if replica.feature_level() < levels::PACKAGES {
+        return Ok(Vec::new());
+    }
+    Ok(replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await?)
+}
+
+fn command(id: PackageId, action: PackageAction) -> ExtendedCommand {
+    ExtendedCommand::Package(Box::new(PackageCommand::new(id, action)))
+}
+
+fn covers(grant: &Grant, package: &Package) -> bool {
+    grant.covers(package.seller.owner(), Some(package.id.partition()))
+}
+
+/// Hides a package while one of its remaining performances is a draft or only planned.
+fn published(node: &dyn NodeServices, offer: PackageOffer) -> Option<PackageOffer> {
+    let is_published = |id: &PerformanceId| node.selling().performance_details(*id).is_some();
+    (offer.dates.iter().all(is_published) && offer.package.definition.performances.iter().any(is_published))
+        .then_some(offer)
+}
+
+impl From<PackageRefusal> for Problem {
+    fn from(refusal: PackageRefusal) -> Self {
+        let invalid = |pointer: &str| Self::invalid(pointer, &refusal.to_string());
+        match refusal {
+            PackageRefusal::Unknown => Self::new(kinds::UNKNOWN_PACKAGE),
+            PackageRefusal::UnknownRenewal => Self::new(kinds::UNKNOWN_RENEWAL),
+            PackageRefusal::Incomplete => Self::new(kinds::PACKAGE_INCOMPLETE),
+            PackageRefusal::InUse => Self::new(kinds::PACKAGE_IN_USE),
+            PackageRefusal::RenewalClosed => Self::new(kinds::RENEWAL_CLOSED),
+            PackageRefusal::InvalidName => invalid("/name"),
+            PackageRefusal::InvalidDescription => invalid("/description"),
+            PackageRefusal::InvalidPerformances | PackageRefusal::SeatMapsDiffer => {
+                invalid("/performance_ids")
+            }
+            PackageRefusal::InvalidPrices => invalid("/prices"),
+            PackageRefusal::InvalidMinimum => invalid("/min_events"),
+            PackageRefusal::InvalidSalesPeriod => invalid("/on_sale_until"),
+            PackageRefusal::InvalidRenewal => invalid("/renewal"),
+            PackageRefusal::InvalidSubscriber | PackageRefusal::OtherSeats | PackageRefusal::TooMany => {
+                invalid("")
+            }
+            _ => Self::unexpected(&refusal),
+        }
+    }
+}
