@@ -104,7 +104,7 @@ pub enum InvalidProduct {
     PerPerformance,
     /// The covered price is below the value per visit.
     CoversUpTo,
-    /// A card's value would exceed [`CARD_VALUE_MAX`].
+    /// A card's value could exceed [`CARD_VALUE_MAX`].
     TooHigh,
 }
 
@@ -211,7 +211,7 @@ impl CardProduct {
             }
             CardProductKind::Pass { visits, visit_value, per_performance, covers_up_to } => {
                 require((1..=VISITS_MAX).contains(&visits), InvalidProduct::Visits)?;
-                require(visit_value <= CARD_VALUE_MAX / i64::from(visits), InvalidProduct::TooHigh)?;
+                require(visit_value <= CARD_VALUE_MAX / i64::from(VISITS_MAX), InvalidProduct::TooHigh)?;
                 require(visit_value > 0, InvalidProduct::VisitValue)?;
                 require(
                     covers_up_to.is_none_or(|covered| covered >= visit_value),

@@ -17,6 +17,7 @@ use crate::App;
 use crate::api::display_text::format_venue;
 use crate::api::start_text::format_start;
 use crate::messaging::notifications::ticket_page_path;
+use crate::selling::sold_cards::wording;
 use crate::selling::waitlist_offers::entry_path;
 
 /// A rendered notification.
@@ -65,7 +66,8 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
         Some(showing) => showing.event.facts.title.clone(),
         None => texts.t("notification-gone").into_owned(),
     };
-    let says = |key: &str| vec![NotificationLine::from(texts.t(key).into_owned())];
+    let is_card_sale = showing.as_ref().is_some_and(PerformanceDetails::is_undated);
+    let says = |key: &str| vec![NotificationLine::from(texts.t(wording(key, is_card_sale)).into_owned())];
     let place = || {
         showing
             .iter()
@@ -74,7 +76,7 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
     };
     let of = |kind, key: &str, lines, path: String| RenderedNotification {
         kind,
-        title: texts.with(key, "title", &title),
+        title: texts.with(wording(key, is_card_sale), "title", &title),
         lines,
         path: Some(path),
     };

@@ -57,6 +57,25 @@ pub fn describe_cards(
     described
 }
 
+/// Returns the key of a text about tickets, or for a card sale that of its counterpart.
+#[must_use]
+pub fn wording(key: &str, is_card_sale: bool) -> &str {
+    match key {
+        _ if !is_card_sale => key,
+        "kept-for" => "card-sale-kept-for",
+        "email-hint-buyer" => "card-sale-email-hint",
+        "choose-other-tickets" | "choose-seats-again" => "basket-change",
+        "your-tickets" => "card-sale-headline",
+        "confirmation-sent-to" => "card-sale-sent-to",
+        "letter-booked" | "letter-reissued" => "card-sale-booked",
+        "letter-booked-words" | "letter-reissued-words" => "card-sale-booked-words",
+        "letter-cancelled" | "letter-unfulfilled" => "card-sale-canceled",
+        "letter-unpaid-words" => "card-sale-unpaid-words",
+        "letter-charged-back-words" => "card-sale-charged-back-words",
+        _ => key,
+    }
+}
+
 /// Returns the conditions of a pass, one sentence each. `covered_price` is formatted.
 #[must_use]
 pub fn pass_terms(texts: Texts, per_performance: u16, covered_price: Option<String>) -> Vec<String> {

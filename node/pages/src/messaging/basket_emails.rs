@@ -134,6 +134,9 @@ impl MessageComposer {
                 }
             }
         }
+        if basket.iter().any(Order::is_card_sale) {
+            attachments.extend(self.attach_cards(texts, order, &mut content).await?);
+        }
         Ok(Some((content, attachments)))
     }
 

@@ -12,6 +12,7 @@ use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
 use marquee_http::api::display_text::format_seat;
 use marquee_http::api::start_text::format_start;
+use marquee_http::selling::sold_cards::{CARDS_FILE_NAME, render_sold_cards, wording};
 use marquee_http::{App, Problem, kinds, selling::guest_tokens, selling::ticket_pdf};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
@@ -46,6 +47,7 @@ use crate::messaging::payment_link::compose_payment_link;
 use crate::messaging::receipt::EmailReceipt;
 use crate::messaging::split_refunds::{describe_other_refunds, is_stated_elsewhere};
 use crate::messaging::transfer_emails::tickets_transferred_to;
+use crate::selling::checkout_page::selection_path;
 use crate::selling::downloads::render_calendar_entry;
 
 /// Maximum number of bookings listed in an e-mail.
@@ -399,7 +401,7 @@ impl MessageComposer {
                 words.instead = Some((texts.t("cannot-come").into_owned(), self.refund_url(&order)));
             }
         }
-        let attachments = match notice {
+        let mut attachments = match notice {
             OrderNotice::Booked
             | OrderNotice::Moved { .. }
             | OrderNotice::VenueChanged(_)
@@ -422,7 +424,24 @@ impl MessageComposer {
             words.tickets =
                 Some(self.embedded_tickets(texts, &order, None, &showing, &buyer_credentials(&order))?);
         }
+        if delivers_tickets && order.is_card_sale() {
+            attachments.extend(self.attach_cards(texts, &order, &mut words).await?);
+        }
         Ok(Some((words, attachments)))
+    }
+
+    /// Renders a purchase's gift cards and passes, and mentions them. They get their own file, to be given away.
+    pub(super) async fn attach_cards(
+        &self,
+        texts: Texts,
+        order: &Order,
+        email: &mut EmailContent,
+    ) -> Result<Option<Attachment>, Problem> {
+        let Some(content) = render_sold_cards(&self.0, order, &buyer_credentials(order), texts).await? else {
+            return Ok(None);
+        };
+        email.paragraphs.push(texts.t("card-sale-attached").into_owned());
+        Ok(Some(Attachment { name: CARDS_FILE_NAME.to_owned(), media_type: "application/pdf", content }))
     }
 
     /// Returns whether the performance has been rescheduled away from the start time `from_ms`.
@@ -496,10 +515,10 @@ impl MessageComposer {
         if self.fetch_orders(here).await?.iter().any(has_paid) {
             return Ok(None);
         }
-        let page = format!("{}/performances/{}", self.0.shop_url(), order.performance);
+        let page = format!("{}{}", self.0.shop_url(), selection_path(showing));
         let words = OrderEmailContext { texts, order, showing, now_ms: self.0.now_ms(), bank: None }
             .compose_notice(OrderNotice::Declined);
-        let action = Some((texts.t("choose-seats-again").into_owned(), page));
+        let action = Some((texts.t(wording("choose-seats-again", order.is_card_sale())).into_owned(), page));
         let branding = Some(EmailBranding::for_seller(&self.0, texts, showing, Some(order)));
         Ok(Some(EmailContent { action, branding, ..words }))
     }

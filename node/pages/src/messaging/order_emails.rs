@@ -6,6 +6,7 @@ use marquee_http::api::display_text::{
 };
 use marquee_http::api::start_text::format_start;
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
+use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::documents::BankDetails;
 use marquee_ledger::order::RefundStatus;
@@ -48,12 +49,12 @@ impl OrderEmailContext<'_> {
         } else if notice == OrderNotice::PaymentDue && is_reminder {
             "email-payment-reminder"
         } else {
-            kind_and_title_key(notice, Some(showing)).1
+            wording(kind_and_title_key(notice, Some(showing)).1, showing.is_undated())
         };
         let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
         let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
-        let mut facts = vec![starts.text, place];
+        let mut facts = if showing.is_undated() { vec![place] } else { vec![starts.text, place] };
         if matches!(
             notice,
             OrderNotice::Booked
@@ -74,7 +75,7 @@ impl OrderEmailContext<'_> {
     fn paragraphs(&self, notice: OrderNotice) -> Vec<String> {
         let Self { texts, order, showing, now_ms, bank } = *self;
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
-        let translate = |key: &str| texts.t(key).into_owned();
+        let translate = |key: &str| texts.t(wording(key, order.is_card_sale())).into_owned();
         let is_blocked = has_blocked_tickets(order);
         let unless_blocked = |key: &str| translate(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {

@@ -24,7 +24,7 @@ const BANNER_WIDTH: u32 = 320;
 
 /// The order as it was placed, with its terms.
 pub(crate) struct EmailReceipt {
-    pub(crate) artwork: EmailArtwork,
+    pub(crate) artwork: Option<EmailArtwork>,
     pub(crate) heading: String,
     /// Amounts that add up to the total.
     pub(crate) rows: Vec<SummaryRow>,
@@ -76,7 +76,7 @@ impl MessageComposer {
         for part in paid_together {
             let details = self.details_of(part)?;
             let hall = self.0.selling.seat_map(&details.performance)?;
-            let title = if paid_together.len() > 1 {
+            let title = if paid_together.len() > 1 && !part.is_card_sale() {
                 format!("{}: ", details.event.facts.title)
             } else {
                 String::new()
@@ -101,7 +101,7 @@ impl MessageComposer {
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
         Ok(EmailReceipt {
-            artwork: self.artwork(showing),
+            artwork: (!showing.is_undated()).then(|| self.artwork(showing)),
             heading: texts.t("confirmation-receipt").into_owned(),
             rows,
             total: SummaryRow { label: texts.t("total").into_owned(), amount: summary.total },
@@ -144,7 +144,8 @@ fn ticket_rows(texts: Texts, order: &Order, showing: &PerformanceDetails, hall: 
         let line =
             lines.find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
         let price = ticket.place.price + line.map_or(0, |line| line.discount);
-        let kind = format_line_item(texts, hall, &showing.performance.sale, &ticket.place).kind;
+        let item = format_line_item(texts, hall, &showing.performance.sale, &ticket.place);
+        let kind = if order.is_card_sale() { item.place } else { item.kind };
         *counts.entry((Reverse(price), kind)).or_default() += 1;
     }
     let rows = counts.into_iter().map(|((Reverse(price), kind), count)| SummaryRow {

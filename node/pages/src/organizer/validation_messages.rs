@@ -79,7 +79,6 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must be up to * amounts between the lowest and the highest", "card-sale-fault-suggested", &["most"]),
     ("must be at least the value per visit", "card-sale-fault-covers", &[]),
     ("cannot change; create another gift card or pass instead", "card-sale-fault-fixed", &[]),
-    ("a venue can have at most * gift cards and passes", "card-sale-fault-limit", &["most"]),
     ("must be at the same venue", "org-fault-same-venue", &[]),
     ("must have at most * entries", "rules-fault-entries", &["most"]),
     ("must be at most 50 for a grossed-up fee", "rules-fault-grossed-up", &[]),

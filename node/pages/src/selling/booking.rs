@@ -17,6 +17,7 @@ use marquee_http::api::display_text::{
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
+use marquee_http::selling::sold_cards::wording;
 use marquee_http::{hashed_text, selling::guest_tokens};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
@@ -40,6 +41,7 @@ use crate::catalog::event::details::LabeledValue;
 use crate::selling::bank_transfer::BankTransferSection;
 use crate::selling::basket::{checkout_path, format_holds};
 use crate::selling::basket_cookie::BasketCookie;
+use crate::selling::booking_cards::BookingCards;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
@@ -96,6 +98,8 @@ struct BookingPage {
     /// Link with which a guest can open the booking on another device.
     guest_link: Option<String>,
     tickets: Vec<TicketView>,
+    sold_cards: BookingCards,
+    sent_to_key: &'static str,
     /// Whether at least one ticket has a QR code.
     has_valid: bool,
     /// Expiry of the offline copy of this page, in Unix milliseconds.
@@ -319,7 +323,11 @@ fn build_page(
     let door = selling.door_status(order)?;
     let can_cancel = cancellable_tickets(order, role, &door, now_ms).is_ok();
     let here = format!("/bookings/{}", order.id);
-    let tickets = ticket_views(page_context, order, &door, &details, &hall);
+    let tickets = if order.is_card_sale() {
+        Vec::new()
+    } else {
+        ticket_views(page_context, order, &door, &details, &hall)
+    };
     let together = checkout_orders(page_context, order)?;
     let mut open_holds = Vec::new();
     for other in &together {
@@ -327,7 +335,8 @@ fn build_page(
     }
     let hold_is_open = !open_holds.is_empty();
     let retry_path = hold_is_open.then(|| checkout_path(&open_holds));
-    let payment_notice = build_payment_notice(texts, order, retry_path, arrival == NavigationSource::Back);
+    let payment_notice =
+        build_payment_notice(texts, order, &details, retry_path, arrival == NavigationSource::Back);
     let purchase = selling.purchase_view(order)?;
     let taxes = selling.tax_descriptions(&details);
     let summary = if together.len() > 1 {
@@ -397,6 +406,8 @@ fn build_page(
         } else {
             0
         },
+        sold_cards: BookingCards::load(page_context, order)?,
+        sent_to_key: wording("confirmation-sent-to", order.is_card_sale()),
         has_offer: tickets.iter().any(TicketView::has_pending_transfer),
         tickets,
         cancel_href: can_cancel.then(|| format!("{here}/cancel")),
@@ -494,7 +505,7 @@ fn has_tickets(order: &Order) -> bool {
 /// Returns the message key of the page heading.
 fn headline_key(order: &Order) -> &'static str {
     match order.status {
-        OrderStatus::Booked => "your-tickets",
+        OrderStatus::Booked => wording("your-tickets", order.is_card_sale()),
         OrderStatus::AwaitingPayment if order.awaits_transfer() => "bank-transfer-headline",
         OrderStatus::AwaitingPayment => match order.payment {
             PaymentStatus::ActionRequired { .. } => "one-more-step",

@@ -163,7 +163,11 @@ impl BookingCard {
             title: details.event.facts.title.clone(),
             when: format_start_time(page_context, details),
             venue: format_venue(details),
-            tickets: texts.count("tickets", OrderView::new(order).ticket_count),
+            tickets: if order.is_card_sale() {
+                format!("{}: {}", texts.t("card-sale-quantity"), OrderView::new(order).ticket_count)
+            } else {
+                texts.count("tickets", OrderView::new(order).ticket_count)
+            },
             status: order_status_badge(texts, order),
             total: texts.money(OrderView::new(order).current_total, order.currency),
             starts_at_ms: details.performance.schedule.starts_at_ms,

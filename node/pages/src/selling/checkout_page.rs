@@ -5,6 +5,7 @@ use axum::http::{StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_refund_policy, format_venue, title_with_formats};
+use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::basket::MAX_HOLD_MS;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::waitlist::offer_deadline_ms;
@@ -25,6 +26,7 @@ use super::checkout_lines::{DonationView, LineView, hold_lines};
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
 use super::purchase_dates::{describe_performance, merge_terms};
+use crate::selling::card_shop::card_shop_path;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
 use crate::web::visit::{NavItem, PageContext, PageLayout, random_token};
@@ -50,6 +52,7 @@ struct CheckoutPage {
     /// The holds as JSON, which a script shares with the browser's other tabs.
     notes: String,
     has_seats: bool,
+    is_card_sale: bool,
     order_button: String,
     /// Set for an exchange, which takes no buyer details and no choices.
     exchange: Option<ExchangeReview>,
@@ -97,6 +100,10 @@ struct CheckoutPage {
 }
 
 impl CheckoutPage {
+    fn text_key(&self, key: &'static str) -> &'static str {
+        wording(key, self.is_card_sale)
+    }
+
     /// Returns whether there is anything to choose besides a code.
     fn has_options(&self) -> bool {
         self.donation.is_some() || self.lines.iter().any(LineView::has_options)
@@ -173,9 +180,9 @@ pub(super) fn render_expired(
 }
 
 /// Returns the URL path at which buyers choose a performance's tickets, or a card.
-pub(super) fn selection_path(details: &PerformanceDetails) -> String {
+pub(crate) fn selection_path(details: &PerformanceDetails) -> String {
     if details.is_undated() {
-        format!("/venues/{}/gift-cards", details.performance.venue)
+        card_shop_path(details.performance.venue)
     } else {
         format!("/performances/{}", details.performance.id)
     }
@@ -238,6 +245,7 @@ async fn build_page(
         holds: format_holds(&basket.ids()),
         performance: hold.performance,
         notes: basket.lines.iter().map(|line| hold_note(texts, basket, line)).collect::<Value>().to_string(),
+        is_card_sale: basket.lines.iter().all(|line| line.details.is_undated()),
         has_seats: hold.places.iter().any(|held| matches!(held.place, SeatOrArea::Seat(_))),
         order_button: texts.with(
             order_button_key(&details.venue.facts.country, texts.language()),
@@ -253,7 +261,8 @@ async fn build_page(
         lost: lost.map(|(_id, lost)| LostLine::new(page_context, lost)).collect(),
         other_baskets: basket_links(page_context, &basket.others),
         more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
-        summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details)),
+        summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details))
+            .with_cards(texts, basket.lines.iter().any(|line| line.details.is_undated())),
         expected_total: total,
         is_free: amount_due == 0,
         left_ms,

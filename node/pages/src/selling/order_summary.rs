@@ -24,6 +24,7 @@ impl OrderSummary {
     /// Summarizes an order as it was placed, before any refund.
     pub(crate) fn for_order(texts: Texts, order: &Order, descriptions: &[TaxDescription]) -> Self {
         Self::new(texts, order.lines(), order.total, order.currency, descriptions)
+            .with_cards(texts, order.is_card_sale())
     }
 
     /// Like [`for_order`](Self::for_order), for orders that were paid together.
@@ -35,6 +36,7 @@ impl OrderSummary {
     ) -> Self {
         let lines: Vec<OrderLine> = orders.iter().flat_map(Order::lines).cloned().collect();
         Self::new(texts, &lines, orders.iter().map(|order| order.total).sum(), currency, descriptions)
+            .with_cards(texts, orders.iter().any(Order::is_card_sale))
     }
 
     /// Summarizes an order as it was placed, and marks the extras that were refunded without the tickets.
@@ -58,6 +60,14 @@ impl OrderSummary {
             }
         }
         summary
+    }
+
+    /// Relabels the sum of the tickets if some of them are gift cards or passes.
+    pub(crate) fn with_cards(mut self, texts: Texts, has_cards: bool) -> Self {
+        if has_cards && let Some(first) = self.rows.first_mut() {
+            first.label = texts.t("card-sale-subtotal").into_owned();
+        }
+        self
     }
 
     /// Summarizes lines that sum to `total`. There are no lines below feature level 12.

@@ -2,14 +2,17 @@
 
 use std::borrow::Cow;
 
+use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::Order;
 use marquee_ledger::debts::DebtKind;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::rules::DisputeState;
+use marquee_services::selling::PerformanceDetails;
 use marquee_texts::Texts;
 
 use crate::selling::booking::{StatusBadge, translate_reason};
+use crate::selling::checkout_page::selection_path;
 
 /// An explanation shown in addition to the booking's status.
 pub(super) struct PaymentNotice {
@@ -35,13 +38,14 @@ pub(super) struct RefundView {
 pub(super) fn build_payment_notice(
     texts: Texts,
     order: &Order,
+    details: &PerformanceDetails,
     retry_path: Option<String>,
     is_back: bool,
 ) -> Option<PaymentNotice> {
     let step = |href, name| NextStepLink { href, name: texts.t(name) };
     let again = match order.replacement() {
         Some(replacement) => step(format!("/bookings/{}", replacement.order), "exchange-open-old"),
-        None => step(format!("/performances/{}", order.performance), "choose-seats-again"),
+        None => step(selection_path(details), wording("choose-seats-again", order.is_card_sale())),
     };
     let new_notice = |kind, title, words: &str, link| {
         Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })

@@ -78,7 +78,7 @@ pub async fn save_product(
 /// Deletes a product, and returns its venue.
 ///
 /// # Errors
-/// If the caller may not edit the venue, or `has-orders`.
+/// If the caller may not edit the venue, or `card-product-sold`.
 #[compile_once]
 pub async fn delete_product(
     context: &RequestContext,
@@ -88,8 +88,16 @@ pub async fn delete_product(
     let (venue, _product) = find_product(context, id)?;
     let grant = context.authorize(Permission::EditCatalog, Resource::Venue(venue))?;
     let writer = CatalogWriter::for_grant(context.replica(), &grant);
-    writer.write(key, Action::DeletePerformance { performance: id, version: None }).await?;
-    Ok(venue)
+    match writer
+        .write(key, Action::DeletePerformance { performance: id, version: None })
+        .await
+        .map_err(Problem::from)
+    {
+        Err(problem) if problem.code() == kinds::HAS_ORDERS.code => {
+            Err(Problem::new(kinds::CARD_PRODUCT_SOLD))
+        }
+        deleted => deleted.map(|_outcome| venue),
+    }
 }
 
 fn validate(context: &RequestContext, mut product: CardProduct) -> Result<CardProduct, Problem> {
@@ -117,7 +125,7 @@ fn check_against_stored(
         return if stored.len() < PRODUCTS_PER_VENUE_MAX {
             Ok(())
         } else {
-            Err(Problem::invalid("/name", &detail))
+            Err(Problem::new(kinds::QUOTA_EXCEEDED).detail(detail))
         };
     };
     let (_id, previous) =

@@ -168,6 +168,8 @@ kinds! {
         "Leave these seats unchanged, or first cancel the holds and bookings that use them.";
     IMPORT_CONFLICT = 409 "import-conflict", "The import can no longer be continued or undone",
         "Start a new import, or cancel the imported orders one by one.";
+    CARD_PRODUCT_SOLD = 409 "card-product-sold", "The gift card or pass has orders",
+        "Take it off sale instead. Sold cards stay valid.";
     HAS_ORDERS = 409 "has-orders", "The performance has orders",
         "Cancel it instead, which refunds all buyers.";
 

@@ -61,7 +61,8 @@ pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {
         (
             "PassOffer",
             json!({
-                "visits": number_range(1..=VISITS_MAX), "visit_value": card_value(),
+                "visits": number_range(1..=VISITS_MAX),
+                "visit_value": number_range(1..=CARD_VALUE_MAX / i64::from(VISITS_MAX)),
                 "visits_per_performance": number_range(1..=VISITS_MAX),
             }),
         ),
