@@ -110,6 +110,12 @@ def sign_in(port: int, email: str, tls: ssl.SSLContext | None = None) -> str:
 def create_performance(
     port: int, seats: int, opens_in_s: float | None = None, venue_name: str = "Benchmark Arena"
 ) -> Performance:
+    return create_performances(port, seats, 1, opens_in_s, venue_name)[0]
+
+
+def create_performances(
+    port: int, seats: int, count: int, opens_in_s: float | None = None, venue_name: str = "Benchmark Arena"
+) -> list[Performance]:
     """Puts a new hall on sale as the demo's organizer. `seats` is rounded up to whole rows."""
     organizer = Client(port, sign_in(port, ORGANIZER_EMAIL))
 
@@ -123,8 +129,9 @@ def create_performance(
     sale = {"currency": "USD", "ticket_limit": 0, "prices": [{"category": "all", "amount": 6000}]}
     if opens_in_s is not None:
         sale["on_sale_from"] = f"{datetime.now(UTC) + timedelta(seconds=opens_in_s):%Y-%m-%dT%H:%M:%SZ}"
-    performance = create("/v1/performances", event_id=event, hall_id=hall, starts_at="2099-06-01T20:00", **sale)
-    return Performance(performance, event)
+    starts = [f"2099-06-{day + 1:02}T20:00" for day in range(count)]
+    ids = [create("/v1/performances", event_id=event, hall_id=hall, starts_at=start, **sale) for start in starts]
+    return [Performance(performance, event) for performance in ids]
 
 
 def seat_map(rows: int) -> dict[str, object]:

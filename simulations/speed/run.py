@@ -31,6 +31,7 @@ BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "real": real_purchase.measure_real_purchase,
     "instructions": instructions.count_instructions,
     "batched": instructions.count_batched_instructions,
+    "basket": baskets.compare_with_single_purchases,
     "disk": purchases.measure_disk,
     "postgres": purchases.compare_with_postgres,
     "etcd": references.measure_etcd,

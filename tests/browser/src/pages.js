@@ -57,6 +57,7 @@ export const CUSTOMER_PAGES = [
   { name: "ticket-offer", path: (world) => world.offer(), as: "customer", unlisted: true },
   { name: "ticket", path: (world) => world.given(), as: "customer", unlisted: true },
   { name: "ticket-over", path: () => "/tickets/tkt_01kc0000000000000000000001?key=spent", unlisted: true, status: 410 },
+  { name: "basket", path: () => "/basket", unlisted: true },
   { name: "bookings", path: () => "/bookings", as: "customer", unlisted: true },
   { name: "account", path: () => "/account", as: "customer", unlisted: true },
   { name: "notifications", path: () => "/account/notifications", as: "customer", unlisted: true },

@@ -157,8 +157,8 @@ async function chooseSeat(page) {
   await page.locator("[data-continue]:visible").click();
 }
 
-/** @type {(buyer: Awaited<ReturnType<typeof newPerson>>, total: RegExp) => Promise<void>} */
-async function pay({ context, page, wrong }, total) {
+/** @type {(buyer: Awaited<ReturnType<typeof newPerson>>, total: RegExp, onBooking?: () => Promise<void>) => Promise<void>} */
+async function pay({ context, page, wrong }, total, onBooking) {
   await page.waitForURL("**/checkout/**");
   await page.getByLabel("E-mail", { exact: true }).fill("nina@example.org");
   await page.getByLabel("Name").fill("Nina Novak");
@@ -166,6 +166,7 @@ async function pay({ context, page, wrong }, total) {
   assert.match(await page.getByTestId("pay").innerText(), total);
   await page.getByTestId("pay").click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+  await onBooking?.();
   assert.deepEqual(wrong, []);
   await context.close();
 }
@@ -246,6 +247,31 @@ test("a theater with a hall publishes six performances with two ticket types and
     await buyer.page.getByTestId("performance").first().click();
     await chooseSeat(buyer.page);
     await pay(buyer, /\$44\b/);
+  });
+
+  await t.test("sells three plays with one payment", async () => {
+    for (const [title, offset, fee] of /** @type {const} */ ([["The Seagull", 18, 200], ["Ivanov", 25, 300]])) {
+      const event = await seller("POST", "/v1/events", { kind: "theatre", title });
+      const terms = { currency: "USD", prices: [{ category: "stalls", amount: 3000 }], fees: [{ name: "Handling", per: "order", amount: fee }] };
+      await seller("POST", "/v1/performances", { event_id: event.id, hall_id: run[0].hall.id, starts_at: `${day(offset)}T19:30`, ...terms });
+    }
+    const buyer = await visitEvent(page, "Uncle Vanya");
+    await buyer.page.getByTestId("performance").first().click();
+    await chooseSeat(buyer.page);
+    for (const [index, title] of ["The Seagull", "Ivanov"].entries()) {
+      await buyer.page.waitForURL("**/checkout/**");
+      await follow(buyer.page, "Add another performance");
+      await buyer.page.getByTestId("held-reminder").getByRole("timer").waitFor();
+      assert.equal(await buyer.page.getByTestId("basket-count").textContent(), String(index + 1));
+      await follow(buyer.page, title);
+      await follow(buyer.page, "Get tickets");
+      await chooseSeat(buyer.page);
+    }
+    await pay(buyer, /\$107\b/, async () => {
+      assert.equal(await buyer.page.getByTestId("purchase-date").count(), 3);
+      await follow(buyer.page, "Ivanov");
+      assert.equal(await buyer.page.getByTestId("qr").count(), 1);
+    });
   });
   assert.deepEqual(wrong, []);
 });

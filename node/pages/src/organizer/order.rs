@@ -210,7 +210,10 @@ pub(super) async fn show_order(
         }
     });
     let tickets: Vec<TicketRow> = tickets.collect();
-    let letters = letters.iter().map(|letter| {
+    // The e-mail about a basket's first order covers the others.
+    let is_skipped = |state: &MessageStatus| matches!(state, MessageStatus::GivenUp { because, .. } if because == email_delivery::SKIPPED_REASON);
+    let letters = letters.iter().filter(|letter| !(order.is_basket_member() && is_skipped(&letter.state)));
+    let letters = letters.map(|letter| {
         let (status, because) = email_status_badge(localizer, &letter.state);
         let (id, at) = (letter.draft.id.to_string(), at(letter.written_ms));
         let waits = matches!(letter.state, MessageStatus::Waiting { .. });

@@ -157,6 +157,8 @@ pub async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Fa
 
 /// The stored reason for a message that was stopped manually.
 pub const STOPPED_REASON: &str = "stopped";
+/// The reason recorded for an e-mail that is outdated, or that another one covers.
+pub const SKIPPED_REASON: &str = "the e-mail is no longer relevant";
 
 /// The stored reason for a message that waits for its recipient's next daily quota.
 pub const POSTPONED_REASON: &str =
@@ -409,7 +411,7 @@ async fn send_email(
         Ok(None) => {
             let order = message.order().map(tracing::field::display);
             tracing::debug!(target: BOOKING_TARGET, order, email_id = %message.id(), "skipped an obsolete e-mail");
-            return SendResult::GivenUp { because: "the e-mail is no longer relevant".to_owned() };
+            return SendResult::GivenUp { because: SKIPPED_REASON.to_owned() };
         }
         Err(ComposeError(because)) => Err(SendError::Now { because }),
     };
