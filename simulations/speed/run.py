@@ -12,6 +12,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+import baskets
 import instructions
 import order_import
 import pages

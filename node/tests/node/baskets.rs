@@ -237,7 +237,7 @@ async fn a_basket_takes_neither_a_strangers_hold_nor_too_many_tickets() {
 async fn free_seats_count_toward_their_quota_beside_paid_ones() {
     let mut settings = Settings::default();
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
-    settings.cluster.visitor_quotas.free_seats_per_network = 1_u32.into();
+    settings.cluster.visitor_quotas.free_seats_per_network = Some(1);
     let show =
         Box::pin(SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings)).await;
     let prices = json!({"prices": [{"category": "best", "amount": 0}, {"category": "floor", "amount": 0}]});
