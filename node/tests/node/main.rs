@@ -21,6 +21,7 @@ mod box_office;
 mod branding;
 mod browsing;
 mod campaigns;
+mod card_sales;
 mod catalog;
 mod checkout_page;
 mod clocks;

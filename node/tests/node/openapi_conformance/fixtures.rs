@@ -4,6 +4,7 @@ use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
 use marquee_ledger::AccountId;
+use marquee_ledger::card_products::CARD_VALUE_MAX;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
@@ -27,6 +28,7 @@ pub(super) struct ApiFixture {
     seats: Value,
     hold: Value,
     order: Value,
+    card_product: String,
     /// Serves the webhook routes. Enabling webhooks in `show` would also let it download images from example URLs.
     webhook_node: SalesFixture,
     webhook_bearer: String,
@@ -61,6 +63,7 @@ impl ApiFixture {
         let performance = make("/v1/performances", performance).await;
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
+        let card_product = crate::card_sales::offer(&show, &gift_card_product()).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;
@@ -74,6 +77,7 @@ impl ApiFixture {
             seats,
             hold,
             order,
+            card_product,
             show,
             webhook_node,
             webhook_bearer,
@@ -140,6 +144,7 @@ impl ApiFixture {
             ("id", "offices") => json!(self.show.performance.office()),
             ("id", "tills") => json!(self.show.performance.office().till(1)),
             ("number", _) => json!(1),
+            ("id", "card-products") if path.ends_with("holds") => json!(self.card_product),
             ("id", "holds") => self.hold["id"].clone(),
             ("id", "bookings") => self.order["id"].clone(),
             ("id", "tickets") => self.order["tickets"][0]["id"].clone(),
@@ -179,6 +184,8 @@ impl ApiFixture {
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
             "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
             "CompForm" => json!({"seats": [seats[5]["id"]], "email": "ada@example.com", "reason": "Press"}),
+            "CardProductForm" => gift_card_product(),
+            "CardHoldForm" => json!({"amount": 1000}),
             "PromoCodeForm" => json!({"code": "SPRING", "percent_off": "20"}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
             "Purchase" => json!({
@@ -284,4 +291,8 @@ fn seat_map_drawing() -> Value {
         "price_categories": (0..25).map(nth_category).collect::<Vec<_>>(),
         "sections": [nth_section(0)],
     })
+}
+
+fn gift_card_product() -> Value {
+    json!({"name": "Card", "currency": "USD", "gift_card": {"min_amount": 1, "max_amount": CARD_VALUE_MAX}})
 }
