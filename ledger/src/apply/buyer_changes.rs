@@ -9,6 +9,7 @@ use super::orders::check_buyer;
 use super::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
 use crate::command::{BuyerChange, Outcome};
+use crate::commerce::Initiator;
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
 use crate::order::{Buyer, Order, OrderStatus, TicketStatus};
@@ -67,6 +68,7 @@ impl LedgerEntry<'_> {
         // Consent belongs to an e-mail address, so only a corrected name keeps it.
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
             order.choice.marketing = None;
+            self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;
             // Staff may be handing the order to another person. Buyers only correct their own e-mail address.
             if by.is_some() {
                 order.details = None;

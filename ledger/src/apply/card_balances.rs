@@ -211,6 +211,21 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
+    /// Derives new codes for an online order's cards from its new secret, because a stranger may have received the old ones.
+    pub(super) fn rotate_card_codes(&mut self, order: &Order, by: Initiator) -> Result<(), FatalError> {
+        if !order.is_card_sale() || order.is_paid_at_counter() {
+            return Ok(());
+        }
+        for (index, _ticket) in order.valid_tickets() {
+            let id = CardId::sold_as(order.id.ticket(index as u8));
+            if let Some(card) = self.load_card(id)?.filter(|card| !card.is_replaced) {
+                let cause = CardCause { order: Some(order.id), by, reason: "" };
+                self.replace_card_code(card, secret_of_sale(order.secret, id), cause)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Gives the cards that an adopted order funded the codes and terms that they had in the other history.
     pub(super) fn adopt_cards(&mut self, order: &Order, cards: &[Card]) -> Result<(), FatalError> {
         for other in cards {

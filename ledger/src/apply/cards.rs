@@ -127,6 +127,20 @@ impl<'a> LedgerEntry<'a> {
         self.save_card(card)
     }
 
+    pub(super) fn replace_card_code(
+        &mut self,
+        mut card: Card,
+        secret: Secret,
+        cause: CardCause<'_>,
+    ) -> Result<(), FatalError> {
+        card.credential = CardCode::generate(secret, card.id).credential("");
+        card.secret = Some(secret);
+        // A pending payment may be a thief's.
+        card.reservations.clear();
+        self.save_code(&card)?;
+        self.change_card(&mut card, CardEvent::Replaced, 0, cause)
+    }
+
     fn edit_card(
         &mut self,
         mut card: Card,
@@ -139,15 +153,10 @@ impl<'a> LedgerEntry<'a> {
                 let event = if is_blocked { CardEvent::Blocked } else { CardEvent::Unblocked };
                 self.change_card(&mut card, event, 0, cause)
             }
-            CardAction::Replace(id, secret) => {
-                card.credential = CardCode::generate(secret, id).credential("");
-                card.secret = Some(secret);
+            CardAction::Replace(_id, secret) => {
                 card.is_replaced = true;
                 card.is_blocked = false;
-                // A pending payment may be a thief's.
-                card.reservations.clear();
-                self.save_code(&card)?;
-                self.change_card(&mut card, CardEvent::Replaced, 0, cause)
+                self.replace_card_code(card, secret, cause)
             }
             CardAction::Expire(_id) if card.balance > 0 => {
                 let balance = card.balance;

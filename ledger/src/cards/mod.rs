@@ -178,7 +178,7 @@ named! {
         Blocked = "blocked",
         /// Staff unblocked the card.
         Unblocked = "unblocked",
-        /// Staff replaced the code.
+        /// Staff replaced the code, or the buyer's e-mail address changed.
         Replaced = "replaced",
         /// Staff wrote off the balance.
         Expired = "expired",

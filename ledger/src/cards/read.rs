@@ -10,6 +10,7 @@ use crate::ids::{CardId, OfficeId, OrderId, TicketId};
 use crate::office::rows::{OfficeRows, UnconfirmedSale};
 use crate::order::{Order, OrderStatus, TicketStatus};
 use crate::read::Reader;
+use crate::rules::DisputeState;
 use crate::snapshot::OfficeTable;
 
 /// The card that has or had a code. The row outlives a replacement, so that an import cannot add the code again.
@@ -74,7 +75,16 @@ impl<R: OfficeRows> CardRows<'_, R> {
     fn funding_status(&self, card: &Card) -> Result<Option<CardStatus>, FatalError> {
         let Some(id) = card.order else { return Ok(None) };
         let Some(order) = (self.load_order)(id)? else { return Ok(Some(CardStatus::Pending)) };
-        if order.is_blocked() || (card.origin == CardOrigin::Credit && order.is_charged_back()) {
+        let accounts =
+            read_purchase(self.rows, &order)?.map(|purchase| purchase.accounts).unwrap_or_default();
+        // Credit outlives its order's tickets, so a chargeback freezes it only until the buyer has repaid that.
+        let is_unfunded = if card.origin == CardOrigin::Credit {
+            order.is_charged_back()
+                && accounts.iter().any(|account| account.charged_back + account.bad_debt > 0)
+        } else {
+            order.is_blocked()
+        };
+        if is_unfunded || order.dispute_state() == DisputeState::Open {
             return Ok(Some(CardStatus::Frozen));
         }
         if self.rows.one::<UnconfirmedSale>(order.performance.office().0, id.0)?.is_some() {
@@ -84,14 +94,11 @@ impl<R: OfficeRows> CardRows<'_, R> {
         Ok(match ticket.map(|ticket| ticket.status) {
             Some(TicketStatus::Pending) if order.occupies_seats() => Some(CardStatus::Pending),
             Some(TicketStatus::Pending | TicketStatus::Cancelled) => Some(CardStatus::Canceled),
-            Some(TicketStatus::Valid) if self.is_unpaid(&order)? => Some(CardStatus::Pending),
+            Some(TicketStatus::Valid) if accounts.iter().any(|account| account.receivable > 0) => {
+                Some(CardStatus::Pending)
+            }
             Some(TicketStatus::Valid) | None => None,
         })
-    }
-
-    fn is_unpaid(&self, order: &Order) -> Result<bool, FatalError> {
-        let purchase = read_purchase(self.rows, order)?;
-        Ok(purchase.iter().flat_map(|purchase| &purchase.accounts).any(|account| account.receivable > 0))
     }
 }
 

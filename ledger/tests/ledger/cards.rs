@@ -11,12 +11,14 @@ use marquee_ledger::cards::{
     CardTerms, CreditSource, ImportedCard, PassTerms, RENEWAL_MS,
 };
 use marquee_ledger::checkout::Checkout;
-use marquee_ledger::command::{Cancellation, CancellingParty, Holder, PaymentResult, Secret};
+use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, Holder, PaymentResult, Secret};
 use marquee_ledger::commerce::RefundCommand;
+use marquee_ledger::discarded::DiscardedCommand;
 use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
 use marquee_ledger::pricing::SalesRules;
+use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{
@@ -26,7 +28,7 @@ use marquee_ledger::{
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 
-const SELLER: OrganizationId = OrganizationId(1);
+pub(crate) const SELLER: OrganizationId = OrganizationId(1);
 const PRODUCT: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);
 
 #[test]
@@ -229,6 +231,53 @@ fn another_seller_neither_accepts_nor_changes_a_card() {
     assert_eq!(shop.staff(CardAction::Issue(worth(-5), Secret(2))), refused(CardRefusal::Invalid));
 }
 
+#[test]
+fn adoption_restores_a_card_and_its_spending_in_any_sequence() {
+    let mut lost = Shop::new();
+    let hold = lost.hold_card(5_000);
+    let sale = lost.order_holds(&[hold], &[]).unwrap();
+    lost.capture(sale, 5_000);
+    let card = lost.funded_by(sale)[0];
+    let spent = lost.buy(&[0], &[card]).unwrap();
+    lost.staff(CardAction::Replace(card, Secret(3))).unwrap();
+    for sequence in [[sale, spent], [spent, sale]] {
+        let mut restored = Shop::new();
+        restored.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
+        for order in sequence {
+            let performance = lost.order(order).performance;
+            let changes =
+                lost.0.read(|last| restored.0.read(|now| last.changes_missing_from(now, performance)));
+            let record = DiscardedCommand::Record(Box::new(changes.unwrap().remove(0)));
+            for command in [record, DiscardedCommand::Adopt(order.into())] {
+                restored.submit(&ExtendedCommand::Discarded(command)).unwrap();
+            }
+        }
+        let state = restored.find(&lost.credential(card), true).unwrap();
+        assert_eq!((state.status, state.available), (CardStatus::Active, 4_000));
+    }
+}
+
+#[test]
+fn a_corrected_email_address_voids_the_code_that_a_stranger_received() {
+    let mut shop = Shop::new();
+    let hold = shop.hold_card(5_000);
+    let order = shop.order_holds(&[hold], &[]).unwrap();
+    shop.capture(order, 5_000);
+    let card = shop.funded_by(order)[0];
+    let sent = shop.credential(card);
+    let change = BuyerChange {
+        order,
+        buyer: fixture::guest_buyer("anne"),
+        secret: Secret(8),
+        reason: String::new(),
+        by: None,
+    };
+    shop.apply(Command::CorrectBuyer(change)).unwrap();
+    assert_eq!(shop.find(&sent, true), Err(CardRefusal::Replaced));
+    let resent = shop.card(card).card.code_for_buyer().unwrap();
+    assert_eq!(shop.find(&resent.credential(""), true).unwrap().available, 5_000);
+}
+
 struct Shop(TestLedger);
 
 impl Shop {
@@ -364,7 +413,7 @@ fn refused<T>(reason: CardRefusal) -> Result<T, ExtendedRefusal> {
     Err(ExtendedRefusal::Card { index: 0, reason })
 }
 
-fn cancellation(order: OrderId, ground: CancellingParty) -> Cancellation {
+pub(crate) fn cancellation(order: OrderId, ground: CancellingParty) -> Cancellation {
     Cancellation {
         order,
         tickets: Vec::new(),

@@ -155,7 +155,8 @@ impl Draft<'_> {
         self.account(payer).charged_back += rest + reserved;
     }
 
-    /// Selects unused tickets that the payment paid for, until they are worth `amount`. Transferred tickets come last.
+    /// Selects unused tickets that the payment paid for, until they are worth `amount`. Transferred tickets come last,
+    /// followed by cards, which may be spent.
     fn tickets_to_charge_back(&self, payer: usize, mut amount: i64) -> Vec<TicketIndex> {
         let (paid_for, mut values) = (self.orders_paid_by(payer), BTreeMap::<TicketIndex, i64>::new());
         for id in self.lines_where(|order, line| line.is_sold && paid_for.contains(&order)) {
@@ -176,9 +177,9 @@ impl Draft<'_> {
         while amount > 0 {
             let is_transferred =
                 |(order, ticket): TicketIndex| self.order(order).tickets[ticket].gift.is_some();
-            let closest = values
-                .iter()
-                .min_by_key(|(ticket, value)| (is_transferred(**ticket), value.abs_diff(amount)));
+            let closest = values.iter().min_by_key(|(ticket, value)| {
+                (self.order(ticket.0).is_card_sale(), is_transferred(**ticket), value.abs_diff(amount))
+            });
             let Some((&ticket, &value)) = closest else { break };
             values.remove(&ticket);
             tickets.push(ticket);

@@ -20,6 +20,7 @@
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, in which several orders share a payment |
+//! | [`cards`] | separate sequences, with their own model, in which gift cards, credit and passes pay for baskets |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
@@ -71,6 +72,7 @@ mod baskets;
 mod bookkeeping;
 mod books;
 mod cancellations;
+mod cards;
 mod checkout;
 mod codes;
 mod corrections;
