@@ -6,6 +6,10 @@
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use marquee_ledger::audit::audit;
+use marquee_ledger::basket::{BasketHold, BasketOrder};
+use marquee_ledger::cards::{
+    CardAction, CardCode, CardCommand, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT,
+};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, OrderRequest, PaymentChoice, PaymentResult, Secret, Selection,
 };
@@ -17,8 +21,8 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::sales_totals::{DaySales, TicketTypeSales, UtcOffsets};
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    Command, EventId, FatalError, HallId, Ledger, LogPosition, Options, OrderId, Outcome, PerformanceId,
-    Request, RequestKey, SalesTotals,
+    AccountId, Command, EventId, ExtendedCommand, FatalError, HallId, Ledger, Level, LogPosition, Options,
+    OrderId, OrganizationId, Outcome, PerformanceId, Request, RequestKey, SalesTotals, levels,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
@@ -42,6 +46,7 @@ struct StadiumFixture {
     ledger: Ledger,
     index: u64,
     keys: u128,
+    level: Level,
 }
 
 impl StadiumFixture {
@@ -68,7 +73,7 @@ impl StadiumFixture {
         let transaction = state.begin_write().expect("a write transaction starts");
         ledger.open(&transaction).expect("an empty database opens");
         transaction.commit().expect("the transaction commits");
-        Self { commands_per_entry: COMMANDS_PER_ENTRY, state, ledger, index: 0, keys: 0 }
+        Self { commands_per_entry: COMMANDS_PER_ENTRY, state, ledger, index: 0, keys: 0, level: Level::FIRST }
     }
 
     fn read<T>(&self, question: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>) -> T {
@@ -154,6 +159,21 @@ impl StadiumFixture {
         state.commit().expect("the transaction commits");
     }
 
+    /// Applies the commands in one entry. Panics if one is rejected.
+    fn apply_extended(&mut self, commands: &[ExtendedCommand]) {
+        self.index += 1;
+        let mut transaction = self.state.begin_write().expect("a write transaction starts");
+        transaction.set_durability(Durability::None).expect("the transaction has no persistent savepoint");
+        let at = LogPosition { index: self.index, now_ms: 1_000 + self.index };
+        let mut entry = self.ledger.begin_at_level(&transaction, at, self.level).expect("the entry begins");
+        for command in commands {
+            let answer = entry.apply_extended(None, command).expect("the command is applied");
+            answer.result.expect("the command is accepted");
+        }
+        entry.finish(&mut Vec::new()).expect("the entry is written");
+        transaction.commit().expect("the transaction commits");
+    }
+
     /// Applies the commands in entries of `commands_per_entry`. Panics if one is rejected.
     fn apply(&mut self, commands: Vec<Command>) -> Vec<Outcome> {
         let mut outcomes = Vec::with_capacity(commands.len());
@@ -166,7 +186,8 @@ impl StadiumFixture {
                 .set_durability(Durability::None)
                 .expect("the transaction has no persistent savepoint");
             let at = LogPosition { index: self.index, now_ms: 1_000 + self.index };
-            let mut entry = self.ledger.begin(&transaction, at).expect("the entry begins");
+            let mut entry =
+                self.ledger.begin_at_level(&transaction, at, self.level).expect("the entry begins");
             for command in commands.by_ref().take(self.commands_per_entry as usize) {
                 self.keys += 1;
                 // Scatter the keys like the hashes used in production.
@@ -270,6 +291,41 @@ fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     bencher.counter(ItemsCount::new(SEATS / 2)).with_inputs(open).bench_local_values(|mut stadium| {
         stadium.sell_out();
         stadium
+    });
+}
+
+/// Pays for two held seats with a gift card, among this number of cards. Each entry has ten orders.
+#[divan::bench(sample_count = 10, sample_size = 1, args = [10_000, 100_000])]
+fn redeem_a_card(bencher: Bencher<'_, '_>, cards: usize) {
+    const ORDERS: usize = 1_000;
+    let seller = OrganizationId(1);
+    let code = |number: usize| {
+        CardCode::parse(&format!("CARD{number:012}")).expect("the code is valid").credential("")
+    };
+    let mut stadium = StadiumFixture { level: levels::CARDS, ..StadiumFixture::new() };
+    let events = vec![(default_terms().event, seller)];
+    stadium.apply_extended(&[ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: seller, events }]);
+    let terms = CardTerms::new(default_terms().currency, 100_000);
+    let imported: Vec<_> = (0..cards).map(|number| ImportedCard::new(code(number), terms)).collect();
+    for batch in imported.chunks(MAX_CARDS_PER_IMPORT) {
+        let import = CardCommand::new(VENUE, seller, CardAction::Import(batch.to_vec()), AccountId(1));
+        stadium.apply_extended(&[ExtendedCommand::Card(Box::new(import))]);
+    }
+    let holds = stadium.apply((0..10 * ORDERS).map(|_nth| hold_best_pair()).collect());
+    let mut orders = Vec::new();
+    for (nth, held) in holds.into_iter().enumerate() {
+        let Command::PlaceOrder(single) = order_command(held) else { unreachable!("expected an order") };
+        let mut request =
+            BasketOrder::new(vec![BasketHold::new(single.hold, single.secret)], single.buyer, single.payment);
+        // 7,919 is prime, so the cards are scattered and none is used twice.
+        request.cards = vec![code(nth * 7_919 % cards)];
+        orders.push(ExtendedCommand::OrderHolds(Box::new(request)));
+    }
+    let mut samples = orders.chunks(ORDERS);
+    bencher.counter(ItemsCount::new(ORDERS)).bench_local(|| {
+        for entry in samples.next().expect("there are at most ten samples").chunks(10) {
+            stadium.apply_extended(entry);
+        }
     });
 }
 
