@@ -13,7 +13,7 @@ use crate::command::{PaymentChoice, Secret};
 use crate::commerce::read_other_orders;
 use crate::error::FatalError;
 use crate::hold::Hold;
-use crate::ids::{HoldId, OrderId};
+use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Money, PostingAccount};
 use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order, OrderStatus};
@@ -106,6 +106,10 @@ pub enum BasketRefusal {
     #[error("{0} must be paid separately")]
     #[stored(since = 20)]
     PaidSeparately(HoldId),
+    /// A till's basket lists the performance twice, or has another seller.
+    #[error("{0} needs a sale of its own")]
+    #[stored(since = 20)]
+    SoldSeparately(PerformanceId),
 }
 
 /// The id of the basket that a hold was last joined to. Only an [extended](Hold::extended) hold can have this row.

@@ -172,7 +172,9 @@ impl Order {
     pub fn is_on_invoice(&self) -> bool {
         let sale = self.capture_posting();
         sale.is_some_and(|sale| {
-            self.is_paid_by_transfer() || sale.lines.iter().any(|line| line.0 == PostingAccount::Receivable)
+            self.is_paid_by_transfer()
+                || (self.is_basket_member() && self.is_invoice())
+                || sale.lines.iter().any(|line| line.0 == PostingAccount::Receivable)
         })
     }
 

@@ -99,9 +99,11 @@ pub enum BasketItem {
 
 /// The quote for a [`TillBasket`], in minor units. Refunds are negative.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 20, fields = 4)]
+#[stored(since = 20, fields = 5)]
 #[non_exhaustive]
 pub struct BasketAmounts {
+    /// The sum of the receipts' amounts.
+    pub amount: i64,
     /// The money that passes through the drawer and the terminal.
     pub payments: Vec<TillPayment>,
     /// The sum that gift cards and passes pay.
@@ -138,12 +140,12 @@ impl TillBasket {
 }
 
 impl BasketItem {
-    /// Returns a performance or product that identifies the item's seller.
+    /// Returns the performances or the product that the item names.
     #[must_use]
-    pub fn performance(&self) -> Option<PerformanceId> {
+    pub fn performances(&self) -> Vec<PerformanceId> {
         match self {
-            Self::Tickets(id, ..) | Self::Card(id, ..) => Some(*id),
-            Self::Package(.., dates) => dates.first().map(|date| date.0),
+            Self::Tickets(id, ..) | Self::Card(id, ..) => vec![*id],
+            Self::Package(.., dates) => dates.iter().map(|date| date.0).collect(),
         }
     }
 }

@@ -55,15 +55,26 @@ pub fn render_pdf(
     slip: Option<&ReceiptPrintout>,
 ) -> Result<Vec<u8>, PrintError> {
     let tickets = tickets.filter(|sheet| !sheet.tickets.is_empty());
-    let (title, language) = match (slip, tickets) {
+    render_roll_pdf(tickets.cloned().as_slice(), slip.cloned().as_slice())
+}
+
+/// Like [`render_pdf`], for several bookings and slips. The last slip gives the title.
+///
+/// # Errors
+/// See [`render_pdf`].
+pub fn render_roll_pdf(
+    tickets: &[PrintableBooking],
+    slips: &[ReceiptPrintout],
+) -> Result<Vec<u8>, PrintError> {
+    let (title, language) = match (slips.last(), tickets.first()) {
         (Some(slip), _) => (&slip.title, &slip.language),
         (None, Some(sheet)) => (&sheet.title, &sheet.language),
         (None, None) => return Err(PrintError::Pdf("there is neither a ticket nor a slip".to_owned())),
     };
     let tickets = tickets
-        .into_iter()
+        .iter()
         .flat_map(|sheet| sheet.tickets.iter().map(|each| ticket::lay_out_roll_ticket(sheet, each)));
-    let mut pieces = tickets.chain(slip.into_iter().flat_map(paginate));
+    let mut pieces = tickets.chain(slips.iter().flat_map(paginate));
     ticket::build_document(title, language, |document, tags| {
         pieces.try_for_each(|column| ticket::add_roll_page(document, tags, &column))
     })

@@ -7,6 +7,7 @@ use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::ids::{OfficeId, OrderId, TillId};
+use crate::levels;
 use crate::money::Currency;
 use crate::office::member::{ClerkPermission, ClerkPermissions};
 use crate::office::payments::MAX_CASH_INCREMENT;
@@ -196,7 +197,7 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         let mut order = self.load_order(id)?;
-        if order.is_in_basket() {
+        if order.purchase.is_some() && self.level >= levels::BASKETS {
             self.check_sale_confirmed(&order)?;
         }
         let party = Party::Clerk(clerk.permissions);

@@ -384,7 +384,7 @@ fn run_booking_search(
         .chain(found.reservations.iter().map(|(_id, _customer, hold)| hold.performance))
         .collect();
     let performances = ids.into_iter().filter_map(|id| {
-        let showing = app.selling.performance_details_or_draft(id)?;
+        let showing = app.selling.performance_details_or_draft(id).filter(|showing| !showing.is_undated())?;
         Some(MatchedPerformance {
             id,
             title: display_text::title_with_formats(texts, &showing),

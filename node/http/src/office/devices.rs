@@ -227,11 +227,10 @@ impl TillWorker<'_> {
                     | ReceiptEvent::Traded { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
             )
             && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
-        let (tickets, slip) = build_printout(self.app, self.till, number, texts)?;
-        let bytes = ticket_pdf::run_render_job(move || {
-            escpos::encode_job(tickets.as_ref(), slip.as_ref(), opens_drawer)
-        })
-        .await?;
+        let (tickets, slips) = build_printout(self.app, self.till, number, texts)?;
+        let bytes =
+            ticket_pdf::run_render_job(move || escpos::encode_roll_job(&tickets, &slips, opens_drawer))
+                .await?;
         if let Err(fault) = printer.print(&bytes).await {
             return Ok(Some(fault));
         }

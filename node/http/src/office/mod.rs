@@ -3,6 +3,7 @@
 //! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
 //! - Counter: `tills`, `quotes`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
+//!   `baskets`, `products` and `vouchers` add packages, gift cards and passes.
 //! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
 //! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
@@ -11,6 +12,7 @@
 //! `Accept-Language`.
 
 pub(crate) mod allotments;
+mod baskets;
 mod bookings;
 mod branches;
 pub(crate) mod checkins;
@@ -23,12 +25,14 @@ mod members;
 mod offices;
 mod order_lines;
 pub mod phone_orders;
+mod products;
 mod quotes;
 mod receipt_layout;
 mod receipts;
 pub mod reports;
 pub(crate) mod staff;
 mod tills;
+mod vouchers;
 
 pub use self::offices::current_performances;
 use crate::App;
@@ -40,6 +44,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(bookings::router(app))
         .merge(phone_orders::router(app))
         .merge(tills::router(app))
+        .merge(products::router(app))
         .merge(quotes::router(app))
         .merge(receipts::router(app))
         .merge(reports::router(app))

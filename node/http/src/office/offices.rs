@@ -122,15 +122,15 @@ struct OfficeAddOn {
 
 /// The price of a ticket type.
 #[derive(Debug, Serialize, ToSchema)]
-struct OfficePrice {
+pub(super) struct OfficePrice {
     /// The price category's key.
-    price_category: String,
+    pub(super) price_category: String,
     /// The concession's key.
-    concession: String,
+    pub(super) concession: String,
     /// Localized name of the concession.
-    concession_name: String,
+    pub(super) concession_name: String,
     /// Current price of one ticket at a till in minor units, including tax and per-ticket fees.
-    amount: i64,
+    pub(super) amount: i64,
 }
 
 /// List your box offices

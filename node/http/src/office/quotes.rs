@@ -1,6 +1,5 @@
 //! Quotes: the amounts of a trade before a till makes it. They come from the till's own ledger, so they work offline.
 
-use axum::extract::State;
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{CancellingParty, PricedSeat, SeatOrArea};
 use marquee_ledger::exchange::ExchangeRefusal;
@@ -8,19 +7,20 @@ use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::office::counter_pricing::{PricedSale, SaleQuery};
 use marquee_ledger::office::payments::PaymentTotals;
 use marquee_ledger::office::till::Tender;
+use marquee_ledger::office::till_basket::BasketAmounts;
 use marquee_ledger::office::till_exchange::PricedReturn;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
 use marquee_ledger::quote::Payout;
-use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, TillId};
-use marquee_services::office::{has_exchanges, office_level, read_ledger};
+use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
+use marquee_services::office::{has_exchanges, office_level, read_ledger, till_baskets};
 use marquee_state::sanitize::normalize_promo_code;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::baskets::TillBasketForm;
 use super::order_lines::{ReceiptItem, ReceiptTax};
-use super::staff::{StaffCredentials, StaffPermission};
-use super::tills::TenderType;
-use crate::extract::{Id, IdempotencyKey, Json};
+use super::tills::{TenderType, TillContext};
+use crate::extract::Json;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
@@ -38,6 +38,8 @@ struct TillQuoteForm {
     sale: Option<QuotedSaleForm>,
     #[serde(rename = "return")]
     back: Option<QuotedReturnForm>,
+    /// Takes the place of `sale` and `return`. Its quote runs all checks of the trade.
+    basket: Option<TillBasketForm>,
     /// Whether the sale replaces the returned tickets. See the trade's `is_exchange`.
     #[serde(default)]
     is_exchange: bool,
@@ -115,12 +117,33 @@ struct TillQuote {
     card: i64,
     /// The cash that changes hands beyond `cash`, because of cash rounding.
     rounding: i64,
+    /// The sum that gift cards and passes pay, in addition to `amount`.
+    gift_cards: i64,
     /// The all-in price of each ticket of the sale.
     ticket_prices: Vec<i64>,
     /// The order lines of the sale.
     items: Vec<ReceiptItem>,
     /// The sale's tax by rate. Empty if nothing is taxed.
     tax: Vec<ReceiptTax>,
+}
+
+impl From<BasketAmounts> for TillQuote {
+    fn from(amounts: BasketAmounts) -> Self {
+        let PaymentTotals { cash, card, rounding } = amounts.payments.iter().collect();
+        Self {
+            amount: amounts.amount,
+            credit: (-amounts.amount).max(0),
+            refund_tender: None,
+            online_refund: 0,
+            cash,
+            card,
+            rounding,
+            gift_cards: amounts.cards,
+            ticket_prices: amounts.prices,
+            items: ReceiptItem::list(&amounts.lines),
+            tax: ReceiptTax::list(&tax_totals(&amounts.lines)),
+        }
+    }
 }
 
 /// Converts a sale's code, add-ons and donation. The ledger checks them against the sales rules.
@@ -154,17 +177,20 @@ pub(super) fn sale_options(
     responses((status = 200, description = "The amounts and order lines", body = TillQuote)),
 )]
 async fn quote_trade(
-    State(app): State<App>,
-    Id(till): Id<TillId>,
-    who: StaffCredentials,
-    _harmless_twice: IdempotencyKey,
+    at: TillContext,
     Json(form): Json<TillQuoteForm>,
 ) -> Result<axum::Json<TillQuote>, Problem> {
+    let tender = form.tender.to_tender(form.card, None, String::new())?;
+    if let Some(basket) = form.basket {
+        let basket = at.basket(basket, tender, form.sale.is_some() || form.back.is_some())?;
+        return Ok(axum::Json(
+            till_baskets::quote_basket(&at.app.selling, &at.app.replica, basket).await?.into(),
+        ));
+    }
+    let TillContext { app, till, .. } = at;
     let office = till.office();
-    who.authorize(&app, office, StaffPermission::Counter)?;
     let session = read_ledger(&app.replica, |ledger| ledger.till(till))?.session;
     let increment = session.map_or(0, |session| session.cash_increment);
-    let tender = form.tender.to_tender(form.card, None, String::new())?;
     let (sold, mut payments, returned) = if form.is_exchange {
         let (Some(sale), Some(back)) = (&form.sale, &form.back) else { return Err(incomplete_exchange()) };
         let order = exchanged_order(&app, office, Some(back.booking_id), Some(sale.performance_id))?;
@@ -193,6 +219,7 @@ async fn quote_trade(
         let returned = form.back.as_ref().map(|back| price_return(&app, office, back, increment));
         (sold, payments, returned.transpose()?)
     };
+    let gift_cards = returned.as_ref().map_or(0, PricedReturn::paid_by_cards);
     let (mut credit, mut refund_tender) = (0, None);
     if let Some(returned) = returned {
         (credit, refund_tender) = (returned.lines.amount, returned.method);
@@ -211,6 +238,7 @@ async fn quote_trade(
         cash,
         card,
         rounding,
+        gift_cards,
         ticket_prices: sold.places.iter().map(|place| place.price).collect(),
         items: ReceiptItem::list(sold.lines()),
         tax: ReceiptTax::list(&tax_totals(sold.lines())),

@@ -12,34 +12,51 @@ use marquee_texts::Texts;
 use super::bookings::{OfficeSeat, buyer_credentials};
 use super::devices::configured_devices;
 use super::order_lines::ReceiptTax;
-use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillReceiptBody, load_receipt};
+use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillBasketBody, TillReceiptBody, load_receipt};
+use super::vouchers::{card_payment_lines, card_voucher, move_series_tickets};
 use crate::api::start_text::format_start;
 use crate::{App, Problem, selling::ticket_pdf};
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
-/// to explain that some have new codes.
+/// to explain that some have new codes. Any receipt of a basket prints the whole basket, with its vouchers.
 pub(super) fn build_printout(
     app: &App,
     till: TillId,
     number: u64,
     texts: Texts,
-) -> Result<(Option<PrintableBooking>, Option<ReceiptPrintout>), Problem> {
-    let (receipt, _endorsed) = load_receipt(app, till, number)?;
-    let (mut tickets, mut has_new_codes) = (None, false);
-    if let Some(ReceiptTickets { order, unchanged }) = ReceiptTickets::load(app, till, &receipt)? {
+) -> Result<(Vec<PrintableBooking>, Vec<ReceiptPrintout>), Problem> {
+    let extension = |number| read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number));
+    let numbers =
+        extension(number)?.map_or(number..=number, |basket| basket.first_receipt..=basket.last_receipt);
+    let (receipt, _endorsed) = load_receipt(app, till, *numbers.end())?;
+    let is_handout = matches!(receipt.event, ReceiptEvent::HandedOut { .. });
+    let mut sheets = Vec::new();
+    let mut slips = Vec::new();
+    let mut has_new_codes = false;
+    for number in numbers {
+        if let Some(card) = extension(number)?.and_then(|extension| extension.issued) {
+            slips.extend(card_voucher(app, till, receipt.session, card, texts)?);
+            continue;
+        }
+        let tickets = ReceiptTickets::load(app, till, &load_receipt(app, till, number)?.0)?;
+        let Some(ReceiptTickets { order, unchanged }) = tickets else { continue };
         let mut sheet = ticket_pdf::build_ticket_sheet(app, &order, None, &buyer_credentials(&order), texts)?;
         let indices = (0..=u8::MAX).filter(|index| unchanged.contains(&usize::from(*index)));
         let ids: Vec<String> = indices.map(|index| order.id.ticket(index).to_string()).collect();
-        has_new_codes = sheet.tickets.iter().any(|ticket| !ids.contains(&ticket.id));
+        has_new_codes |= sheet.tickets.iter().any(|ticket| !ids.contains(&ticket.id));
         sheet.tickets.retain(|ticket| ids.contains(&ticket.id));
-        tickets = Some(sheet).filter(|sheet| !sheet.tickets.is_empty());
+        if order.is_package() && !is_handout {
+            move_series_tickets(app, &order, &mut sheet, &mut slips)?;
+        }
+        sheets.extend(Some(sheet).filter(|sheet| !sheet.tickets.is_empty()));
     }
-    if tickets.is_some() && !has_new_codes && matches!(receipt.event, ReceiptEvent::HandedOut { .. }) {
-        return Ok((tickets, None));
+    if !sheets.is_empty() && !has_new_codes && is_handout {
+        return Ok((sheets, slips));
     }
     let mut slip = layout_receipt(app, till, &receipt, texts)?;
     slip.lines.extend(has_new_codes.then(|| PrintoutLine::Text(texts.t("slip-new-codes").into_owned())));
-    Ok((tickets, Some(slip)))
+    slips.push(slip);
+    Ok((sheets, slips))
 }
 
 /// Returns the text key and the amount of the line that explains why the amount at the till
@@ -49,7 +66,7 @@ fn difference_line(
     till: TillId,
     traded: &ReceiptLinesBody,
 ) -> Result<Option<(&'static str, i64)>, Problem> {
-    let difference = traded.price - traded.amount;
+    let difference = traded.price - traded.amount - traded.by_cards;
     if difference == 0 {
         return Ok(None);
     }
@@ -101,9 +118,21 @@ fn layout_receipt(
     if app.is_test_mode() {
         lines.push(PrintoutLine::Text(format!("{} {}", texts.t("test-mode"), texts.t("test-mode-text"))));
     }
-    for (sign, traded) in [(-1, &body.returned), (1, &body.sold)] {
-        let Some(traded) = traded else { continue };
-        if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id) {
+    let parts: Vec<(i64, &ReceiptLinesBody)> = match &body.basket {
+        Some(basket) => {
+            basket.parts.iter().map(|part| (if body.sold.is_some() { 1 } else { -1 }, part)).collect()
+        }
+        None => body
+            .returned
+            .iter()
+            .map(|part| (-1, part))
+            .chain(body.sold.iter().map(|part| (1, part)))
+            .collect(),
+    };
+    for (sign, traded) in parts {
+        if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id)
+            && !showing.is_undated()
+        {
             lines.push(PrintoutLine::Text(showing.event.facts.title.clone()));
             lines.push(PrintoutLine::Text(
                 format_start(texts, showing.performance.schedule.starts_at_ms, &zone, 0).text,
@@ -116,35 +145,25 @@ fn layout_receipt(
         lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));
         lines.push(PrintoutLine::Rule);
     }
-    let PaymentTotals { cash, card, rounding } = receipt.payment_totals();
     if let ReceiptEvent::Closed { session } = &receipt.event {
-        lines.extend(closing_tax_lines(session, &body.tax, texts));
-        lines.extend(closing_summary_lines(session, body.resellers, receipt.amount, texts));
+        lines.extend(closing_tax_lines(session, body.gift_cards.unwrap_or(0), &body.tax, texts));
+        lines.extend(closing_summary_lines(session, &body, receipt.amount, texts));
     } else {
-        lines.push(PrintoutLine::Total(texts.t("slip-total").into_owned(), money(receipt.amount)));
-    }
-    lines.extend((rounding != 0).then(|| pair("slip-rounding", money(rounding))));
-    let extra_cash = rounding + body.change.unwrap_or(0);
-    match body.tender {
-        Some(SPLIT_METHOD) => {
-            lines.extend([
-                pair("slip-tender-card", money(card)),
-                pair("slip-tender-cash", money(cash + extra_cash)),
-            ]);
-        }
-        Some(tender) => lines
-            .push(PrintoutLine::Pair(texts.word("slip-tender", tender), money(receipt.amount + extra_cash))),
-        None => {}
+        lines.extend(payment_lines(app, receipt, &body, texts)?);
     }
     lines.extend(body.change.map(|change| pair("slip-change", money(change))));
     // Omit account ids, which mean nothing to a customer.
     let is_name = |who: &String| who.parse::<AccountId>().is_err();
     lines.extend(body.card_approval.filter(is_name).map(|approval| pair("slip-approval", approval)));
+    let first =
+        body.basket.as_ref().map(|basket| basket.first_receipt).filter(|first| *first < receipt.number);
+    let receipts =
+        first.map_or_else(|| receipt.number.to_string(), |first| format!("{first}–{}", receipt.number));
     let numbers = texts.with3(
         "slip-numbers",
         ("till", till.number()),
         ("session", receipt.session),
-        ("receipt", receipt.number),
+        ("receipt", &receipts),
     );
     lines.extend([
         PrintoutLine::Text(body.note),
@@ -159,9 +178,42 @@ fn layout_receipt(
             .as_ref()
             .map(|_program| PrintoutLine::Text(texts.t("slip-unsigned").into_owned()))
     };
+    lines.extend(body.basket.into_iter().flat_map(|basket| basket.signatures).map(PrintoutLine::Code));
     lines.extend(body.signature.map(PrintoutLine::Code).or_else(unsigned));
     lines.retain(|line| !matches!(line, PrintoutLine::Text(text) if text.is_empty()));
     Ok(ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines })
+}
+
+/// Lists the total of a receipt or its basket, and the means of payment.
+fn payment_lines(
+    app: &App,
+    receipt: &Receipt,
+    body: &TillReceiptBody,
+    texts: Texts,
+) -> Result<Vec<PrintoutLine>, Problem> {
+    let (amount, totals, tender, cards) = match body.basket {
+        Some(TillBasketBody { amount, cash, card, rounding, tender, ref cards, .. }) => {
+            (amount, PaymentTotals { cash, card, rounding }, Some(tender), cards)
+        }
+        None => (receipt.amount, receipt.payment_totals(), body.tender, &body.cards),
+    };
+    let money = |amount| texts.money(amount, receipt.currency);
+    let paid = |method: &str, amount| PrintoutLine::Pair(texts.word("slip-tender", method), money(amount));
+    let total = amount + cards.iter().map(|part| part.1).sum::<i64>();
+    let mut lines = vec![PrintoutLine::Total(texts.t("slip-total").into_owned(), money(total))];
+    lines.extend(card_payment_lines(app, cards, texts)?);
+    if totals.rounding != 0 {
+        lines.push(PrintoutLine::Pair(texts.t("slip-rounding").into_owned(), money(totals.rounding)));
+    }
+    let extra_cash = totals.rounding + body.change.unwrap_or(0);
+    match tender.filter(|_tender| amount != 0 || cards.is_empty()) {
+        Some(SPLIT_METHOD) => {
+            lines.extend([paid("card", totals.card), paid("cash", totals.cash + extra_cash)])
+        }
+        Some(tender) => lines.push(paid(tender, amount + extra_cash)),
+        None => {}
+    }
+    Ok(lines)
 }
 
 /// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.
@@ -210,10 +262,15 @@ fn tax_lines(rows: &[ReceiptTax], sign: i64, currency: Currency, texts: Texts) -
 
 /// Lists a session's takings by tax rate. Takings whose tax was not recorded, as for old orders, get a line of
 /// their own, so that the lines sum to the session's sales.
-fn closing_tax_lines(session: &Session, rows: &[ReceiptTax], texts: Texts) -> Vec<PrintoutLine> {
+fn closing_tax_lines(
+    session: &Session,
+    gift_cards: i64,
+    rows: &[ReceiptTax],
+    texts: Texts,
+) -> Vec<PrintoutLine> {
     let mut lines = tax_lines(rows, 1, session.currency, texts);
     if !rows.is_empty() {
-        let rest = session.cash + session.card + session.invoice
+        let rest = session.cash + session.card + session.invoice + gift_cards
             - rows.iter().map(|row| row.net + row.tax).sum::<i64>();
         let other = || {
             PrintoutLine::Pair(
@@ -229,7 +286,7 @@ fn closing_tax_lines(session: &Session, rows: &[ReceiptTax], texts: Texts) -> Ve
 
 fn closing_summary_lines(
     session: &Session,
-    resellers: Option<i64>,
+    body: &TillReceiptBody,
     counted: i64,
     texts: Texts,
 ) -> Vec<PrintoutLine> {
@@ -239,9 +296,10 @@ fn closing_summary_lines(
         pair("slip-sold", texts.number(session.sold.into())),
         pair("slip-returned", texts.number(session.returned.into())),
         pair("slip-tender-card", money(session.card)),
-        pair("slip-tender-invoice", money(session.invoice - resellers.unwrap_or(0))),
+        pair("slip-tender-invoice", money(session.invoice - body.resellers.unwrap_or(0))),
     ];
-    lines.extend(resellers.map(|amount| pair("slip-resellers", money(amount))));
+    lines.extend(body.gift_cards.map(|amount| pair("till-sum-gift-cards", money(amount))));
+    lines.extend(body.resellers.map(|amount| pair("slip-resellers", money(amount))));
     lines.extend([
         PrintoutLine::Rule,
         pair("slip-float", money(session.float)),

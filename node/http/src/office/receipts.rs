@@ -7,10 +7,12 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::{amount, csv_table};
-use marquee_ledger::office::payments::PaymentTotals;
+use marquee_ledger::ids::CardId;
+use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
 use marquee_ledger::office::till::{
     Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender,
 };
+use marquee_ledger::office::till_basket::ReceiptExtension;
 use marquee_ledger::pricing::{TaxTotal, tax_totals};
 use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrganizationId, PerformanceId, TillId};
 use marquee_print::receipt;
@@ -71,7 +73,15 @@ pub(super) struct TillReceiptBody {
     card: i64,
     /// The cash that entered the drawer beyond `cash`, because of cash rounding. May be negative.
     rounding: i64,
-
+    /// The sum that gift cards and passes paid besides `amount`; negative for refunds to them. For a closing, the
+    /// session's sum. Omitted if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) gift_cards: Option<i64>,
+    /// The whole basket, on its last receipt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) basket: Option<TillBasketBody>,
+    #[serde(skip)]
+    pub(super) cards: Vec<(CardId, i64)>,
     /// Change due to the customer.
     pub(super) change: Option<i64>,
     /// Free text, such as the reason for a return or comp, or the invoice recipient.
@@ -104,6 +114,32 @@ pub(super) struct TillReceiptBody {
     booking: Option<OfficeBooking>,
 }
 
+/// The sums of a basket's consecutive receipts, in minor units. The customer gets one slip with these.
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub(super) struct TillBasketBody {
+    /// The number of the first receipt.
+    pub(super) first_receipt: u64,
+    /// The amount received before cash rounding, without `gift_cards`.
+    pub(super) amount: i64,
+    /// The part of `amount` that was settled in cash.
+    pub(super) cash: i64,
+    /// The part of `amount` that was settled by card.
+    pub(super) card: i64,
+    /// The cash rounding.
+    pub(super) rounding: i64,
+    /// The sum that gift cards and passes paid.
+    pub(super) gift_cards: i64,
+    /// The payment method of `amount`.
+    pub(super) tender: &'static str,
+    /// The sold or returned part of each booking. A gift card or pass has an item, but no place.
+    pub(super) parts: Vec<ReceiptLinesBody>,
+    #[serde(skip)]
+    pub(super) cards: Vec<(CardId, i64)>,
+    /// The signatures of all receipts but the last.
+    #[serde(skip)]
+    pub(super) signatures: Vec<String>,
+}
+
 /// Tickets of one booking on a receipt.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ReceiptLines)]
@@ -125,6 +161,9 @@ pub(super) struct ReceiptLinesBody {
     pub(super) amount: i64,
     /// Number of returned tickets that had been used for entry.
     pub(super) used: u16,
+    /// The part of `price` that gift cards and passes paid or got back.
+    #[serde(skip)]
+    pub(super) by_cards: i64,
 }
 
 /// The tickets that a receipt hands out. Every response and printout of a receipt gets its codes through this.
@@ -220,6 +259,39 @@ impl TillSessionBody {
 
 impl TillReceiptBody {
     pub(super) fn load(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
+        let mut body = Self::load_alone(app, till, number, texts)?;
+        let extension = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number))?;
+        let is_last =
+            |extension: &ReceiptExtension| extension.last_receipt == number && body.kind != "exchange";
+        let Some(first_receipt) = extension.filter(is_last).map(|extension| extension.first_receipt) else {
+            return Ok(body);
+        };
+        let mut basket = TillBasketBody { first_receipt, ..TillBasketBody::default() };
+        for other in first_receipt..=number {
+            let part = Self::load_alone(app, till, other, texts)?;
+            if other == first_receipt || part.amount != 0 {
+                basket.tender = part.tender.unwrap_or_default();
+            }
+            basket.amount += part.amount;
+            basket.cash += part.cash;
+            basket.card += part.card;
+            basket.rounding += part.rounding;
+            basket.gift_cards += part.gift_cards.unwrap_or(0);
+            basket.parts.extend(part.sold.or(part.returned));
+            basket.cards.extend(part.cards);
+            basket.signatures.extend(part.signature.filter(|_signature| other < number));
+        }
+        if basket.cash != 0 && basket.card != 0 {
+            basket.tender = SPLIT_METHOD;
+        }
+        body.basket = Some(basket);
+        Ok(body)
+    }
+
+    fn load_alone(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
+        let extension = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number))?;
+        let cards = extension.map(|extension| extension.cards).unwrap_or_default();
+        let gift_cards: i64 = cards.iter().map(|part| part.1).sum();
         let (receipt, ReceiptAnnotations { card, signature }) = load_receipt(app, till, number)?;
         let hash = HEXLOWER.encode(&receipt.hash());
         let PaymentTotals { cash, card: by_card, rounding } = receipt.payment_totals();
@@ -238,6 +310,9 @@ impl TillReceiptBody {
             cash,
             card: by_card,
             rounding,
+            gift_cards: (gift_cards != 0).then_some(gift_cards),
+            basket: None,
+            cards,
             tender: None,
             change: None,
             note: String::new(),
@@ -270,6 +345,10 @@ impl TillReceiptBody {
                     let returned = ledger.reseller_returns(till, sums.first_receipt, number)?;
                     Ok((returned != 0).then_some(-returned))
                 })?,
+                gift_cards: read_ledger(&app.replica, |ledger| {
+                    let paid = ledger.receipts_paid_by_cards(till, sums.first_receipt, number)?;
+                    Ok((paid != 0).then_some(paid))
+                })?,
                 difference: Some(amount - sums.drawer_balance()),
                 ..body
             },
@@ -293,16 +372,17 @@ impl TillReceiptBody {
                     (None, _) => "return",
                 };
                 let returned_tax = read_ledger(&app.replica, |ledger| ledger.returned_tax(till, number))?;
-                let [sold, returned] = [(sold, None), (returned, returned_tax)].map(|(lines, tax)| {
-                    lines.map(|lines| ReceiptLinesBody::new(app, &lines, tax, texts)).transpose()
-                });
+                let sold =
+                    sold.map(|lines| ReceiptLinesBody::new(app, &lines, None, gift_cards.max(0), texts));
+                let returned = returned
+                    .map(|lines| ReceiptLinesBody::new(app, &lines, returned_tax, -gift_cards, texts));
                 Self {
                     kind,
                     tender: Some(tender.method()),
                     change,
                     note: notes.join("; "),
-                    sold: sold?,
-                    returned: returned?,
+                    sold: sold.transpose()?,
+                    returned: returned.transpose()?,
                     ..body
                 }
             }
@@ -326,7 +406,7 @@ impl TillReceiptBody {
         Ok(Self { booking, ..Self::load(app, till, number, texts)? })
     }
 
-    const CSV_COLUMNS: [&str; 22] = [
+    const CSV_COLUMNS: [&str; 23] = [
         "receipt",
         "session",
         "at",
@@ -349,9 +429,10 @@ impl TillReceiptBody {
         "card",
         "cash_rounding",
         "tax",
+        "gift_cards",
     ];
 
-    fn into_csv_row(self) -> [String; 22] {
+    fn into_csv_row(self) -> [String; 23] {
         let money = |minor: i64| {
             format!(
                 "{}{}",
@@ -362,7 +443,7 @@ impl TillReceiptBody {
         let tax_of = |lines: &Option<ReceiptLinesBody>| -> i64 {
             lines
                 .iter()
-                .filter(|lines| lines.amount != 0)
+                .filter(|lines| lines.amount != 0 || lines.by_cards != 0)
                 .flat_map(|lines| &lines.tax)
                 .map(|row| row.tax)
                 .sum()
@@ -395,6 +476,7 @@ impl TillReceiptBody {
             money(self.card),
             money(self.rounding),
             money(tax),
+            money(self.cards.iter().map(|part| part.1).sum()),
         ]
     }
 }
@@ -404,19 +486,28 @@ impl ReceiptLinesBody {
         app: &App,
         lines: &ReceiptLines,
         tax: Option<Vec<TaxTotal>>,
+        by_cards: i64,
         texts: Texts,
     ) -> Result<Self, Problem> {
         let shop = SeatResolver::for_published_or_draft(app, lines.performance)?;
+        let mut items = ReceiptItem::list(&lines.lines);
+        if let Some(product) = app.replica.catalog_cache().read().card_product(lines.performance) {
+            for item in items.iter_mut().filter(|item| item.is_ticket()) {
+                item.name.clone_from(&product.name);
+                item.ticket = None;
+            }
+        }
         Ok(Self {
             booking_id: lines.order,
             booking_number: BookingNumber::from(lines.order).to_string(),
             performance_id: lines.performance,
             places: lines.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
-            items: ReceiptItem::list(&lines.lines),
+            items,
             tax: ReceiptTax::list(&tax.unwrap_or_else(|| tax_totals(&lines.lines))),
             price: lines.price(),
             amount: lines.amount,
             used: lines.used,
+            by_cards,
         })
     }
 }
@@ -476,9 +567,9 @@ async fn download_receipt_pdf(
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
     who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    let (tickets, receipt) = build_printout(&app, till, number, texts)?;
+    let (tickets, slips) = build_printout(&app, till, number, texts)?;
     let owner = OrganizationId::from_owner(office_venue(&app, till.office())?.stamp.owner);
-    ticket_pdf::run_render_job(move || receipt::render_pdf(tickets.as_ref(), receipt.as_ref()))
+    ticket_pdf::run_render_job(move || receipt::render_roll_pdf(&tickets, &slips))
         .await
         .map(|bytes| ticket_pdf::pdf_response(&Branding::for_seller(&app.selling, owner), bytes))
 }
@@ -507,7 +598,7 @@ async fn export_session_csv(
             read_ledger(&app.replica, |ledger| ledger.receipt_numbers(till, up_to, 1))?.pop()
         {
             up_to = number - 1;
-            let body = TillReceiptBody::load(&app, till, number, texts)?;
+            let body = TillReceiptBody::load_alone(&app, till, number, texts)?;
             if body.session != session {
                 break;
             }

@@ -6,16 +6,18 @@ use axum::http::request::Parts;
 use marquee_ledger::commerce::TillSettlement;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
+use marquee_ledger::office::till_basket::TillBasket;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
-use marquee_services::office::read_ledger;
 use marquee_services::office::tills::{self, Clerk};
+use marquee_services::office::{read_ledger, till_baskets};
 use marquee_services::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::baskets::TillBasketForm;
 use super::devices::{DeviceFault, configured_devices, unprinted_receipts};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::{TillAddOnForm, exchanged_order, sale_options};
@@ -166,6 +168,8 @@ struct TransactionForm {
     sale: Option<SaleForm>,
     #[serde(rename = "return")]
     back: Option<ReturnForm>,
+    /// Takes the place of `sale` and `return`. The response is its last receipt.
+    basket: Option<TillBasketForm>,
     /// Whether the sale replaces the returned tickets, one for one and for the same buyer. Only the difference is then
     /// charged or refunded, even for a booking that was paid online. The sale's `name` and `email` are ignored.
     #[serde(default)]
@@ -208,7 +212,7 @@ pub(super) struct SaleForm {
 /// reduced instead.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct ReturnForm {
+pub(super) struct ReturnForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
     /// Defaults to all valid tickets. An empty list only pays out the amount already owed.
@@ -239,14 +243,7 @@ impl SaleForm {
                 ));
             }
         };
-        let name = validate_line(self.name.as_deref().unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
-        let buyer = match &self.email {
-            Some(email) => Buyer {
-                language: app.selling.order_language(texts.language().tag()),
-                ..validate_contact(email, Some(name))?
-            },
-            None => Buyer { name, ..Buyer::default() },
-        };
+        let buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), texts)?;
         Ok((
             Sale {
                 performance: self.performance_id,
@@ -261,13 +258,36 @@ impl SaleForm {
     }
 }
 
-/// An authorized clerk at the till in the path.
-struct TillContext {
-    app: App,
-    till: TillId,
-    clerk: AuthorizedStaff,
-    key: IdempotencyKey,
+impl ReturnForm {
+    pub(super) fn into_return(self) -> Result<Return, Problem> {
+        Ok(Return {
+            order: self.booking_id,
+            tickets: self.ticket_ids,
+            reason: validate_required_line(&self.reason, "/return/reason", TEXT_CHARS_MAX)?,
+            frees_used_seats: self.free_used_seats,
+        })
+    }
+}
+
+pub(super) fn till_buyer(
+    app: &App,
+    name: Option<&str>,
+    email: Option<&str>,
     texts: Texts,
+) -> Result<Buyer, Problem> {
+    let name = validate_line(name.unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
+    let Some(email) = email else { return Ok(Buyer { name, ..Buyer::default() }) };
+    let language = app.selling.order_language(texts.language().tag());
+    Ok(Buyer { language, ..validate_contact(email, Some(name))? })
+}
+
+/// An authorized clerk at the till in the path.
+pub(super) struct TillContext {
+    pub(super) app: App,
+    pub(super) till: TillId,
+    clerk: AuthorizedStaff,
+    pub(super) key: IdempotencyKey,
+    pub(super) texts: Texts,
 }
 
 type ReceiptResponse = Result<(StatusCode, axum::Json<TillReceiptBody>), Problem>;
@@ -294,6 +314,24 @@ impl axum::extract::FromRequestParts<App> for TillContext {
 }
 
 impl TillContext {
+    /// Builds the command for a request's `basket`, which must be its only trade.
+    pub(super) fn basket(
+        &self,
+        form: TillBasketForm,
+        tender: Tender,
+        has_other_trade: bool,
+    ) -> Result<TillBasket, Problem> {
+        if has_other_trade {
+            return Err(Problem::invalid("/basket", "cannot be combined with \"sale\" or \"return\""));
+        }
+        let secret = guest_tokens::new_secret(&self.key);
+        let mut basket =
+            TillBasket::new(self.till, form.into_trade(self)?, tender, secret, self.clerk.name.clone());
+        basket.permissions = self.clerk.permissions;
+        basket.job = tills::device_job(configured_devices(&self.app, self.till), self.texts.language().tag());
+        Ok(basket)
+    }
+
     async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
         let Self { app, till, clerk, key, texts } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
@@ -415,9 +453,24 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
     let (mut sale, shop) =
         form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
-    let needs_note = sale.is_some() && matches!(form.tender, TenderType::Invoice | TenderType::Free);
+    let needs_note = (sale.is_some() || matches!(form.basket, Some(TillBasketForm::Sale(_))))
+        && matches!(form.tender, TenderType::Invoice | TenderType::Free);
     let note = if needs_note { validate_required_line(&note, "/note", TEXT_CHARS_MAX)? } else { note };
     let tender = form.tender.to_tender(form.card, form.given, note)?;
+    if let Some(basket) = form.basket {
+        let mut basket = at.basket(basket, tender, sale.is_some() || form.back.is_some())?;
+        basket.expected = form.expected;
+        let number =
+            till_baskets::submit_basket(&at.app.selling, &at.app.replica, at.key.key(), basket).await?;
+        at.app.devices.wake_workers();
+        let receipt = TillReceiptBody::load_with_booking(&at.app, at.till, number, at.texts)?;
+        if let (Some(basket), TenderType::Invoice) = (&receipt.basket, form.tender) {
+            for number in basket.first_receipt..=number {
+                at.app.selling.invoice_till_sale(at.till, number).await?;
+            }
+        }
+        return Ok((StatusCode::CREATED, axum::Json(receipt)));
+    }
     // A branch reports no receipts, so the recipient can reach the venue's invoice only as the buyer's name.
     if let (Some(sale), Tender::Invoice { to }) = (&mut sale, &tender)
         && !at.till.office().is_venue_office()
@@ -425,14 +478,7 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
         let name = &mut sale.buyer.name;
         *name = if to.contains(name.as_str()) { to.clone() } else { format!("{to} ({name})") };
     }
-    let back = form.back.map(|back| {
-        validate_required_line(&back.reason, "/return/reason", TEXT_CHARS_MAX).map(|reason| Return {
-            order: back.booking_id,
-            tickets: back.ticket_ids,
-            reason,
-            frees_used_seats: back.free_used_seats,
-        })
-    });
+    let back = form.back.map(ReturnForm::into_return);
     let trade = Box::new(TillTransaction { sale, back: back.transpose()?, tender, expected: form.expected });
     if !form.is_exchange {
         return at.submit_operation(Operation::Trade(trade), shop).await;

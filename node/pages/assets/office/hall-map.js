@@ -97,6 +97,11 @@ export class HallMap {
     return this.seatOf.has(id) ? Number(this.hall.isFree(this.seatOf.get(id))) : (this.hall.areas.find((area) => area.id === id)?.free ?? 0);
   }
 
+  /** @param {string} id of a seat or an area @returns {Place} */
+  place(id) {
+    return this.seatOf.has(id) ? this.#atSeat(this.seatOf.get(id)) : this.#inArea(this.hall.areas.find((area) => area.id === id));
+  }
+
   /** Marks what is chosen. @param {string[]} ids */
   choose(ids) {
     this.chart.choose(this.#seats(ids));

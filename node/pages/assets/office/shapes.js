@@ -65,7 +65,7 @@
  */
 
 /** @typedef {{id: string, name: string, min_events: ?number, has_renewals: boolean, performance_ids: string[], prices: Performance["prices"], renewal?: Renewal}} Package */
-/** @typedef {{id: string, name: string, seats: {id: string, place: string, price_category: string, concession: string, is_area: boolean}[]}} Renewal */
+/** @typedef {{id: string, name: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
 /** @typedef {{id: string, name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */
 
 /**

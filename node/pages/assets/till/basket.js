@@ -138,8 +138,7 @@ export class Basket {
 
   /** A refund uses the original payment method. @param {string} tender */
   takes(tender) {
-    if (tender === "invoice" && !this.isPlain) return false;
-    if (tender === "free" && (this.giftCards.length > 0 || this.items.some((item) => item.card))) return false;
+    if (["free", "invoice"].includes(tender) && (this.giftCards.length > 0 || this.items.some((item) => item.card))) return false;
     if (this.giftCards.length > 0 && this.due() === 0) return tender === "cash";
     if (this.isExchange(tender)) return this.due() > 0 || tender === (this.due() < 0 ? this.refundTender : "cash");
     if (tender === "split" && this.sells && this.back) return false;

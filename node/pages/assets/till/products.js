@@ -2,7 +2,8 @@
 
 import { make } from "../elements.js";
 import { dateWords } from "../office/dates.js";
-import { attempt, button, closeDialogs, dialog, entry, field, lines, mistake, row } from "../office/forms.js";
+import { aside, attempt, button, closeDialogs, dialog, entry, field, lines, mistake, row } from "../office/forms.js";
+import { HallMap } from "../office/hall-map.js";
 import { t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
@@ -49,15 +50,17 @@ function findRenewal(counter, offer) {
   const found = make("div", { "aria-live": "polite" });
   const renew = async (/** @type {Renewal} */ renewal) => {
     await startItem(counter, { ...offer, renewal });
-    basket.lines = renewal.seats.map((seat) => ({ ...seat, words: seat.place, category: seat.price_category, pool: seat.is_area ? "areas" : "seats" }));
+    const map = counter.seating.source;
+    if (!(map instanceof HallMap)) return;
+    basket.lines = renewal.seats.map((seat) => ({ ...map.place(seat.id), concession: seat.concession }));
     basket.choose(basket.lines, null);
   };
   const find = async () => {
     const query = new URLSearchParams({ package_id: offer.id, q: search.querySelector("input").value });
-    /** @type {{items: Renewal[]}} */
-    const { items } = await till.connection.read(`${till.path}/renewals?${query}`);
+    /** @type {{items: Renewal[], next: ?string}} */
+    const { items, next } = await till.connection.read(`${till.path}/renewals?${query}`);
     const entries = items.map((renewal) => entry(renewal.name, renewal.seats.map(({ place }) => place), button(t("till-renew"), () => renew(renewal))));
-    found.replaceChildren(lines(entries, t("till-nothing-found")));
+    found.replaceChildren(lines(entries, t("till-nothing-found")), next ? aside(t("till-find-more")) : "");
   };
   const submit = button(t("till-search"), find, { look: "" });
   dialog(t("till-renew-package", { name: offer.name }), [search, found], { isWide: true, others: [submit] }).addEventListener("submit", () => submit.click());

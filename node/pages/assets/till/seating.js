@@ -4,6 +4,7 @@ import { make } from "../elements.js";
 import { datesOf, dateWords, formatStart } from "../office/dates.js";
 import { button, dialog, explain, field, mistake, notice, row, select } from "../office/forms.js";
 import { HallMap } from "../office/hall-map.js";
+import { Hall } from "../seat-map/hall.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
 import { showSeatOwner } from "./bookings.js";
@@ -57,13 +58,15 @@ export class Seating {
     };
     try {
       const source = till.office.branch === null
-        ? new HallMap(series ? null : date.id, await till.connection.read(series ? `/v1/packages/${series.id}/seats` : `/v1/performances/${date.id}/seats`), on)
+        ? new HallMap(series ? null : date.id, await till.connection.read(`/v1/performances/${date.id}/seats`), on)
         : await Stock.read(till, date, on);
+      const others = await Promise.all((series?.performance_ids.slice(1) ?? []).map((id) => till.connection.read(`/v1/performances/${id}/seats`)));
       if (opening !== this.#openings) return;
       this.source = source;
       this.places.replaceChildren(source.element);
       this.where.append(...source.wishes().map(([value, words]) => new Option(words, value)));
       source.start();
+      for (const hall of others.map((seats) => new Hall(seats))) source.taken(hall.ids.filter((_, seat) => !hall.isFree(seat)));
     } catch (error) {
       if (opening === this.#openings) this.places.replaceChildren(notice("bad", explain(error), button(t("try-again"), on.reset)));
     }

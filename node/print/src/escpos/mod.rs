@@ -51,15 +51,27 @@ pub fn encode_job(
     slip: Option<&ReceiptPrintout>,
     opens_drawer: bool,
 ) -> Result<Vec<u8>, PrintError> {
+    encode_roll_job(tickets.cloned().as_slice(), slip.cloned().as_slice(), opens_drawer)
+}
+
+/// Like [`encode_job`], for several bookings and slips.
+///
+/// # Errors
+/// See [`encode_job`].
+pub fn encode_roll_job(
+    tickets: &[PrintableBooking],
+    slips: &[ReceiptPrintout],
+    opens_drawer: bool,
+) -> Result<Vec<u8>, PrintError> {
     let mut job = PrintJob(Printer::new(MemoryDriver::default(), Protocol::default(), None));
     job.0.init()?.page_code(PageCode::WPC1252)?.custom(&SET_PRINT_AREA)?;
     if opens_drawer {
         job.0.custom(&OPEN_DRAWER_COMMAND)?;
     }
-    if let Some(sheet) = tickets {
+    for sheet in tickets {
         sheet.tickets.iter().try_for_each(|ticket| job.print_ticket(sheet, ticket))?;
     }
-    if let Some(slip) = slip {
+    for slip in slips {
         job.print_receipt(slip)?;
     }
     job.0.print()?;

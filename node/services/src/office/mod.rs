@@ -25,6 +25,7 @@ pub mod search;
 pub mod signer;
 pub mod staff;
 pub mod terminal;
+pub mod till_baskets;
 pub mod tills;
 pub mod venue_report;
 

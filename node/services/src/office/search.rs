@@ -11,7 +11,9 @@ use marquee_cluster::reports::order_search::{
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::TicketStatus;
-use marquee_ledger::{OfficeId, Order, OrderId, PerformanceId};
+use marquee_ledger::packages::{MAX_RENEWALS, Renewal, RenewalStatus};
+use marquee_ledger::{OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
+use marquee_search::fold::fold;
 use marquee_state::catalog::entity::Performance;
 
 use super::reservations::OpenReservation;
@@ -176,6 +178,22 @@ pub fn find_by_seat(
             Some((SeatStatus::Free | SeatStatus::Killed, _)) | None => Matches::default(),
         })
     })
+}
+
+/// Returns up to `limit` open renewals after `after` whose subscriber's name or e-mail address matches `text`.
+pub fn find_open_renewals(
+    replica: &Replica,
+    package: PackageId,
+    text: &str,
+    after: Option<RenewalId>,
+    limit: usize,
+) -> Result<Vec<Renewal>, Failure> {
+    let keywords = Keywords::new(text);
+    let is_match = |Renewal { status, buyer, .. }: &Renewal| {
+        *status == RenewalStatus::Open && keywords.matches(&fold(&format!("{} {}", buyer.name, buyer.email)))
+    };
+    let renewals = read_ledger(replica, |ledger| ledger.renewals(package, after, MAX_RENEWALS))?;
+    Ok(renewals.into_iter().filter(is_match).take(limit).collect())
 }
 
 /// Returns the positions of all the venue's performances, of any age.

@@ -160,7 +160,9 @@ async fn record(replica: &Replica, till: TillId, command: TillCommand) -> Result
     submit_action(replica, None, till.office(), OfficeCommand::Till(till.number(), command)).await.map(drop)
 }
 
-fn device_job(devices: Option<&TillDevices>, language: &str) -> DeviceJob {
+/// Returns the signing and the printing in `language` that a till's `devices` do for each receipt.
+#[must_use]
+pub fn device_job(devices: Option<&TillDevices>, language: &str) -> DeviceJob {
     devices.map_or_else(DeviceJob::default, |devices| DeviceJob {
         signs: devices.signer.is_some(),
         prints: devices.printer.map(|_address| language.to_owned()),

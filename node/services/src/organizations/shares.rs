@@ -94,7 +94,7 @@ pub fn withheld_permissions(
     let mut withheld = Vec::new();
     let (Operation::Trade(trade) | Operation::Exchange(trade)) = operation else { return Ok(withheld) };
     if let (Some(sale), Tender::Free { .. }) = (&trade.sale, &trade.tender)
-        && terms_of_performance(replica, sale.performance).is_some_and(|terms| !terms.consent.comps)
+        && lacks_comp_consent(replica, sale.performance)
     {
         withheld.push(ClerkPermission::Comp);
     }
@@ -106,6 +106,10 @@ pub fn withheld_permissions(
         withheld.extend([ClerkPermission::Refund, ClerkPermission::Void]);
     }
     Ok(withheld)
+}
+
+pub(crate) fn lacks_comp_consent(replica: &Replica, performance: PerformanceId) -> bool {
+    terms_of_performance(replica, performance).is_some_and(|terms| !terms.consent.comps)
 }
 
 /// Returns whether a till's refund for the order needs a consent that its guest seller has not given.

@@ -6,7 +6,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::BranchCommand;
 use marquee_ledger::office::till::{DeskCommand, Operation, TillCommand};
-use marquee_ledger::{Order, PerformanceId, RequestKey};
+use marquee_ledger::{Order, OrderId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Capability, Resource};
 
@@ -27,13 +27,16 @@ pub(crate) fn is_frozen_return(replica: &Replica, command: &OfficeCommand) -> Re
     else {
         return Ok(false);
     };
-    let Some(returned) = &trade.back else { return Ok(false) };
+    trade.back.as_ref().map_or(Ok(false), |returned| is_refund_frozen(replica, returned.order))
+}
+
+pub(crate) fn is_refund_frozen(replica: &Replica, id: OrderId) -> Result<bool, Failure> {
     let is_frozen = |order: &Order| {
         !order.is_paid_without_gateway()
             && !replica.catalog_cache().read().allows(Capability::Refund, Resource::sale(order))
     };
     // After an exchange, a refund can draw on any payment of the purchase.
-    let purchase = replica.snapshot()?.ledger()?.purchase(returned.order)?;
+    let purchase = replica.snapshot()?.ledger()?.purchase(id)?;
     Ok(purchase.is_some_and(|purchase| purchase.orders.iter().any(is_frozen)))
 }
 

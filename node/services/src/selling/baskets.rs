@@ -110,6 +110,9 @@ pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
         ExtendedRefusal::Package(refusal) => refusal.into(),
         ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal }) => about_hold(refusal.into(), hold),
         ExtendedRefusal::Basket(BasketRefusal::HoldCount | BasketRefusal::TooManyTickets) => basket_limit(),
+        ExtendedRefusal::Basket(refusal @ BasketRefusal::SoldSeparately(_)) => {
+            Problem::new(kinds::PAID_SEPARATELY).detail(refusal.to_string())
+        }
         ExtendedRefusal::Basket(BasketRefusal::Duplicate(hold)) => {
             about_hold(Problem::invalid("/holds", "must list each hold once"), hold)
         }

@@ -144,6 +144,7 @@ office-refused-hold-ordered = Der Kunde hat die Zahlung über den Zahlungslink b
 office-refused-hold-lapsed = Diese Reservierung ist abgelaufen oder bereits bezahlt. Suchen Sie nach der Buchung, bevor Sie erneut Plätze wählen.
 office-refused-other-amount = Es ergibt sich ein anderer Betrag; nichts ist gebucht. Prüfen Sie ihn oben und bestätigen Sie erneut.
 office-refused-other-tender = Erstattet wird über die ursprüngliche Zahlungsart.
+office-refused-paid-separately = Ein Verkauf kann nur einen Veranstalter und jede Vorstellung nur einmal enthalten. Entfernen Sie eine Position und verkaufen Sie sie getrennt.
 office-refused-other-office = Das kann nur die Kasse der Spielstätte selbst.
 office-refused-drawer-short = So viel ist nicht in der Schublade. Legen Sie erst Geld ein.
 office-refused-cards-open = Es sind noch Kartenzahlungen offen. Bestätigen oder stornieren Sie erst jede davon.

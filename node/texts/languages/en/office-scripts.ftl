@@ -146,6 +146,7 @@ office-refused-hold-ordered = The customer has started to pay through the paymen
 office-refused-hold-lapsed = This reservation has expired or has already been paid. Search for the booking before you select seats again.
 office-refused-other-amount = The total has changed, so nothing was recorded. Check the amount above and confirm again.
 office-refused-other-tender = Refunds go to the original payment method.
+office-refused-paid-separately = A sale can have only one organizer, and each performance once. Remove an item and sell it separately.
 office-refused-other-office = Only the venue’s own box office can do this.
 office-refused-drawer-short = There is not enough cash in the drawer. Add cash first.
 office-refused-cards-open = Card payments are still open. Confirm or void each of them first.

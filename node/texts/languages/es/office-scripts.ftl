@@ -144,6 +144,7 @@ office-refused-hold-ordered = El cliente ha empezado a pagar con el enlace de pa
 office-refused-hold-lapsed = Este apartado ha caducado o ya está pagado. Busque la reserva antes de volver a elegir asientos.
 office-refused-other-amount = El importe es otro; no se ha registrado nada. Revíselo arriba y confirme de nuevo.
 office-refused-other-tender = El dinero se devuelve por el mismo medio de pago.
+office-refused-paid-separately = Una venta solo admite un organizador y cada función una vez. Quite un elemento y véndalo por separado.
 office-refused-other-office = Esto solo puede hacerlo la taquilla del recinto.
 office-refused-drawer-short = No hay tanto en el cajón. Ingrese efectivo primero.
 office-refused-cards-open = Hay pagos con tarjeta pendientes. Confírmelos o anúlelos primero.

@@ -2,8 +2,8 @@
 
 use super::SeatSource;
 use super::baskets::OpenTill;
+use crate::apply::office::check_same_venue;
 use crate::apply::office::tills::check_currency;
-use crate::apply::office::{check_same_venue, invalid_refusal};
 use crate::apply::packages::CheckedPackage;
 use crate::apply::pricing::PriceRequest;
 use crate::apply::promo_codes::code_use;
@@ -151,8 +151,15 @@ impl LedgerEntry<'_> {
         check_currency(&at.session, terms.currency)?;
         // The earlier orders have not taken their seats yet, so two selections could overlap.
         let repeats = earlier.iter().filter(|draft| draft.performance == performance).count();
-        if repeats > 0 && !(terms.is_undated() && repeats < inventory.area_capacity_left(0) as usize) {
-            return Err(invalid_refusal("a basket at a till lists each performance once"));
+        let mut fits =
+            repeats == 0 || (terms.is_undated() && repeats < inventory.area_capacity_left(0) as usize);
+        let seller = self.event_seller(performance.partition(), terms.event)?.organization;
+        for other in earlier {
+            let known = self.event_seller(performance.partition(), other.terms.event)?.organization;
+            fits &= seller.is_none() || known.is_none() || seller == known;
+        }
+        if !fits {
+            return Err(BasketRefusal::SoldSeparately(performance).into());
         }
         let pricing = pricing.map_or_else(|| Pricing::plain(&places, self.at.now_ms), |pricing| *pricing);
         Ok(OrderDraft { performance, terms, places, pricing, source: SeatSource::Free, printed_code: None })

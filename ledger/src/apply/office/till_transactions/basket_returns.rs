@@ -4,7 +4,7 @@ use super::baskets::{OpenTill, ReceiptPart};
 use super::{CheckedReturn, ReturnTarget};
 use crate::apply::history::Cause;
 use crate::apply::office::tills::check_currency;
-use crate::apply::office::{check_same_venue, invalid_refusal, not_found_refusal};
+use crate::apply::office::{check_same_venue, not_found_refusal};
 use crate::apply::refunds::resolve_ticket_indices;
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::extended::ExtendedOutcome;
@@ -93,13 +93,11 @@ impl LedgerEntry<'_> {
                 credit,
             )?;
             state = after;
-            if priced.method.as_deref() == Some(INVOICE_METHOD) {
-                return Err(invalid_refusal("tickets on an unpaid invoice cannot be refunded to credit"));
-            }
             // The cast is safe: an order has at most 200 tickets.
             priced.lines.used = self.used_among(&order, &chosen)?.len() as u16;
             let totals = refund_tender(&priced).totals(-priced.lines.amount, &priced.lines.payments);
             amounts.payments.extend(totals.to_payments());
+            amounts.amount -= priced.lines.amount;
             amounts.cards += priced.paid_by_cards();
             let is_empty = chosen.is_empty() && priced.lines.amount == 0;
             let undo = ReturnTarget::Tickets(Box::new(order), chosen);
@@ -119,7 +117,7 @@ impl LedgerEntry<'_> {
         if !has_effect {
             return Err(Refusal::NotBooked.into());
         }
-        at.check_totals(amounts.payments.iter().collect(), None)?;
+        at.check_totals(amounts.amount, amounts.payments.iter().collect(), None)?;
         Ok((returns, amounts))
     }
 
@@ -164,6 +162,7 @@ fn refund_tender(priced: &PricedReturn) -> Tender {
     match priced.method.as_deref() {
         Some(SPLIT_METHOD) => Tender::Split { card: 0, given: None },
         Some("card") => Tender::Card,
+        Some(INVOICE_METHOD) => Tender::Invoice { to: String::new() },
         _cash => Tender::Cash { given: None },
     }
 }

@@ -2,14 +2,13 @@
 
 use super::basket_items::OrderDraft;
 use super::baskets::{OpenTill, ReceiptPart};
-use crate::apply::office::invalid_refusal;
 use crate::apply::packages::CheckedPackage;
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::basket::{FeePart, share_order_fee};
-use crate::cards::{CardSplit, SaleItem, SplitRules};
+use crate::cards::{CardRefusal, CardSplit, SaleItem, SplitRules};
 use crate::change::OrderNotice;
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
+use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OrderId};
 use crate::office::OfficeRefusal;
 use crate::office::allotment::CounterSale;
@@ -34,23 +33,22 @@ impl LedgerEntry<'_> {
         let given = match request.tender {
             Tender::Cash { given } | Tender::Split { given, .. } => given,
             Tender::Card => None,
-            Tender::Free { .. } if !has_cards => {
-                request.permissions.require(ClerkPermission::Comp).map(|()| None)?
+            Tender::Free { .. } | Tender::Invoice { .. } if has_cards => {
+                return Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
             }
-            // Each order would get its own invoice, but only the first has the receivable.
-            Tender::Free { .. } | Tender::Invoice { .. } => {
-                return Err(invalid_refusal("this sale must be paid in cash or by card"));
-            }
+            Tender::Free { .. } => request.permissions.require(ClerkPermission::Comp).map(|()| None)?,
+            Tender::Invoice { .. } => None,
         };
         let split = self.price_till_basket(&mut drafts, sale, kind)?;
         let payments = request.tender.sale_payments(split.rest, at.session.cash_increment)?;
         let totals = request.tender.totals(split.rest, &payments);
-        at.check_totals(totals, given)?;
+        at.check_totals(split.rest, totals, given)?;
         if totals.card > 0 && at.till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS {
             return Err(OfficeRefusal::CardsOpen.into());
         }
         if request.is_quote {
             return Ok(Ok(ExtendedOutcome::TillQuote(Box::new(BasketAmounts {
+                amount: split.rest,
                 payments: totals.to_payments(),
                 cards: split.parts.iter().map(|part| part.amount).sum(),
                 prices: drafts.iter().flat_map(|draft| &draft.places).map(|place| place.price).collect(),
@@ -150,6 +148,11 @@ impl LedgerEntry<'_> {
         split: &CardSplit,
         payments: Vec<TillPayment>,
     ) -> Result<(), FatalError> {
+        if let ([order], []) = (orders.as_mut_slice(), split.parts.as_slice()) {
+            order.add_till_payments(payments);
+            let notice = self.book_sale(order, false)?;
+            return self.save_counter_order(order, notice);
+        }
         for order in &mut orders {
             // The plan posts the sale.
             order.postings.retain(|posting| posting.remark.is_some());
@@ -187,8 +190,8 @@ fn divide_payment(
         let amount = order.total - split.paid_for(index);
         let card = amount.min(card_left);
         card_left -= card;
-        let share =
-            PaymentTotals { cash: amount - card, card, rounding: if is_last { totals.rounding } else { 0 } };
+        let cash = if matches!(tender, Tender::Invoice { .. }) { 0 } else { amount - card };
+        let share = PaymentTotals { cash, card, rounding: if is_last { totals.rounding } else { 0 } };
         let mut tender = tender.clone();
         if let Tender::Cash { given } | Tender::Split { given, .. } = &mut tender {
             *given = given.filter(|_given| is_last).map(|given| given - totals.cash + share.cash);

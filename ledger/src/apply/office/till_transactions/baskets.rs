@@ -40,8 +40,12 @@ impl OpenTill<'_> {
     }
 
     /// Checks the trade's money against the clerk's screen, the customer's cash and the drawer.
-    pub(super) fn check_totals(&self, totals: PaymentTotals, given: Option<i64>) -> Result<(), ApplyError> {
-        let due = totals.cash + totals.card;
+    pub(super) fn check_totals(
+        &self,
+        due: i64,
+        totals: PaymentTotals,
+        given: Option<i64>,
+    ) -> Result<(), ApplyError> {
         if self.request.expected.is_some_and(|expected| expected != due) {
             return Err(OfficeRefusal::OtherAmount { due }.into());
         }

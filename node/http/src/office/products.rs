@@ -1,0 +1,274 @@
+//! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
+
+use marquee_ledger::card_products::CardProductKind;
+use marquee_ledger::cards::{CardRefusal, CardStatus};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::ids::CardId;
+use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::packages::{PackageKind, PackageOffer};
+use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
+use marquee_services::office::{read_ledger, search};
+use marquee_services::selling::gift_cards::parse_code;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::fields::NAME_CHARS_MAX;
+use super::offices::OfficePrice;
+use super::staff::office_venue;
+use super::tills::TillContext;
+use crate::api::display_text::format_seat;
+use crate::api::timestamps::format_timestamp;
+use crate::catalog::halls::run_blocking;
+use crate::extract::{Json, PagedList, Pagination, Query};
+use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
+use crate::selling::bookings::validate_line;
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::TILL_PRODUCTS, routes!(list_till_products))
+        .api_route(&routes::TILL_RENEWALS, routes!(find_till_renewals))
+        .api_route(&routes::TILL_BALANCE_CHECKS, routes!(check_balance_at_till))
+}
+
+/// The products that a till sells besides single tickets.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillProducts {
+    /// The packages that are on sale or can be renewed.
+    packages: Vec<TillPackage>,
+    /// The gift cards and passes that are on sale.
+    cards: Vec<TillCardProduct>,
+}
+
+/// A series or a choose-your-own package.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillPackage {
+    #[schema(value_type = String)]
+    id: PackageId,
+    name: String,
+    /// The number of events to choose; null for a series.
+    min_events: Option<u8>,
+    /// Whether subscribers can renew now.
+    has_renewals: bool,
+    /// The remaining performances, earliest first.
+    #[schema(value_type = Vec<String>)]
+    performance_ids: Vec<PerformanceId>,
+    /// The website's price for a seat in the series, or for one chosen event. A quote has the till's exact price.
+    prices: Vec<OfficePrice>,
+}
+
+/// A gift card or pass. Amounts are in minor units.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillCardProduct {
+    #[schema(value_type = String)]
+    id: PerformanceId,
+    name: String,
+    #[schema(value_type = String)]
+    currency: Currency,
+    /// The lowest amount.
+    min: i64,
+    /// The highest amount. For a pass, it equals `min`.
+    max: i64,
+    /// Amounts to suggest.
+    suggested: Vec<i64>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RenewalSearch {
+    /// The package to renew.
+    #[param(value_type = String)]
+    package_id: PackageId,
+    /// Words from the subscriber's name or e-mail address.
+    q: Option<String>,
+}
+
+/// A subscriber who has not renewed yet.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillRenewal {
+    #[schema(value_type = String)]
+    id: RenewalId,
+    /// The subscriber's name, or else their e-mail address.
+    name: String,
+    /// Last season's seats.
+    seats: Vec<TillRenewalSeat>,
+}
+
+/// A subscriber's seat or standing ticket.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillRenewalSeat {
+    /// The id of the seat or area.
+    id: String,
+    /// The seat's label.
+    place: String,
+    /// The concession's key.
+    concession: String,
+}
+
+/// The gift card or pass to check.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TillBalanceForm {
+    /// The scanned or typed code. A till needs no PIN.
+    code: String,
+}
+
+/// A gift card or pass that can pay.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillBalance {
+    #[schema(value_type = String)]
+    id: CardId,
+    /// The last characters of the code.
+    suffix: String,
+    #[schema(value_type = String)]
+    currency: Currency,
+    /// The available amount in minor units.
+    balance: i64,
+    /// The visits that a pass has left; null for other cards.
+    visits: Option<i64>,
+    /// Null if the card does not expire.
+    expires_at: Option<String>,
+}
+
+/// List a till's packages, gift cards and passes
+#[utoipa::path(
+    get, path = routes::TILL_PRODUCTS.path, tag = "box office",
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 200, description = "The products", body = TillProducts)),
+)]
+async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>, Problem> {
+    let venue = own_venue(&at)?;
+    let TillContext { app, till, texts, .. } = at;
+    let now_ms = app.replica.now_ms();
+    let mut packages = Vec::new();
+    for package in read_ledger(&app.replica, |ledger| ledger.packages(venue))? {
+        let has_renewals = package.accepts_renewals(now_ms);
+        if !has_renewals && package.check_on_sale(now_ms).is_err() {
+            continue;
+        }
+        let PackageOffer { package, dates, prices, .. } =
+            read_ledger(&app.replica, |ledger| ledger.package_offer(package, now_ms))?;
+        let min_events = if let PackageKind::Choice { min_events } = package.definition.kind {
+            Some(min_events)
+        } else {
+            None
+        };
+        let prices = prices.into_iter().map(|price| OfficePrice {
+            price_category: price.category,
+            concession_name: texts.word("concession", &price.ticket_type),
+            concession: price.ticket_type,
+            amount: price.amount / i64::from(min_events.unwrap_or(1)),
+        });
+        let name = package.definition.name;
+        packages.push(TillPackage {
+            id: package.id,
+            name,
+            min_events,
+            has_renewals,
+            performance_ids: dates,
+            prices: prices.collect(),
+        });
+    }
+    packages.retain(|package| !package.prices.is_empty());
+    let venue = office_venue(&app, till.office())?.id;
+    let mut cards = Vec::new();
+    for (id, product) in
+        app.replica.catalog_cache().read().card_products(venue).filter(|found| found.1.is_on_sale)
+    {
+        let price = product.price(None).unwrap_or(0);
+        let (min, max, suggested) = if let CardProductKind::GiftCard { suggested, min, max } = &product.kind {
+            (*min, *max, suggested.clone())
+        } else {
+            (price, price, Vec::new())
+        };
+        cards.push(TillCardProduct {
+            id,
+            name: product.name.clone(),
+            currency: product.currency,
+            min,
+            max,
+            suggested,
+        });
+    }
+    Ok(axum::Json(TillProducts { packages, cards }))
+}
+
+/// Find subscribers to renew at a till
+#[utoipa::path(
+    get, path = routes::TILL_RENEWALS.path, tag = "box office",
+    params(("id" = String, Path, description = "The till's id"), RenewalSearch, Pagination),
+    responses((status = 200, description = "The matching open renewals", body = PagedList<TillRenewal>)),
+)]
+async fn find_till_renewals(
+    at: TillContext,
+    Query(RenewalSearch { package_id, q }): Query<RenewalSearch>,
+    page: Pagination,
+) -> Result<axum::Json<PagedList<TillRenewal>>, Problem> {
+    let venue = own_venue(&at)?;
+    let words = validate_line(&q.unwrap_or_default(), "/q", NAME_CHARS_MAX)?;
+    let package = read_ledger(&at.app.replica, |ledger| ledger.package(package_id))?;
+    let performance = package
+        .filter(|package| package.id.partition() == venue)
+        .and_then(|package| package.definition.performances.last().copied());
+    let map = SeatResolver::for_published_or_draft(
+        &at.app,
+        performance.ok_or_else(|| Problem::not_found("package"))?,
+    )?
+    .map;
+    let replica = at.app.replica.clone();
+    let after = page.decode_cursor::<RenewalId>()?;
+    let limit = page.limit;
+    let found =
+        run_blocking(move || Ok(search::find_open_renewals(&replica, package_id, &words, after, limit)?))
+            .await?;
+    let next = found.last().map(|last| last.id).filter(|_id| found.len() == limit);
+    let seat = |(place, concession): (SeatOrArea, String)| {
+        let id = match place {
+            SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
+            SeatOrArea::Area(area) => map.id_prefix().area_id(area),
+        };
+        TillRenewalSeat { id: id.to_string(), place: format_seat(at.texts, &map, place), concession }
+    };
+    let items = found.into_iter().map(|renewal| TillRenewal {
+        id: renewal.id,
+        name: if renewal.buyer.name.is_empty() { renewal.buyer.email } else { renewal.buyer.name },
+        seats: renewal.seats.into_iter().map(seat).collect(),
+    });
+    Ok(axum::Json(PagedList::new(items.collect(), next)))
+}
+
+/// Check a gift card or pass at a till
+///
+/// A card that cannot pay gets the same error as in a sale.
+#[utoipa::path(
+    post, path = routes::TILL_BALANCE_CHECKS.path, tag = "box office", request_body = TillBalanceForm,
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 200, description = "The balance", body = TillBalance)),
+)]
+async fn check_balance_at_till(
+    at: TillContext,
+    Json(form): Json<TillBalanceForm>,
+) -> Result<axum::Json<TillBalance>, Problem> {
+    let venue = own_venue(&at)?;
+    let entered = parse_code(&form.code)?.credential("");
+    let replica = &at.app.replica;
+    let state = read_ledger(replica, |ledger| ledger.find_card(venue, &entered, false, replica.now_ms()))??;
+    if state.status != CardStatus::Active {
+        return Err(CardRefusal::Unusable(state.status).into());
+    }
+    Ok(axum::Json(TillBalance {
+        id: state.card.id,
+        suffix: state.card.suffix().to_owned(),
+        currency: state.card.currency,
+        balance: state.available,
+        visits: state.visits_left(),
+        expires_at: state.card.expires_at_ms.map(format_timestamp),
+    }))
+}
+
+fn own_venue(at: &TillContext) -> Result<u32, OfficeRefusal> {
+    let office = at.till.office();
+    if office.is_venue_office() { Ok(office.venue()) } else { Err(OfficeRefusal::OtherOffice) }
+}
