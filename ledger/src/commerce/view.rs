@@ -206,13 +206,13 @@ impl<'o> PurchaseView<'o> {
     /// Returns the most that a [`TillSettlement`](super::TillSettlement) can take for an invoice or bank transfer.
     #[must_use]
     pub fn due_at_till(&self) -> i64 {
-        if self.allows_corrections() { self.order.open_amount() } else { 0 }
+        if self.allows_corrections() { self.payer().open_amount() } else { 0 }
     }
 
     /// Returns the amount that a [`TillSettlement`](super::TillSettlement) pays out.
     #[must_use]
     pub fn owed_at_till(&self) -> i64 {
-        if self.allows_corrections() { self.order.owed_at_till() } else { 0 }
+        if self.allows_corrections() { self.payer().owed_at_till() } else { 0 }
     }
 
     /// Returns the name and open amount of each add-on that ends if `hold` replaces tickets of this order.
@@ -229,6 +229,10 @@ impl<'o> PurchaseView<'o> {
             Some((state.missing_add_on(id, &pricing.lines)?.name.clone(), state.line(id).open().gross()))
         };
         lines.into_iter().filter_map(describe).collect()
+    }
+
+    fn payer(&self) -> &Order {
+        self.orders().iter().find(|order| order.id == self.order.payer_id()).unwrap_or(self.order)
     }
 
     fn allows_corrections(&self) -> bool {

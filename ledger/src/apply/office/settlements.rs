@@ -26,7 +26,7 @@ impl LedgerEntry<'_> {
         check_same_venue(id.office(), settlement.order.partition(), Refusal::UnknownOrder)?;
         let mut till: Till = self.tables.offices.one(id.office().0, id.number().into())?.unwrap_or_default();
         let session = till.session.ok_or(OfficeRefusal::TillClosed)?;
-        let mut order = self.load_order(settlement.order)?;
+        let mut order = self.payer_of(self.load_order(settlement.order)?)?;
         let payment = check_payment(settlement, &session, &order)?;
         // The receipt has no tax, because the sale or cancellation has already recorded it.
         let lines = ReceiptLines {
