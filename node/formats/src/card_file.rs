@@ -199,3 +199,24 @@ fn parse_count(row: &Row<'_, Field>, field: Field) -> Result<Option<u16>, CellEr
             .ok_or_else(|| row.error(field, "is not a whole number")),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_unambiguous_valid_cards_are_read() {
+        let text = "Gutscheine 2026\nCode;Wert;Restwert;Status;Gültig bis;Besuche\n\
+            A001;50;12,50 €;aktiv;01.02.2030;\nA002;80;24;;;3\nA003;50;0;;;\nA004;50;50;gesperrt;;\n\
+            A005;50;5;;;\na-005;50;7;;;\n1,23E+17;50;5;;;\nA006;50;10;;;3\nA007;50;5;pending;;\nSumme;480;118,50;;;\n";
+        let (cards, file) =
+            read(text.as_bytes(), &BTreeMap::new(), "EUR".parse().unwrap(), &TimeZone::UTC, "DE").unwrap();
+        let terms: Vec<_> =
+            cards.iter().map(|card| (card.terms.amount, card.terms.pass, card.terms.expires_at_ms)).collect();
+        let february_2_ms = 1_896_220_800_000;
+        assert_eq!(terms, [(1_250, None, Some(february_2_ms)), (2_400, Some(PassTerms::new(800, 3)), None)]);
+        let lines: Vec<usize> = file.report.errors().iter().filter_map(|error| error.line).collect();
+        assert_eq!(lines, [7, 8, 9, 10, 11]);
+        assert_eq!(file.report.tickets.skipped, 2);
+    }
+}

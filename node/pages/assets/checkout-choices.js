@@ -28,7 +28,10 @@ let isEdited = false;
 let queued;
 
 order.addEventListener("input", () => (isEdited = true));
-order.addEventListener("change", () => save());
+order.addEventListener("change", (event) => {
+  // A card is tried only on request, because its PIN may still follow.
+  if (!find("#card-box")?.contains(/** @type {Node} */ (event.target))) save();
+});
 order.addEventListener("keydown", (event) => {
   // Enter would otherwise place the order.
   if (event.key !== "Enter" || !(event.target instanceof HTMLInputElement)) return;
@@ -95,8 +98,9 @@ function show(page) {
   markLimits(order);
   if (wasOpen) find("#code-box")?.setAttribute("open", "");
   if (focused) (document.getElementById(focused) ?? find("#code-button, #remove-code"))?.focus({ preventScroll: true });
+  if (focused?.includes("card-")) (find("#card-box[open] #card-code") ?? find("#card-box summary"))?.focus({ preventScroll: true });
   find("#checkout-notices > *")?.scrollIntoView({ block: "nearest" });
-  say(find(".fault", order)?.textContent ?? find(".total", order).innerText);
+  say(find(".fault", order)?.textContent ?? (find("#rest") ?? find(".total", order)).innerText);
   noteCheckout(find("[data-hold]", page).dataset);
   showPayment(page);
 }

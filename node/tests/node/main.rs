@@ -51,6 +51,7 @@ mod extended_commands;
 mod follow_up;
 mod forecast;
 mod gateway_jobs;
+mod gift_cards;
 mod holder_notifications;
 mod holds;
 mod host_fixture;

@@ -30,6 +30,7 @@ export const CUSTOMER_PAGES = [
   { name: "person", path: () => "/people/Buster%20Keaton" },
   { name: "following", path: async (world) => { await world.film(); return "/account/following"; }, as: "customer", unlisted: true },
   { name: "lists", path: async (world) => { await world.film(); return "/account/lists"; }, as: "customer", unlisted: true },
+  { name: "card-balance", path: ({ venue }) => `/venues/${venue}/balance`, unlisted: true },
   { name: "venue", path: ({ venue }) => `/venues/${venue}` },
   { name: "cinema", path: async (world) => `/venues/${await world.cinema()}` },
   { name: "performance", path: ({ performance }) => `/performances/${performance}`, unlisted: true, ready: SEATS_READY },
@@ -129,6 +130,10 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-office", path: ({ venue }) => `/organizer/venues/${venue}/office`, ready: "#performance-details .door-rules" },
   { name: "organizer-venue-pictures", path: ({ venue }) => `/organizer/venues/${venue}/pictures`, ready: ".album[data-ready]" },
   { name: "organizer-venue-terms", path: ({ venue }) => `/organizer/venues/${venue}/terms` },
+  { name: "organizer-gift-cards", path: () => "/organizer/gift-cards" },
+  { name: "organizer-gift-card", path: async (world) => `/organizer/gift-cards/${await world.issuedCard(world.venue)}` },
+  { name: "organizer-gift-card-new", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/new` },
+  { name: "organizer-gift-card-import", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/import` },
   { name: "organizer-default-terms", path: () => "/organizer/terms" },
   { name: "organizer-price-list", path: async (world) => `/organizer/price-lists/${await world.priceList()}` },
   { name: "organizer-price-list-deletion", path: async (world) => `/organizer/price-lists/${await world.priceList()}/deletion` },
@@ -279,6 +284,11 @@ export async function furnish(node) {
       node.txtRecords.add(records[0].value);
       await organizer("POST", `/v1/organizations/${id}/host-name/verification`);
       return id;
+    },
+    /** @param {string} venueId */
+    async issuedCard(venueId) {
+      const organizer = await signedIn(node, "organizer");
+      return (await organizer("POST", "/v1/gift-cards", { venue_id: venueId, currency: "USD", amount: 2500, reason: "Raffle" })).id;
     },
     async priceList() {
       const organizer = await signedIn(node, "organizer");

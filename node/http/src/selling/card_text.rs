@@ -1,8 +1,8 @@
 //! The wording of the parts that gift cards and passes pay or get back.
 
-use marquee_ledger::Currency;
-use marquee_ledger::cards::CardRefund;
+use marquee_ledger::cards::{CardCode, CardRefund};
 use marquee_ledger::commerce::{Purchase, PurchaseView, RefundPreview};
+use marquee_ledger::{Currency, Order};
 use marquee_texts::Texts;
 
 /// Names a gift card, or a pass with a number of its visits.
@@ -44,6 +44,28 @@ pub fn describe_card_refunds(texts: Texts, view: &PurchaseView<'_>, preview: &Re
         .iter()
         .map(|refund| describe_card_refund(texts, &state.purchase, refund, view.order().currency))
         .collect()
+}
+
+/// Announces credit, with its code if the reader may see that.
+#[must_use]
+pub fn describe_credit(texts: Texts, amount: &str, venue: &str, code: Option<CardCode>) -> String {
+    let mut sentences = vec![texts.with2("cards-credit-given", "amount", amount, "venue", venue)];
+    sentences.extend(code.map(|code| texts.with("cards-credit-code", "code", code.reveal())));
+    sentences.join(" ")
+}
+
+/// Adds the part that cards paid to the description of an order's `other` payment.
+#[must_use]
+pub fn with_card_part(texts: Texts, order: &Order, other: String) -> String {
+    let paid = order.paid_by_cards();
+    if paid == 0 {
+        return other;
+    }
+    let cards = texts.with("cards-paid", "amount", texts.money(paid, order.currency));
+    match order.amount_due() - paid {
+        ..=0 => cards,
+        rest => format!("{cards} · {}: {other}", texts.money(rest, order.currency)),
+    }
 }
 
 pub(super) fn refund_label(texts: Texts, purchase: &Purchase, refund: &CardRefund) -> String {

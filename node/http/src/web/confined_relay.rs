@@ -249,6 +249,7 @@ impl<'r> ConfinedRelay<'r> {
             "marquee_offer" => is_own_path || path == BOOKINGS_PATH,
             "marquee_buyer" | "marquee_checkout" | "marquee_code" | "marquee_held" | "marquee_order"
             | "marquee_paid" | "marquee_ticket" => is_own_path,
+            cookies::GIFT_CARDS_COOKIE => is_own_path,
             "marquee_basket" | "marquee_return" => path == "/",
             _ => path == "/" && venue_of_room_cookie(name) == Some(self.venue),
         };

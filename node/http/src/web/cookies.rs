@@ -21,6 +21,8 @@ pub(crate) const REFRESH_TOKEN_COOKIE: &str = "marquee_refresh";
 pub const LANGUAGE: &str = "marquee_lang";
 /// The cookie with the location that the visitor entered on the home page.
 pub const LOCATION: &str = "marquee_place";
+/// The gift cards that were applied in a checkout. It is scoped to that checkout's path.
+pub const GIFT_CARDS_COOKIE: &str = "marquee_cards";
 /// A longer location cookie is ignored.
 const LOCATION_BYTES_MAX: usize = 512;
 

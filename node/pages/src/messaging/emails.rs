@@ -40,6 +40,7 @@ use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
 use crate::messaging::basket_emails::{is_covered, mention_others};
+use crate::messaging::card_refunds::{CardRefundTexts, possible_card_refund};
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
@@ -352,7 +353,13 @@ impl MessageComposer {
         }
         let may_be_split = order.has_other_orders()
             && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. });
-        let purchase = if may_be_split { self.fetch_purchase(id).await? } else { None };
+        let card_refund = possible_card_refund(&order, notice);
+        let purchase =
+            if may_be_split || card_refund.is_some() { self.fetch_purchase(id).await? } else { None };
+        let cards = match &purchase {
+            Some(state) => self.card_refund_texts(texts, &order, state, &showing.venue.facts.name).await?,
+            None => CardRefundTexts::default(),
+        };
         let orders = purchase.map_or_else(Vec::new, |purchase| purchase.orders);
         if is_stated_elsewhere(&order, notice, &orders) {
             return Ok(None);
@@ -366,7 +373,12 @@ impl MessageComposer {
             bank: bank.as_ref(),
         }
         .compose_notice(notice);
-        words.paragraphs.extend(describe_other_refunds(texts, &order, notice, &orders));
+        if let Some(sentence) = card_refund.and_then(|refund| cards.get(id, refund)) {
+            // The last paragraph only says that the refund was paid another way.
+            words.paragraphs.pop();
+            words.paragraphs.push(sentence);
+        }
+        words.paragraphs.extend(describe_other_refunds(texts, &order, notice, &orders, &cards));
         let branding =
             words.branding.insert(EmailBranding::for_seller(&self.0, texts, &showing, Some(&order)));
         branding.links.extend(self.resubscribe_offer(texts, to, &showing)?);

@@ -1,6 +1,7 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
 mod basket_emails;
+mod card_refunds;
 mod email_branding;
 pub mod emails;
 mod embedded_tickets;

@@ -51,6 +51,7 @@ pub(crate) fn describe_exchange(texts: Texts, order: &Order) -> Vec<String> {
     let mut paragraphs = vec![texts.with("email-exchanged-words", "number", number)];
     let amounts = [
         ("email-exchange-paid", order.amount_due()),
+        ("cards-exchange-paid", order.paid_by_cards()),
         ("email-exchange-refund", replacement.refund),
         ("email-exchange-retained", replacement.fee),
     ];

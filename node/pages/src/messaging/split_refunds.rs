@@ -10,6 +10,7 @@ use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::order_history::sum;
 use marquee_texts::Texts;
 
+use crate::messaging::card_refunds::CardRefundTexts;
 use crate::messaging::refund_text::describe_refund;
 
 /// A refund from the payment of another order.
@@ -25,13 +26,16 @@ pub(super) fn describe_other_refunds(
     order: &Order,
     notice: OrderNotice,
     orders: &[Order],
+    cards: &CardRefundTexts,
 ) -> Vec<String> {
     let OrderNotice::Cancelled { refund } = notice else { return Vec::new() };
     let own = refund.and_then(|id| order.refunds.get(usize::from(id.0)));
     let (mut paragraphs, mut amounts) = (Vec::new(), Vec::<i64>::new());
     amounts.extend(own.map(|own| own.amount));
     for RefundPart { payer, id, refund } in other_refunds(order, own, orders) {
-        let Some(text) = describe_refund(texts, payer, id) else { continue };
+        let Some(text) = cards.get(payer.id, id).or_else(|| describe_refund(texts, payer, id)) else {
+            continue;
+        };
         let source = texts.with("email-refund-source", "number", BookingNumber::from(payer.id).to_string());
         paragraphs.push(format!("{source} {text}"));
         amounts.push(refund.amount);
@@ -75,6 +79,7 @@ fn other_refunds<'o>(order: &Order, own: Option<&Refund>, orders: &'o [Order]) -
     if postings().filter(|posting| sum(posting, PostingAccount::Sales) > 0).count() != 1 {
         return Vec::new();
     }
+    let mut listed = Vec::new();
     let parts = postings().filter_map(|posting| {
         // A till sends its own notices, and a bank's decision is no cancellation.
         let remark = posting.remark.as_ref().filter(|remark| {
@@ -82,9 +87,11 @@ fn other_refunds<'o>(order: &Order, own: Option<&Refund>, orders: &'o [Order]) -
         })?;
         let OrderAction::RefundedThrough { order: id, amount } = remark.deed else { return None };
         let payer = orders.iter().find(|payer| payer.id == id && payer.buyer.email == order.buyer.email)?;
-        let (index, refund) = (0..=u16::MAX)
-            .zip(&payer.refunds)
-            .find(|(_index, refund)| (refund.requested_at_ms, refund.amount) == (at_ms, amount))?;
+        let (index, refund) = (0..=u16::MAX).zip(&payer.refunds).find(|(index, refund)| {
+            (refund.requested_at_ms, refund.amount) == (at_ms, amount) && !listed.contains(&(id, *index))
+        })?;
+        // A gift card and the gateway can get equal amounts.
+        listed.push((id, index));
         Some(RefundPart { payer, id: RefundId(index), refund })
     });
     parts.collect()

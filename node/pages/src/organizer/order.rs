@@ -5,6 +5,7 @@ use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
 use marquee_http::extract::{CanonicalUrl, Id};
+use marquee_http::selling::card_text::with_card_part;
 use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
@@ -268,7 +269,7 @@ pub(super) async fn show_order(
         total: localizer.format_money(order.total, order.currency),
         breakdown: OrderLinesView::new(localizer, &purchase, &seats),
         platform_fee: view.platform_fee.map(|fee| (money(fee), money(order.refunded_platform_fee()))),
-        payment: describe_payment(localizer, order),
+        payment: with_card_part(localizer.texts(), order, describe_payment(localizer, order)),
         payer: order.is_basket_member().then(|| {
             (BookingNumber::from(order.payer_id()).to_string(), organizer.order_path(order.payer_id()))
         }),
@@ -474,6 +475,7 @@ fn describe_payment(localizer: &Localizer, order: &Order) -> String {
             &localizer.format_money(order.receivable(), order.currency),
         ),
         PaymentStatus::Free if order.replacement().is_some() => localizer.t("exchange-paid-by-credit"),
+        PaymentStatus::Free if order.total > 0 => localizer.t("invoicing-tender-gift-card"),
         PaymentStatus::Free => localizer.t("org-payment-free"),
         PaymentStatus::Pending => localizer.t("org-payment-pending"),
         PaymentStatus::ActionRequired { .. } => localizer.t("org-payment-action"),

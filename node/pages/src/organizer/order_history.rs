@@ -255,6 +255,9 @@ impl OrderHistory<'_> {
                 (self.with_amount("org-history-charged-back", -gateway), by_gateway)
             }
             (0, _, 0) if is_dispute => return None,
+            (0, _, 0) if is_capture && credited == 0 && order.paid_by_cards() > 0 => {
+                (self.with_amount("cards-paid", order.paid_by_cards()), Vec::new())
+            }
             (0, _, _) if sum(posting, PostingAccount::Exchange) != 0 => return None,
             (0, ..=-1, 0) => (self.with_amount("org-history-invoiced", -sales), Vec::new()),
             (1.., ..=-1, 0) if order.is_paid_at_counter() => {
@@ -286,7 +289,8 @@ impl OrderHistory<'_> {
     fn describe_cancellation(&self, posting: &Posting) -> String {
         let localizer = self.localizer;
         let money = |amount: i64| localizer.format_money(amount, self.order.currency);
-        let refund = money(-sum(posting, PostingAccount::Owed));
+        // A refund to a gift card is paid at once, so it is never owed.
+        let refund = money(-sum(posting, PostingAccount::Owed) - sum(posting, PostingAccount::Bank));
         let refund = match -sum(posting, PostingAccount::Fees) {
             0 => refund,
             fee => localizer.with2("org-history-kept", "back", &refund, "fee", &money(fee)),

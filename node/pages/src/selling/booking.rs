@@ -16,6 +16,7 @@ use marquee_http::api::display_text::{
 };
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
+use marquee_http::selling::card_text::with_card_part;
 use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_http::selling::sold_cards::wording;
 use marquee_http::{hashed_text, selling::guest_tokens};
@@ -50,7 +51,8 @@ use crate::selling::exchange::exchangeable_tickets;
 use crate::selling::exchange_review::{ExchangeLink, show_completion};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{
-    PaymentNotice, RefundView, build_balance_notices, build_extras_notice, build_payment_notice, refund_view,
+    PaymentNotice, RefundView, build_balance_notices, build_credit_notices, build_extras_notice,
+    build_payment_notice, refund_view,
 };
 use crate::selling::purchase_dates::{PurchaseDate, booking_path, checkout_orders, has_own_page};
 use crate::selling::remembered_bookings;
@@ -347,6 +349,7 @@ fn build_page(
     // Staff may have given another order of the purchase to somebody else.
     let own: Vec<Order> =
         purchase.orders().iter().filter(|other| other.buyer.email == order.buyer.email).cloned().collect();
+    let credits = build_credit_notices(page_context, &purchase, &details.venue.facts.name)?;
     let mut purchase = PurchaseSummary::new(&page_context.app, texts, order, &own)?;
     let dates = PurchaseDate::list(page_context, order, &own);
     if !dates.is_empty() {
@@ -386,6 +389,7 @@ fn build_page(
         hold_is_open,
         notices: payment_notice
             .into_iter()
+            .chain(credits)
             .chain(build_balance_notices(texts, order))
             .chain(build_extras_notice(texts, &page_context.app.selling.inherited_extras(order)?))
             .collect(),
@@ -425,6 +429,7 @@ fn build_page(
             .collect(),
         shows_purchase: own.len() > together.len()
             || purchase.payments.len() > 1
+            || order.paid_by_cards() > 0
             || !order.refunds.is_empty(),
         purchase,
         summary,
@@ -557,6 +562,7 @@ fn needs_auto_refresh(order: &Order) -> bool {
 pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
     let key = match &order.payment {
         PaymentStatus::Free if order.replacement().is_some() => "exchange-paid-by-credit",
+        PaymentStatus::Free if order.total > 0 => "invoicing-tender-gift-card",
         PaymentStatus::Free => "payment-free",
         _ if order.awaits_transfer() => "bank-transfer-awaited",
         _ if order.has_missed_transfer() => "bank-transfer-ended",
@@ -569,7 +575,7 @@ pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
         PaymentStatus::Invoiced => "payment-invoiced",
         PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),
     };
-    texts.t(key).into_owned()
+    with_card_part(texts, order, texts.t(key).into_owned())
 }
 
 /// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few

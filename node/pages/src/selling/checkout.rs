@@ -8,6 +8,7 @@ use axum::response::Response;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::campaigns::visitor_campaign;
+use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
@@ -63,6 +64,7 @@ pub(crate) async fn show_checkout(
     page_context: PageContext,
     Id(id): Id<HoldId>,
     Query(query): Query<CheckoutQuery>,
+    headers: HeaderMap,
 ) -> Result<Response, Problem> {
     if let Some(secret) = guest_tokens::decode(&query.key) {
         return Ok(open_checkout(&page_context, id, secret));
@@ -87,6 +89,7 @@ pub(crate) async fn show_checkout(
         return Ok(redirect_to(&checkout_path(&basket.ids())));
     };
     let mut form = CheckoutForm::default();
+    form.cards = cookies::get(&headers, cookies::GIFT_CARDS_COOKIE).unwrap_or_default().to_owned();
     if hold.is_reservation()
         && let Some(order) = read_ledger(&page_context.app.replica, |ledger| ledger.phone_order(id))?
     {
@@ -193,8 +196,10 @@ pub(crate) async fn place_order(
     basket.lines.retain(|line| shown.contains(&line.id));
     // The buyer has not seen the total of choices that were never saved.
     match Box::pin(apply_choices(&page_context, &basket, form)).await {
-        Ok(false) => {}
-        Ok(true) => return show_again(&page_context, id, form, StatusCode::OK, Feedback::review()).await,
+        Ok(false) if !form.has_unapplied_card() => {}
+        Ok(_is_changed) => {
+            return show_again(&page_context, id, form, StatusCode::OK, Feedback::review()).await;
+        }
         Err(problem) => return show_rejection(&page_context, &basket, form, problem, identity).await,
     }
     let problem = match book(&page_context, &basket, &posted, &storefront, &headers).await {
@@ -228,11 +233,14 @@ async fn book(
     let form = &posted.form;
     let first = basket.first();
     // A free order never reaches the gateway.
-    let is_free = basket.lines.iter().all(|line| line.hold.amount_due() == 0);
+    let rest = form.field("expected_rest").parse::<i64>().ok();
+    let is_free = rest == Some(0) || basket.lines.iter().all(|line| line.hold.amount_due() == 0);
     let method = if form.method.is_empty() && is_free { "hosted" } else { form.method.as_str() };
     let method = if form.is_paid_later() && !is_free { BANK_TRANSFER_GATEWAY } else { method };
     let mut input = OrderInput::new(storefront.bookings_url());
     input.method = Some(method.to_owned());
+    input.gift_cards = form.applied_cards();
+    input.expected_rest = rest;
     let is_single = basket.lines.len() == 1 && !first.hold.is_package();
     // An exchange keeps the buyer and the answers of the old order.
     if first.hold.exchange.is_none() {

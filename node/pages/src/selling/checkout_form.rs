@@ -24,6 +24,9 @@ pub(crate) struct CheckoutForm {
     pub(super) name: String,
     #[serde(default)]
     pub(super) method: String,
+    /// See [`applied_cards`](Self::applied_cards).
+    #[serde(default)]
+    pub(super) cards: String,
     #[serde(default)]
     pub(super) marketing_consent: String,
     /// The fields that depend on the sales rules, such as `type.0`, `add_on.KEY` and `answer.KEY`.

@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use super::bank_transfer::BankTransferChoice;
 use super::basket::{Basket, BasketLine, format_holds};
 use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
+use super::checkout_cards::CardsView;
 use super::checkout_choices::can_change;
 use super::checkout_codes::CodeView;
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
@@ -61,12 +62,13 @@ struct CheckoutPage {
     lines: Vec<LineView>,
     donation: Option<DonationView>,
     code: CodeView,
+    cards: CardsView,
     lost: Vec<LostLine>,
     other_baskets: Vec<BasketLink>,
     /// Leads to more performances that this basket can take.
     more_href: Option<String>,
     summary: OrderSummary,
-    /// The displayed total in minor units. An order for another total is rejected.
+    /// The total before passes, in minor units. An order for another total is rejected.
     expected_total: i64,
     is_free: bool,
     left_ms: u64,
@@ -157,6 +159,10 @@ pub(super) async fn render_checkout(
     let page = build_page(page_context, basket, form, feedback).await?;
     let mut response =
         allow_payment_form(page_context, &page, page_context.render_with_status(status, &page)?);
+    if page.cards.applied != form.cards {
+        let cookie = page_context.gift_cards_cookie(basket.id, &page.cards.applied);
+        response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    }
     response.headers_mut().extend(basket.cookie(page_context).map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
 }
@@ -221,10 +227,12 @@ async fn build_page(
     let deadline_ms = deadline_ms(basket, now_ms);
     let left_ms = deadline_ms.saturating_sub(now_ms);
     let extension_ms = extension_ms(basket, deadline_ms);
-    let priced = basket.priced_holds(page_context)?;
+    let mut priced = basket.priced_holds(page_context)?;
+    let expected_total: i64 = priced.iter().map(Hold::total).sum();
+    let cards = CardsView::new(page_context, basket, form, &mut priced)?;
     let order_lines: Vec<_> = priced.iter().flat_map(hold_lines).cloned().collect();
     let total: i64 = priced.iter().map(Hold::total).sum();
-    let amount_due: i64 = priced.iter().map(Hold::amount_due).sum();
+    let amount_due = cards.rest;
     let frame = page_context.event_layout(NavItem::Events, &details.event);
     let program = if frame.is_marketplace() {
         format!("/venues/{}", details.performance.venue)
@@ -263,7 +271,8 @@ async fn build_page(
         more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
         summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details))
             .with_cards(texts, basket.lines.iter().any(|line| line.details.is_undated())),
-        expected_total: total,
+        expected_total,
+        cards,
         is_free: amount_due == 0,
         left_ms,
         left_words: format_countdown(left_ms),

@@ -11,6 +11,7 @@ pub(crate) mod card_balance;
 pub(crate) mod card_shop;
 pub(crate) mod checkout;
 mod checkout_access;
+mod checkout_cards;
 mod checkout_choices;
 mod checkout_codes;
 mod checkout_form;

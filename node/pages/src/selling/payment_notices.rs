@@ -2,17 +2,24 @@
 
 use std::borrow::Cow;
 
+use marquee_http::Problem;
+use marquee_http::selling::card_text::describe_credit;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::Order;
+use marquee_ledger::cards::CardOrigin;
+use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::debts::DebtKind;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::rules::DisputeState;
+use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::permissions::OrderRole;
 use marquee_texts::Texts;
 
 use crate::selling::booking::{StatusBadge, translate_reason};
 use crate::selling::checkout_page::selection_path;
+use crate::web::visit::PageContext;
 
 /// An explanation shown in addition to the booking's status.
 pub(super) struct PaymentNotice {
@@ -133,6 +140,41 @@ pub(super) fn build_balance_notices(texts: Texts, order: &Order) -> Vec<PaymentN
         link: None,
     })
     .collect()
+}
+
+/// Shows the unspent credit from a purchase's refunds. Staff do not see its code, even with a booking link.
+pub(super) fn build_credit_notices(
+    page_context: &PageContext,
+    view: &PurchaseView<'_>,
+    venue: &str,
+) -> Result<Vec<PaymentNotice>, Problem> {
+    if view.state().is_none_or(|state| state.purchase.card_refunds.is_empty()) {
+        return Ok(Vec::new());
+    }
+    let app = &page_context.app;
+    let texts = page_context.texts();
+    let caller = page_context.credentials();
+    let order = view.order();
+    let is_buyer = app.selling.order_role(order, &caller) == Some(OrderRole::Buyer)
+        && caller.token.is_none_or(|token| !app.selling.is_member_link(order, token));
+    let mut notices = Vec::new();
+    for state in read_ledger(&app.replica, |ledger| ledger.cards_of_purchase(order, app.now_ms()))? {
+        let card = &state.card;
+        let is_own = view
+            .orders()
+            .iter()
+            .any(|payer| Some(payer.id) == card.order && payer.buyer.email == order.buyer.email);
+        if card.origin == CardOrigin::Credit && card.balance > 0 && is_own {
+            let code = card.code_for_buyer().filter(|_code| is_buyer);
+            notices.push(PaymentNotice {
+                kind: "good",
+                title: texts.t("cards-origin-credit"),
+                words: describe_credit(texts, &texts.money(card.balance, card.currency), venue, code),
+                link: None,
+            });
+        }
+    }
+    Ok(notices)
 }
 
 /// Lists the add-ons and donations that outlive the tickets of another booking of the purchase.

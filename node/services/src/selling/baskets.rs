@@ -7,6 +7,7 @@ use marquee_ledger::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order, OrderId, Refusal, RequestKey, levels,
 };
 
+use super::gift_cards::card_problem;
 use super::orders::{OrderWithReceipt, needs_invoice};
 use super::permissions::CallerCredentials;
 use super::{SalesError, SalesService};
@@ -119,6 +120,7 @@ pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
         ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(hold)) => {
             about_hold(Problem::new(kinds::PAID_SEPARATELY), hold)
         }
+        ExtendedRefusal::Card { index, reason } => card_problem(index, reason),
         other => Problem::unexpected(&other),
     }
 }

@@ -56,6 +56,7 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("PerformanceForm/on_sale_from", "the date must exist, and the sale must end after it starts"),
     ("PerformanceForm/on_sale_until", "the date must exist, and the sale must end after it starts"),
     ("PromoCodeForm", "discount, limits, venue and currency depend on each other and on the event"),
+    ("GiftCardForm", "the currency must exist and limits the amount, and the expiry must be in the future"),
     ("PromoPercent", "must be above 0"),
     ("TradeForm/is_exchange", "an exchange needs a sale and a return"),
     ("TillQuoteForm/is_exchange", "an exchange needs a sale and a return"),
@@ -201,7 +202,10 @@ async fn validation_matches_the_openapi_document() {
             continue;
         }
         // An import needs a file as its body.
-        if path == "/v1/imports" || (method, path) == ("post", "/v1/order-imports") {
+        if path == "/v1/imports"
+            || path.ends_with("/gift-card-imports")
+            || (method, path) == ("post", "/v1/order-imports")
+        {
             continue;
         }
         let mut usual = RequestInput::default();

@@ -49,3 +49,4 @@ cards-refund-as-credit = Als Guthaben erstatten
 cards-credit-consent = Wer Anspruch auf Geld hat, muss vorher zustimmen.
 cards-credit-hint = Statt Geld gibt es ein Guthaben für diese Spielstätte. Der Code steht in der E-Mail und auf der Buchungsseite.
 cards-credit-without-email = Diese Bestellung hat keine E-Mail-Adresse. Um das Guthaben zu übergeben, öffnen Sie die Karte in der Bestellung und ersetzen Sie den Code.
+cards-balance-page = Guthabenabfrage für Kunden

@@ -50,3 +50,16 @@ cards-refund-visits = { $count ->
 }
 cards-refund-amount = { $amount } gehen zurück auf den Gutschein …{ $suffix }.
 cards-as-credit = Als Guthaben
+cards-have = Mit Gutschein oder Mehrfachkarte zahlen
+cards-have-another = Weitere Karte einlösen
+cards-use = Einlösen
+cards-remove = Entfernen
+cards-rest = Noch zu zahlen
+cards-left-after = Danach übrig: { $left }
+cards-repriced = Ein Ticket mit Mehrfachkarte zählt mit dem Wert eines Besuchs, gegebenenfalls mit Aufpreis.
+cards-order-button = Mit Guthaben zahlungspflichtig bestellen
+cards-paid = { $amount } mit Gutschein oder Mehrfachkarte bezahlt
+cards-credit-given = Sie haben { $amount } Guthaben bei { $venue }.
+cards-credit-code = Lösen Sie den Code { $code } wie einen Gutschein ein, online oder an der Kasse.
+invoicing-tender-gift-card = Gutschein oder Mehrfachkarte
+cards-exchange-paid = Davon stammen { $amount } von einem Gutschein.

@@ -49,3 +49,4 @@ cards-refund-as-credit = Refund as credit
 cards-credit-consent = If the buyer is entitled to money, ask them first.
 cards-credit-hint = The buyer gets credit for this venue instead of money. Its code is in their e-mail and on their booking page.
 cards-credit-without-email = This order has no e-mail address. To hand over the credit, open its card from the order and replace the code.
+cards-balance-page = Balance page for customers

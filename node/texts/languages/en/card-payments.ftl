@@ -50,3 +50,16 @@ cards-refund-visits = { $count ->
 }
 cards-refund-amount = { $amount } goes back to gift card …{ $suffix }.
 cards-as-credit = As credit
+cards-have = Pay with a gift card or pass
+cards-have-another = Add another gift card or pass
+cards-use = Redeem
+cards-remove = Remove
+cards-rest = Left to pay
+cards-left-after = Left afterward: { $left }
+cards-repriced = A ticket paid with a pass counts at the value of one visit, plus any surcharge.
+cards-order-button = Order and pay with gift card or pass
+cards-paid = { $amount } paid by gift card or pass
+cards-credit-given = You have { $amount } in credit at { $venue }.
+cards-credit-code = Use the code { $code } like a gift card, online or at the box office.
+invoicing-tender-gift-card = Gift card or pass
+cards-exchange-paid = Of that, { $amount } came from a gift card.

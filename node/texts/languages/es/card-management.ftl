@@ -49,3 +49,4 @@ cards-refund-as-credit = Reembolsar como saldo a favor
 cards-credit-consent = Si el comprador tiene derecho al dinero, consúltele antes.
 cards-credit-hint = El comprador recibe saldo para este recinto en lugar de dinero. El código figura en su correo y en la página de su reserva.
 cards-credit-without-email = Este pedido no tiene dirección de correo. Para entregar el saldo, abra su tarjeta desde el pedido y sustituya el código.
+cards-balance-page = Página de saldo para clientes

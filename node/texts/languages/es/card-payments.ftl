@@ -50,3 +50,16 @@ cards-refund-visits = { $count ->
 }
 cards-refund-amount = Se devuelven { $amount } a la tarjeta regalo …{ $suffix }.
 cards-as-credit = Como saldo a favor
+cards-have = Pagar con tarjeta regalo o bono
+cards-have-another = Añadir otra tarjeta regalo o bono
+cards-use = Canjear
+cards-remove = Quitar
+cards-rest = Queda por pagar
+cards-left-after = Después quedará: { $left }
+cards-repriced = Una entrada pagada con bono cuenta por el valor de una visita, más el posible suplemento.
+cards-order-button = Comprar y pagar con tarjeta regalo o bono
+cards-paid = { $amount } pagados con tarjeta regalo o bono
+cards-credit-given = Tiene { $amount } de saldo a favor en { $venue }.
+cards-credit-code = Use el código { $code } como una tarjeta regalo, en línea o en taquilla.
+invoicing-tender-gift-card = Tarjeta regalo o bono
+cards-exchange-paid = De ese importe, { $amount } proceden de una tarjeta regalo.

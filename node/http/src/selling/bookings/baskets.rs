@@ -29,6 +29,12 @@ pub(super) struct BasketForm {
     holds: Vec<BasketHoldForm>,
     /// The payment method.
     payment: Option<PaymentMethodForm>,
+    /// Up to five codes of gift cards, credit or passes, as `CODE` or `CODE:PIN`. They pay first, and `payment` pays the
+    /// rest. Omit `payment` if they must pay for everything.
+    #[serde(default)]
+    gift_cards: Vec<String>,
+    /// The amount that the buyer agreed to pay besides `gift_cards`, in minor units. Another rest is rejected.
+    expected_rest: Option<i64>,
     /// E-mail address for the tickets. Required for guests; defaults to the account's.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
@@ -109,6 +115,8 @@ pub(super) async fn book_basket(
     input.contact = Contact::new(body.email, body.name);
     input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    input.gift_cards = body.gift_cards;
+    input.expected_rest = body.expected_rest;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     if let Some(payment) = body.payment {
         input.method = Some(payment.method);

@@ -91,6 +91,12 @@ struct BookHoldForm {
     hold_token: Option<String>,
     /// The payment method. Required, except for an exchange for which nothing is due.
     payment: Option<PaymentMethodForm>,
+    /// Up to five codes of gift cards, credit or passes, as `CODE` or `CODE:PIN`. They pay first, and `payment` pays the
+    /// rest. Omit `payment` if they must pay for everything.
+    #[serde(default)]
+    gift_cards: Vec<String>,
+    /// The amount that the buyer agreed to pay besides `gift_cards`, in minor units. Another rest is rejected.
+    expected_rest: Option<i64>,
     /// E-mail address for the tickets. Required for guests; defaults to the account's. An exchange keeps its buyer.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
@@ -246,6 +252,8 @@ async fn book_hold(
     let mut input = OrderInput::new(storefront.bookings_url());
     (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    input.gift_cards = body.gift_cards;
+    input.expected_rest = body.expected_rest;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     (input.method, input.gateway) =
         body.payment.map_or((None, None), |form| (Some(form.method), form.gateway));

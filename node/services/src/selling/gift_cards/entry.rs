@@ -5,12 +5,14 @@
 
 use std::time::Duration;
 
-use marquee_ledger::VenueId;
-use marquee_ledger::cards::{CardCredential, CardRefusal, CardState, MAX_CARDS_PER_PAYMENT};
+use marquee_ledger::cards::{CardCredential, CardRefusal, CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::promo_codes::code_key;
+use marquee_ledger::{Currency, Hold, VenueId};
+use marquee_payments::stripe;
 
 use super::parse_code;
 use crate::office::read_ledger;
+use crate::selling::baskets::basket_problem;
 use crate::selling::code_guesses::Guesser;
 use crate::{Problem, RequestContext, kinds};
 
@@ -33,11 +35,33 @@ pub fn card_balance(context: &RequestContext, venue: VenueId, entered: &str) -> 
     Ok(state)
 }
 
+/// Divides a basket's priced holds among cards, as ordering them would. Passes change the holds' prices.
+///
+/// # Errors
+/// If a card cannot pay, or the client has entered too many wrong ones.
+pub fn quote_cards(
+    context: &RequestContext,
+    entered: &[String],
+    holds: &mut [Hold],
+    currency: Currency,
+) -> Result<CardSplit, Problem> {
+    let venue = holds.first().ok_or_else(Problem::hold_expired)?.performance.partition();
+    let cards = enter_cards(context, venue, entered)?;
+    let minimum = if context.selling().gateway_name() == "stripe" {
+        stripe::minimum_charge(currency.code())
+    } else {
+        0
+    };
+    let now_ms = context.replica().now_ms();
+    read_ledger(context.replica(), |ledger| ledger.quote_cards(&cards, holds, minimum, now_ms))?
+        .map_err(basket_problem)
+}
+
 /// Hashes the cards of a payment. A wrong one is only counted: the ledger rejects it, unless the request is a retry.
 ///
 /// # Errors
 /// If there are too many cards, one is malformed or lacks its PIN, or the client has entered too many wrong ones.
-pub fn enter_cards(
+pub(crate) fn enter_cards(
     context: &RequestContext,
     venue: u32,
     entered: &[String],

@@ -11,7 +11,8 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
-pub use self::entry::{card_balance, enter_cards};
+pub(crate) use self::entry::enter_cards;
+pub use self::entry::{card_balance, quote_cards};
 pub(crate) use self::management::refund_to_credit;
 pub use self::management::{CardChange, VenueCards, change_card, load_card};
 use crate::{Problem, kinds};

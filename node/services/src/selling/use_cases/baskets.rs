@@ -10,6 +10,7 @@ use super::{OrderInput, hold_secret};
 use crate::office::read_ledger;
 use crate::quotas::Quotas;
 use crate::selling::baskets::{about_hold, basket_limit, basket_problem};
+use crate::selling::gift_cards::enter_cards;
 use crate::{Problem, RequestContext, kinds};
 
 /// A hold to order with others.
@@ -61,15 +62,23 @@ pub async fn book_basket(
     context: &RequestContext,
     key: Option<RequestKey>,
     items: Vec<BasketItem>,
-    input: OrderInput,
+    mut input: OrderInput,
 ) -> Result<PlacedBasket, Problem> {
     let first = items.first().filter(|_first| items.len() <= MAX_HOLDS).ok_or_else(basket_limit)?.hold;
+    let cards = enter_cards(context, first.partition(), &input.gift_cards)?;
+    let mut expected_rest = input.expected_rest;
+    if input.method.is_none() && !cards.is_empty() {
+        // Nothing reaches the gateway, because the cards must pay for everything.
+        input.method = Some("hosted".to_owned());
+        expected_rest = Some(0);
+    }
+    let skips_buyer = input.skips_buyer(context, first)?;
     if input.method.is_none() {
         return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
     }
     let (contact, placement) =
         input.validate(context, OrderSeats::Held { hold: first, secret: Secret(0) })?;
-    let buyer = contact.into_caller(context).await?;
+    let buyer = if skips_buyer { placement.buyer } else { contact.into_caller(context).await? };
     let mut holds = Vec::with_capacity(items.len());
     for BasketItem { hold, token, answers } in items {
         // Another venue may belong to another group.
@@ -83,6 +92,8 @@ pub async fn book_basket(
     }
     let mut basket = BasketOrder::new(holds, buyer, placement.payment);
     basket.campaign = placement.campaign;
+    basket.cards = cards;
+    basket.expected_rest = expected_rest;
 
     // A free hold has the same total at any size, so it must not grow after it has been counted.
     let ids: Vec<HoldId> = basket.holds.iter().map(|item| item.hold).collect();

@@ -12,7 +12,7 @@ use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::{Hold, HoldId, OrderId, PerformanceId, RequestKey};
 use marquee_state::accounts::Claims;
 
-use super::{Contact, admit_hold, hold_secret, seat_problem};
+use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, seat_problem};
 use crate::quotas::Quotas;
 use crate::selling::SalesError;
 use crate::selling::unpaid_limit::ClientNetwork;
@@ -39,6 +39,10 @@ pub struct OrderInput {
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order.
     pub extension: OrderExtension,
+    /// The gift cards and passes that pay first, each as `CODE` or `CODE:PIN`. Only existing holds take them.
+    pub gift_cards: Vec<String>,
+    /// The amount that the buyer agreed to pay besides the cards, in minor units.
+    pub expected_rest: Option<i64>,
     return_url: String,
 }
 
@@ -47,6 +51,13 @@ impl OrderInput {
     #[must_use]
     pub fn new(return_url: String) -> Self {
         Self { return_url, ..Self::default() }
+    }
+
+    /// An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
+    pub(super) fn skips_buyer(&self, context: &RequestContext, hold: HoldId) -> Result<bool, Problem> {
+        let is_incomplete =
+            self.method.is_none() || (self.contact.email.is_none() && context.claims.is_none());
+        Ok(is_incomplete && context.selling().find_hold(hold)?.is_none_or(|hold| hold.exchange.is_some()))
     }
 
     /// Returns the contact, and a placement whose buyer the caller must set from it.
@@ -97,10 +108,12 @@ pub async fn book_hold(
     token: Option<Secret>,
     input: OrderInput,
 ) -> Result<OrderId, Problem> {
-    // An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
-    let is_incomplete = input.method.is_none() || (input.contact.email.is_none() && context.claims.is_none());
-    let skips_buyer =
-        is_incomplete && context.selling().find_hold(hold)?.is_none_or(|hold| hold.exchange.is_some());
+    if !input.gift_cards.is_empty() {
+        return Ok(Box::pin(book_basket(context, key, vec![BasketItem::new(hold, token)], input))
+            .await?
+            .first_order);
+    }
+    let skips_buyer = input.skips_buyer(context, hold)?;
     if input.method.is_none() && !skips_buyer {
         return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
     }
