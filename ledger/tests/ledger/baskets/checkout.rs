@@ -6,12 +6,13 @@ use marquee_ledger::command::{AreaRequest, HoldRequest, Holder, PaymentResult, S
 use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::order::OrderStatus::{AwaitingPayment, Booked, Declined, Unfulfilled};
 use marquee_ledger::order::PaymentStatus;
-use marquee_ledger::pricing::{PricingRefusal, Question};
+use marquee_ledger::pricing::{PricingRefusal, QuantityLimits, Question};
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, HoldId, Options, OrganizationId, Refusal};
 
-use super::{DAY_MS, MINUTE_MS, Shop, basket, by_transfer, seat_request, terms};
+use super::{DAY_MS, MINUTE_MS, Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::fixture::{self, START_MS, VENUE};
+use crate::order_lines::sale::{off, sale};
 
 fn standing(index: usize, quantity: u16) -> HoldRequest {
     let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity }]);
@@ -174,4 +175,34 @@ fn a_bank_transfer_has_the_earliest_due_date_and_ends_as_a_whole() {
     shop.record_transfer(missed.first_order, Some(2_600));
     assert_eq!(shop.statuses(&missed), [Booked; 3]);
     assert_eq!(shop.returned(missed.first_order), 0);
+}
+
+#[test]
+fn a_capture_after_a_decline_books_the_last_stock_unless_a_hold_was_ordered_again() {
+    for is_reordered in [false, true] {
+        let mut shop = Shop::new();
+        for index in 0..3 {
+            let mut rules = terms(index).rules().clone();
+            rules.tiers = sale("USD", &[]).tier(START_MS + DAY_MS, off("50")).rules.tiers;
+            shop.amend(index, Terms { ticket_limit: 1, rules: Some(rules.into()), ..terms(index) });
+            let mut limits = QuantityLimits::default();
+            limits.set_tier("Early", Some(1));
+            shop.apply_extended(&ExtendedCommand::LimitQuantities {
+                performance: performance(index),
+                limits,
+            })
+            .unwrap();
+        }
+        let holds = shop.fill(0);
+        let declined = shop.place(basket(&holds)).unwrap();
+        assert_eq!(declined.total.amount, 3_300);
+        shop.decline(declined.first_order);
+        let retry = is_reordered.then(|| shop.place(basket(&[holds[2], holds[1]])).unwrap());
+        shop.capture(&declined);
+        assert_eq!(shop.statuses(&declined), [if is_reordered { Unfulfilled } else { Booked }; 3]);
+        if let Some(retry) = retry {
+            shop.capture(&retry);
+            assert_eq!(shop.statuses(&retry), [Booked; 2]);
+        }
+    }
 }
