@@ -31,10 +31,10 @@ fields! {
         ablaufdatum caducidad validahasta",
     Status "status" "status estado",
     Blocked "blocked" "blocked disabled gesperrt bloqueada",
-    Visits "visits" "visitsleft remainingvisits admissionsleft visits admissions restbesuche besuche visitas",
+    Visits "visits" "visitsleft remainingvisits admissionsleft visits admissions restbesuche besuche visitasrestantes visitas",
     VisitValue "visit_value" "visitvalue valuepervisit wertprobesuch valorporvisita",
-    PerPerformance "per_performance" "perperformance limitperperformance provorstellung porfuncion",
-    CoversUpTo "covers_up_to" "coversupto decktbis cubrehasta",
+    PerPerformance "per_performance" "perperformance limitperperformance hochstzahlprovorstellung limiteporfuncion",
+    CoversUpTo "covers_up_to" "coversupto coversticketsupto decktticketsbis cubreentradashasta",
 }
 
 impl SheetField for Field {
