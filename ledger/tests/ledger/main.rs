@@ -48,6 +48,7 @@ mod office;
 mod on_sales;
 mod order_lines;
 mod order_recovery;
+mod packages;
 mod people;
 mod phone_orders;
 mod promo_codes;

@@ -11,8 +11,7 @@ use marquee_ledger::{Command, ExtendedRefusal, HoldId, Order, OrderId, Refusal};
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{MINUTE_MS, PRICES, Shop, basket, by_transfer, performance, seat_request};
-use crate::fixture::{TestLedger, guest_buyer};
-use crate::migration_coordinator::TestCoordinator;
+use crate::fixture::guest_buyer;
 
 const STEPS: usize = 50;
 const SEATS: u32 = 5;
@@ -264,17 +263,8 @@ impl Model {
     }
 
     fn move_venue(&mut self) -> Option<()> {
-        let from = &mut self.shop.0;
-        let mut to = TestLedger {
-            level: from.level,
-            now_ms: from.now_ms,
-            durability: from.durability,
-            ..TestLedger::new()
-        };
         self.epoch += 2;
-        let mut coordinator = TestCoordinator::start_attempt(from, self.epoch, 1_000);
-        coordinator.finish_migration(from, &mut to);
-        self.shop = Shop(to);
+        self.shop.move_to_new_group(self.epoch);
         self.reach("Moved")
     }
 

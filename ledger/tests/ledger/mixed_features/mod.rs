@@ -20,6 +20,7 @@
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, in which several orders share a payment |
+//! | [`packages`] | likewise, for season tickets and renewals |
 //! | [`cards`] | separate sequences, with their own model, in which gift cards, credit and passes pay for baskets |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
@@ -88,6 +89,7 @@ mod lost_repayments;
 mod online;
 mod opening_books;
 mod oracle;
+mod packages;
 mod performances;
 mod phone_orders;
 mod policy;
