@@ -22,7 +22,7 @@ fn venue_of(show: &SalesFixture) -> VenueId {
     show.house.app.selling.performance(show.performance).unwrap().venue
 }
 
-fn gift_card() -> Value {
+pub(crate) fn gift_card() -> Value {
     json!({"name": "Gift card", "currency": "USD", "gift_card": {"min_amount": 1000, "max_amount": 20_000}})
 }
 
@@ -47,7 +47,7 @@ async fn hold(show: &SalesFixture, product: &str) -> TestResponse {
     .await
 }
 
-fn pdf_text(response: &TestResponse) -> String {
+pub(crate) fn pdf_text(response: &TestResponse) -> String {
     assert_eq!(response.header("content-type"), "application/pdf", "{response:?}");
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), &response.body).unwrap();

@@ -104,6 +104,7 @@ mod sellers;
 mod staff;
 mod stock;
 mod ticket_limits;
+mod till_baskets;
 mod tills;
 mod transactions;
 mod upgrade;

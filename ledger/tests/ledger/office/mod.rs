@@ -2,6 +2,8 @@
 
 mod after_sales;
 mod allotments;
+pub(crate) mod basket_till;
+mod baskets;
 mod doors;
 mod prices;
 mod rollbacks;

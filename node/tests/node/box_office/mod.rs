@@ -1,6 +1,7 @@
 //! The box office API.
 
 mod account_deletion;
+mod baskets;
 mod branches;
 pub(crate) mod credentials;
 mod devices;

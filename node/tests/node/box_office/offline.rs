@@ -9,6 +9,7 @@ use marquee_replication::GroupId;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
+use super::baskets::{printed_code, printout};
 use super::branches::operator_client;
 use super::credentials::{join, new_clerk};
 use super::{OfficeClient, best_seats_sale, expect_str, till_path};
@@ -40,6 +41,18 @@ async fn work_at_till(clerk: &OfficeClient, office: OfficeId, on_sale: &Performa
     assert_eq!(receipt.status, 200, "{receipt:?}");
 }
 
+/// Refunds a ticket to credit, and buys another with the printed code.
+async fn spend_credit(clerk: &OfficeClient, office: OfficeId, on_sale: &PerformanceOnSale) {
+    let trades = till_path(office, "/trades");
+    let booking = clerk.sell(office, on_sale.performance, 1).await;
+    let credit = json!({"credit": {"booking_id": booking["id"], "reason": "Ill"}});
+    let receipt = clerk.post(&trades, json!({"basket": credit, "tender": "cash"})).await;
+    let paper = printout(clerk, office, receipt["number"].as_u64().unwrap()).await;
+    let sale =
+        json!({"tickets": [best_seats_sale(on_sale.performance, 1)], "gift_cards": [printed_code(&paper)]});
+    clerk.post(&trades, json!({"basket": {"sale": sale}, "tender": "cash", "expected": 0})).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let mut trio = ThreeNodeCluster::with_confined().await;
@@ -53,6 +66,7 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     trio.wait_until("the box office routes its venue to itself", is_routed).await;
     let clerk = operator_client(&trio, 3).begin_shift(office).await;
     work_at_till(&clerk, office, &on_sale).await;
+    spend_credit(&clerk, office, &on_sale).await;
     let mut sale = best_seats_sale(on_sale.performance, 1);
     sale["name"] = json!("Jörg Müller");
     let trade = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;

@@ -1,0 +1,167 @@
+//! Baskets, packages and cards at a till.
+
+use marquee_ledger::basket::BasketRefusal;
+use marquee_ledger::cards::{CardRefusal, CardStatus};
+use marquee_ledger::checkout::HoldOptions;
+use marquee_ledger::command::{SeatOrArea, Secret};
+use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::office::till::{Operation, RequestedSeats, Tender};
+use marquee_ledger::office::till_basket::{BasketItem, BasketTrade};
+use marquee_ledger::order::OrderStatus;
+use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal, RenewalTerms, Subscriber};
+use marquee_ledger::pricing::{Percent, Reduction};
+use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand, PromoRefusal};
+use marquee_ledger::rules::Prohibition;
+use marquee_ledger::{Command, ExtendedRefusal, Refusal};
+
+use super::basket_till::{BasketTill, CASH, SERIES, seat, series_definition, tickets, till_id, whole};
+use crate::baskets::{performance, terms};
+use crate::cards::SELLER;
+use crate::fixture::{START_MS, VENUE, guest_buyer};
+
+#[test]
+fn a_basket_has_one_fee_and_one_rounding_and_its_dates_return_separately() {
+    let mut till = BasketTill::open();
+    let short = till.sell(tickets(&[0, 1, 2], 0), &[], Tender::Cash { given: Some(6_600) });
+    assert_eq!(short, Err(ExtendedRefusal::Base(Refusal::Office(OfficeRefusal::OtherAmount { due: 6_600 }))));
+    let sale = till.sell(tickets(&[0, 1, 2], 0), &[], CASH).unwrap();
+    assert_eq!((sale.amount, till.session().rounding), (6_600, 15));
+
+    // The second order has the fee, which ends with the last ticket.
+    assert_eq!(till.take_back(sale.orders[1]).unwrap().amount, -2_000);
+    assert_eq!(till.0.order(sale.orders[0]).status, OrderStatus::Booked);
+    assert_eq!(till.void(&sale).unwrap().amount, -4_600);
+    assert_eq!((till.session().cash, till.session().rounding), (0, 0));
+    assert_eq!(till.void(&sale), Err(ExtendedRefusal::Base(Refusal::NotBooked)));
+}
+
+#[test]
+fn a_rejected_basket_sells_nothing() {
+    let mut till = BasketTill::open();
+    till.sell(tickets(&[2], 0), &[], CASH).unwrap();
+    let taken = till.sell(tickets(&[0, 2], 0), &[], CASH);
+    assert!(matches!(taken, Err(ExtendedRefusal::Base(Refusal::SeatsTaken { .. }))), "{taken:?}");
+    let twice = ExtendedRefusal::Basket(BasketRefusal::SoldSeparately(performance(0)));
+    assert_eq!(till.sell(tickets(&[0, 0], 0), &[], CASH), Err(twice));
+    assert_eq!(till.sell(tickets(&[0], 0), &[], CASH).unwrap().receipt, 3);
+}
+
+#[test]
+fn all_orders_wait_for_one_terminal_amount_and_a_late_approval_is_refunded() {
+    let mut till = BasketTill::open();
+    let split = Tender::Split { card: 1_500, given: None };
+    let sale = till.sell(tickets(&[0, 1, 2], 0), &[], split.clone()).unwrap();
+    for order in &sale.orders {
+        assert_eq!(till.ring(Operation::HandOut(*order)), Err(Refusal::Office(OfficeRefusal::CardsOpen)));
+        assert_eq!(till.take_back(*order), Err(Refusal::Office(OfficeRefusal::CardsOpen)));
+    }
+    assert_eq!(till.approve_all(), [1_500]);
+    sale.orders.iter().for_each(|order| till.ring(Operation::HandOut(*order)).unwrap());
+
+    let declined = till.sell(tickets(&[0, 1, 2], 1), &[], split).unwrap();
+    till.void(&declined).unwrap();
+    assert!(till.approve_all().is_empty());
+    till.approve(declined.receipt, 1_500);
+    assert_eq!(till.approve_all(), [-1_500]);
+}
+
+#[test]
+fn a_promo_code_must_apply_to_one_of_the_events() {
+    let mut till = BasketTill::open();
+    let half = PromoCode {
+        reduction: Some(Reduction::Percent(Percent(500_000))),
+        is_active: true,
+        ..PromoCode::default()
+    };
+    let action = PromoAction::Create(Box::new(half), vec!["HALF".to_owned()]);
+    till.0
+        .apply(Command::Promo(PromoCommand { partition: VENUE, event: terms(2).event, action }.into()))
+        .unwrap();
+    let with_code = |index| {
+        let options = HoldOptions { promo_code: "half".to_owned(), ..HoldOptions::default() };
+        BasketItem::Tickets(performance(index), RequestedSeats::Free(seat(0)), options.boxed())
+    };
+    let unknown = ExtendedRefusal::Base(Refusal::Promo(PromoRefusal::Unknown));
+    assert_eq!(till.sell(vec![with_code(0), with_code(1)], &[], CASH), Err(unknown));
+    assert_eq!(till.sell(vec![with_code(0), with_code(2)], &[], CASH).unwrap().amount, 2_600);
+}
+
+#[test]
+fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
+    let mut till = BasketTill::open();
+    let refused = |reason| Err(ExtendedRefusal::Card { index: 0, reason });
+    assert_eq!(till.sell_cards(Tender::Free { reason: String::new() }), refused(CardRefusal::NotApplicable));
+    let cards = till.sell_cards(Tender::Card).unwrap();
+    assert_eq!(till.sell_cards(CASH), refused(CardRefusal::CodeTaken));
+    assert_eq!(
+        till.sell(tickets(&[2], 0), &["GIFT"], CASH),
+        refused(CardRefusal::Unusable(CardStatus::Pending))
+    );
+    assert_eq!((till.approve_all(), till.session().sold), (vec![10_500], 0));
+
+    let visits = till.sell(tickets(&[0, 2], 0), &["GIFT", "PASS"], CASH).unwrap();
+    assert_eq!((visits.amount, visits.by_cards, till.card("PASS").visits_left()), (0, 1_700, Some(8)));
+    let mixed = till.sell(tickets(&[2], 1), &["GIFT"], CASH).unwrap();
+    assert_eq!((mixed.amount, mixed.by_cards), (600, 2_400));
+    assert_eq!(till.void(&cards), Err(ExtendedRefusal::Base(Prohibition::TicketUsed.into())));
+
+    let back = till.take_back(mixed.orders[0]).unwrap();
+    assert_eq!((back.amount, back.by_cards), (-600, -2_400));
+    till.void(&visits).unwrap();
+    till.void(&cards).unwrap();
+    assert_eq!((till.approve_all(), till.card("GIFT").status), (vec![-10_500], CardStatus::Canceled));
+}
+
+#[test]
+fn credit_replaces_the_money_of_a_confirmed_payment() {
+    let mut till = BasketTill::open();
+    let sale = till.sell(tickets(&[0, 2], 0), &[], Tender::Card).unwrap();
+    let credit = BasketTrade::Credit(whole(sale.orders[1]));
+    let open = ExtendedRefusal::Base(Refusal::Office(OfficeRefusal::CardsOpen));
+    assert_eq!(till.trade(credit.clone(), CASH), Err(open));
+    till.approve_all();
+    let slip = till.trade(credit, CASH).unwrap();
+    let card = till.0.0.read(|reader| {
+        let issued = reader.receipt_extension(till_id(), slip.receipt).unwrap().unwrap().issued;
+        reader.card(issued.unwrap(), START_MS).unwrap().unwrap()
+    });
+    assert_eq!((slip.amount, card.available), (0, 3_000));
+    assert_eq!(till.void(&sale).unwrap().amount, -1_100);
+}
+
+#[test]
+fn a_choice_sells_only_as_a_complete_set() {
+    let mut till = BasketTill::open();
+    let mut definition = series_definition();
+    definition.kind = PackageKind::Choice { min_events: 2 };
+    till.change_package(PackageAction::Save { seller: SELLER, definition });
+    let set = |dates: &[usize]| {
+        vec![BasketItem::Package(
+            SERIES,
+            None,
+            dates.iter().map(|index| (performance(*index), seat(0))).collect(),
+        )]
+    };
+    assert_eq!(till.sell(set(&[0]), &[], CASH), Err(ExtendedRefusal::Package(PackageRefusal::Incomplete)));
+    assert_eq!(till.sell(set(&[0, 2]), &[], CASH).unwrap().amount, 3_300);
+}
+
+#[test]
+fn a_void_reopens_a_renewal_and_other_seats_release_the_kept_ones() {
+    let mut till = BasketTill::open();
+    let mut definition = series_definition();
+    definition.renewal = Some(RenewalTerms::new(None, START_MS + 86_400_000));
+    till.change_package(PackageAction::Save { seller: SELLER, definition });
+    let subscriber = Subscriber::new(guest_buyer("ann"), vec![(SeatOrArea::Seat(4), "type-0".to_owned())]);
+    let renewal = Some(subscriber.renewal_id(SERIES));
+    till.change_package(PackageAction::Import { subscribers: vec![subscriber], seed: Secret(1) });
+    let renew = |number| vec![BasketItem::Package(SERIES, renewal, vec![(performance(0), seat(number))])];
+
+    let declined = till.sell(renew(4), &[], Tender::Card).unwrap();
+    till.void(&declined).unwrap();
+    till.sell(tickets(&[2], 4), &[], CASH).unwrap_err();
+    let moved = till.sell(renew(5), &[], CASH).unwrap();
+    assert_eq!(till.0.order(moved.orders[1]).buyer.email, guest_buyer("ann").email);
+    till.sell(tickets(&[0, 2], 4), &[], CASH).unwrap();
+    assert_eq!(till.sell(renew(6), &[], CASH), Err(ExtendedRefusal::Package(PackageRefusal::RenewalClosed)));
+}
