@@ -12,7 +12,7 @@ import { api, signedIn } from "../src/marquee.js";
 
 const PASSWORD = "eleven green curtains";
 
-let node, browser, organizer, venue, date, office, boss, ada;
+let node, browser, organizer, venue, date, laterDate, office, boss, ada;
 const people = [];
 
 before(async () => {
@@ -36,7 +36,7 @@ before(async () => {
     prices: [{ category: "seated", amount }, { category: "seated", concession: "child", amount: 1250 }, { category: "standing", amount: 800 }],
   });
   date = await offer("2099-05-01T19:30", 2000);
-  await offer("2099-06-01T19:30", 3000);
+  laterDate = await offer("2099-06-01T19:30", 3000);
   office = await organizer("GET", `/v1/offices/${venue.id}`);
   [boss, ada] = [await person(), await person()];
 });
@@ -73,7 +73,7 @@ async function ring(page, keys) {
   const [response] = await Promise.all([page.waitForResponse("**/trades"), type(page, keys)]);
   const receipt = await response.json();
   assert.equal(response.status(), 201, receipt.detail);
-  assert.equal(response.request().postDataJSON().expected, receipt.amount);
+  assert.equal(response.request().postDataJSON().expected, (receipt.basket ?? receipt).amount);
   await shows(page.getByTestId("last"), `Receipt ${receipt.number} `);
   return receipt;
 }
@@ -434,6 +434,8 @@ test("a branch sells its allotment without the seat map and gives it back; the o
   await boss.getByTestId("branch").getByRole("link").click();
   await openTill(boss, "Till 1", "0");
   await shows(boss.getByTestId("stock"), "row H");
+  await press(boss, "Add");
+  await shows(boss, "own box office can do this");
   const { booking } = await ring(boss, "2fPress\n");
   await accessible(boss);
   await press(boss, "Return allotment");
@@ -478,6 +480,52 @@ test("a branch's name is given once; a standing rule is kept, a reseller set up,
   await shows(top(boss), "A branch with this name already exists");
   await answer(boss, { Name: "Library" });
   await shows(boss, "10% of every performance · Rows B");
+});
+
+test("a series and a gift card share a sale, and the card pays for a part of two performances", async () => {
+  await organizer("POST", `/v1/venues/${venue.id}/card-products`, { name: "Gift card", currency: "USD", gift_card: { suggested_amounts: [4000], min_amount: 1000, max_amount: 9000 } });
+  await organizer("POST", "/v1/packages", { name: "Spring series", performance_ids: [date.id, laterDate.id], prices: [{ category: "seated", concession: "adult", amount: 4500 }] });
+  const add = async (name) => {
+    await press(ada, "Add");
+    await press(top(ada), name);
+  };
+  const total = (amount) => shows(ada.locator("[data-testid=total]:not(.is-estimate)"), amount);
+  const scanCard = async () => {
+    await press(ada, "Gift card or pass");
+    await ada.keyboard.type("6035710000123456\n");
+  };
+  await add("Spring series");
+  await ada.locator(".hall-map:not(:has(.map-live))").waitFor();
+  await press(ada, "1");
+  await add("Gift card");
+  await press(top(ada), "$40.00");
+  await accessible(ada);
+  await answer(ada, { "Code of a preprinted card": "6035 7100 0012 3456" });
+  await total("$85.00");
+  await accessible(ada);
+  const sale = await ring(ada, "k\n");
+  await press(top(ada), "Payment approved");
+  const pdf = await saved(ada, () => press(ada, "Reprint"));
+  assert.match(execFileSync("pdftotext", ["-l", "1", pdf, "-"]).toString(), /Spring series.*May 1.*Jun/s);
+  const code = decoded(execFileSync("pdftoppm", ["-r", "150", "-png", "-singlefile", pdf]));
+  assert.equal((await organizer("POST", "/v1/checkins", { code, performance_ids: [laterDate.id] })).reason, "too_early");
+  assert.equal(sale.card_due, 8500);
+
+  await live(ada);
+  await press(ada, "1");
+  await add("Another performance");
+  await top(ada).getByRole("button", { name: /Jun 1/ }).click();
+  await live(ada);
+  await press(ada, "1");
+  await scanCard();
+  await total("$10.00");
+  assert.equal((await ring(ada, "c\n")).basket.gift_cards, 4000);
+  await scanCard();
+  await shows(top(ada), "The card is used up.");
+  await ada.keyboard.press("Escape");
+  assert.equal((await ring(ada, "v\n")).basket.cash, -1000);
+  await scanCard();
+  await shows(ada, "Balance: $40.00");
 });
 
 test("cash is taken out, and the till is closed with its difference and exported", async () => {

@@ -12,7 +12,7 @@ use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal, Renew
 use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand, PromoRefusal};
 use marquee_ledger::rules::Prohibition;
-use marquee_ledger::{Command, ExtendedRefusal, Refusal};
+use marquee_ledger::{Command, ExtendedRefusal, Refusal, VenueId};
 
 use super::basket_till::{BasketTill, CASH, SERIES, seat, series_definition, tickets, till_id, whole};
 use crate::baskets::{performance, terms};
@@ -70,6 +70,8 @@ fn a_promo_code_must_apply_to_one_of_the_events() {
     let mut till = BasketTill::open();
     let half = PromoCode {
         reduction: Some(Reduction::Percent(Percent(500_000))),
+        max_uses: Some(1),
+        venue: Some(VenueId::from_parts(1, VENUE, 1)),
         is_active: true,
         ..PromoCode::default()
     };
