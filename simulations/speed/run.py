@@ -20,6 +20,7 @@ import purchases
 import real_purchase
 import references
 import regions
+import renewals
 import rush
 import scaling
 import seats
@@ -43,6 +44,7 @@ BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "stadium": seats.measure_stadium,
     "mail": purchases.measure_mail,
     "import": order_import.measure_import,
+    "renewals": renewals.measure_preparation,
     "wan": regions.measure_browser_purchase,
     "overload": purchases.measure_overload,
     "rush": rush.check_rush,

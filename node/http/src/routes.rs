@@ -451,10 +451,10 @@ routes! {
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
     POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs ServeBuyers => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
-    GET    "/v1/venues/{id}/packages"                             Id       Anyone                      Usual Small Api  1 Browse NoStore Off    => VENUE_PACKAGES;
-    POST   "/v1/packages"                                         Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.create") needs Prepare => PACKAGES_POST;
+    GET    "/v1/venues/{id}/packages"                             Id       Anyone                      Usual Small Api  1 Browse NoStore Off    +Moderated => VENUE_PACKAGES;
+    POST   "/v1/packages"                                         Anywhere Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.create") needs SetUp => PACKAGES_POST;
     GET    "/v1/packages/{id}"                                    Id       Anyone                      Usual Small Api  1 Browse NoStore Off    => PACKAGE;
-    PUT    "/v1/packages/{id}"                                    Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.update") needs Prepare => PACKAGE_PUT;
+    PUT    "/v1/packages/{id}"                                    Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.update") needs SetUp => PACKAGE_PUT;
     DELETE "/v1/packages/{id}"                                    Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.delete") needs Prepare => PACKAGE_DELETE;
     POST   "/v1/packages/{id}/holds"                              Id       Anyone                      Usual Small Api  4 Hold   NoStore Off    +SellerHost => PACKAGE_HOLDS;
     GET    "/v1/packages/{id}/renewals"                           Id       Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("packages.renewals.view") => PACKAGE_RENEWALS;

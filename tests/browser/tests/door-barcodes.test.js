@@ -1,4 +1,4 @@
-/** Old barcodes at a door, without a browser. */
+/** Old barcodes and series barcodes at a door, without a browser. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -13,6 +13,7 @@ globalThis.reportError = assert.ifError;
 
 const NOW_MS = Date.parse("2027-05-01T19:00Z");
 const DATES = [{ id: "matinee", starts_at: "2027-05-01T14:00Z" }, { id: "evening", starts_at: "2027-05-01T20:00Z" }];
+const SERIES = `S${"0A".repeat(26)}`;
 const OFFICE = { id: "office", now_ms: NOW_MS, venue: { time_zone: "UTC" } };
 
 /** Returns a manifest whose ticket ids are the performance and the barcode's index. */
@@ -22,6 +23,11 @@ function manifest(performance, barcodes, query) {
   if (!barcodes) return base;
   const version = String(barcodes.length);
   const tickets = Object.fromEntries(barcodes.map((barcode, index) => [digest(barcode), { id: `${performance}-${index}` }]));
+  if (barcodes[0] === SERIES) {
+    // The subscriber has offered the ticket once and withdrawn the offer.
+    const seats = { [digest(SERIES)]: { id: `${performance}-0`, serial: 2 } };
+    return { ...base, series_barcodes: query.get("series_version") === version ? { version } : { version, tickets: seats } };
+  }
   return { ...base, old_barcodes: query.get("barcodes_version") === version ? { version } : { version, tickets } };
 }
 
@@ -83,6 +89,16 @@ test("a barcode of several performances spends only the nearest valid ticket", a
   await gate.lists.refresh();
   assert.deepEqual([await scan("pass"), await scan("pass"), await scan("rebooked")], ["admitted", "used", "admitted"]);
   assert.deepEqual(gate.unsent().map(({ ticket }) => ticket), ["evening-0", "matinee-1"]);
+});
+
+test("a series barcode has its listed serial, and never spends the ticket of another performance", async () => {
+  const { node, gate, scan } = await openDoor({ matinee: [SERIES], evening: [SERIES] });
+  node.revoked = [{ id: "evening-0", below_serial: 3, reason: "given_away" }];
+  await gate.lists.refresh();
+  assert.equal(await scan(SERIES), "given_away");
+  node.revoked = [{ id: "evening-0", below_serial: 2, reason: "given_away" }];
+  await gate.lists.refresh();
+  assert.deepEqual([await scan(SERIES), await scan(SERIES), await scan(SERIES.replace("A", "B"))], ["admitted", "used", "unknown_barcode"]);
 });
 
 test("the node decides on an unlisted barcode, and the phone remembers its entry", async () => {

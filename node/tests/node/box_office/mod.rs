@@ -13,6 +13,7 @@ mod offline;
 mod old_barcodes;
 mod order_pages;
 mod order_search;
+mod packages;
 mod prices;
 mod reports;
 mod returns;

@@ -7,7 +7,7 @@ use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::ids::{
     EventId, HallId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId, VenueId,
 };
-use marquee_ledger::waiting_room;
+use marquee_ledger::{packages, waiting_room};
 use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN};
 use marquee_state::accounts::personal_data::{NAME_CHARS_MAX, ZIP_CHARS_MAX};
@@ -239,6 +239,18 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "AddOnChoice",
             json!({"key": {"maxLength": marquee_ledger::pricing::MAX_TEXT_CHARS}, "quantity": at_most(u16::MAX)}),
         ),
+        (
+            "PackageForm",
+            json!({
+                "name": non_blank_line(packages::MAX_NAME_CHARS),
+                "description": length_range(0..=packages::MAX_DESCRIPTION_CHARS),
+                "performance_ids": array_of(2..=packages::MAX_CHOICE_DATES, prefixed_id(PerformanceId::PREFIX)),
+                "min_events": number_range(2..=packages::MAX_SERIES_DATES),
+                "prices": array_of(1..=packages::MAX_PRICES, json!({})),
+            }),
+        ),
+        ("PackageHoldForm", json!({"performances": array_of(1..=packages::MAX_SERIES_DATES, json!({}))})),
+        ("PackageSeats", json!({"performance_id": prefixed_id(PerformanceId::PREFIX)})),
         ("BestWish", json!({"quantity": places(), "concessions": some(json!({}))})),
         ("AreaPlaces", json!({"quantity": places()})),
         (

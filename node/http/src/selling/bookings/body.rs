@@ -226,6 +226,10 @@ pub struct TicketBody {
     /// The code scanned at the door. Null unless the ticket is valid and the caller holds it.
     /// Also null during a pending transfer. After a transfer, only the new holder sees the code.
     code: Option<String>,
+    /// The seat's barcode for all performances of its fixed series, if it admits to this one. It needs the same access
+    /// as `code`, and lists that span venues may omit it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    series_barcode: Option<String>,
     /// The ticket holder, if not the buyer.
     holder: Option<TicketHolderBody>,
     /// Name of the person who transferred the ticket to its holder.
@@ -461,6 +465,13 @@ impl<'a> OrderRenderer<'a> {
         let performance = &self.details.performance;
         let derived = view.ticket(index.into(), performance, &self.map, Some(door));
         let role = self.app.selling.ticket_role(order, index, credentials);
+        let code = self.app.selling.ticket_code(order, index, performance, credentials);
+        let series_barcode = code.as_ref().filter(|_code| order.is_package()).and_then(|_code| {
+            marquee_services::office::read_ledger(&self.app.replica, |ledger| {
+                ledger.series_barcode(order, index)
+            })
+            .ok()?
+        });
         TicketBody {
             id: order.id.ticket(index),
             // The API reports an exchanged ticket as canceled.
@@ -478,7 +489,8 @@ impl<'a> OrderRenderer<'a> {
             price_category: self.map.category(place.category).to_owned(),
             concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),
-            code: self.app.selling.ticket_code(order, index, performance, credentials),
+            code,
+            series_barcode,
             given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
             holder: ticket.gift.as_ref().map(|gift| TicketHolderBody {
                 name: gift.holder.name.clone(),

@@ -13,7 +13,7 @@ use marquee_ledger::packages::{
 };
 use marquee_ledger::{ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels};
 use marquee_state::keys::random_bytes;
-use marquee_state::organizations::{Denial, Grant, Permission, Resource};
+use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
 pub use renewals::{
     advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
@@ -115,6 +115,7 @@ pub async fn save_package(
         }
     }
     let seller = seller.ok_or(PackageRefusal::InvalidPerformances)?;
+    context.require_capability(Capability::SetUp, seller)?;
     let venue = definition.performances[0].partition();
     let id = id.unwrap_or_else(|| {
         PackageId::from_parts(context.now_ms(), venue, u64::from_be_bytes(random_bytes()))
@@ -185,9 +186,12 @@ fn covers(grant: &Grant, package: &Package) -> bool {
     grant.covers(package.seller.owner(), Some(package.id.partition()))
 }
 
-/// Hides a package while one of its remaining performances is a draft or only planned.
+/// Hides a package while one of its remaining performances is a draft, only planned, or taken down.
 fn published(node: &dyn NodeServices, offer: PackageOffer) -> Option<PackageOffer> {
-    let is_published = |id: &PerformanceId| node.selling().performance_details(*id).is_some();
+    let is_published = |id: &PerformanceId| {
+        node.selling().performance_details(*id).is_some()
+            && node.replica().catalog_cache().read().allows(Capability::BePublic, Resource::Performance(*id))
+    };
     (offer.dates.iter().all(is_published) && offer.package.definition.performances.iter().any(is_published))
         .then_some(offer)
 }
