@@ -289,9 +289,8 @@ impl OfficeBooking {
                     name: order.holder(ticket).name.clone(),
                     is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
                     is_valid: ticket.status == TicketStatus::Valid,
-                    is_printable: order
-                        .permits(Action::Reprint, Party::Buyer, usize::from(index), false)
-                        .is_ok(),
+                    is_printable: !order.is_card_sale()
+                        && order.permits(Action::Reprint, Party::Buyer, usize::from(index), false).is_ok(),
                     entries: used.entries,
                     exits: used.exits,
                     code: disclosed

@@ -53,6 +53,7 @@ impl LedgerEntry<'_> {
         request.permissions.require(ClerkPermission::Refund)?;
         let order = self.load_order(back.order)?;
         self.check_sale_confirmed(&order)?;
+        self.check_refunds_open(&order)?;
         let tickets = resolve_ticket_indices(&order, back.tickets.as_deref().unwrap_or_default())?;
         if back.tickets.as_ref().is_some_and(Vec::is_empty) {
             return Err(Refusal::EmptySelection.into());
