@@ -95,6 +95,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn refund_to_credit(&mut self, source: &CreditSource, secret: Secret) -> CommandResult {
+        self.check_sale_confirmed(&self.load_order(source.order())?)?;
         self.with_credit(source.order().partition(), secret, |entry| match source {
             CreditSource::Cancellation(cancellation) => entry.cancel_tickets(cancellation, true, None),
             CreditSource::Refund(command) => entry.apply_refund_command(command),
