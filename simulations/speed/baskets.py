@@ -1,7 +1,7 @@
 """Compares one purchase for five performances with five purchases."""
 
 from api import Client, create_performances
-from figures import Figures, Row, Run, Unavailable, require, wait_for
+from figures import Figures, Row, Run, require, wait_for
 from node import Node
 from processes import workspace
 
@@ -12,7 +12,7 @@ TURNS = 4
 def compare_with_single_purchases(run: Run) -> Figures:
     """Alternates between both ways on one node, so that changes in the machine's speed cancel."""
     if run.is_baseline:
-        raise Unavailable("the baseline may have no baskets")
+        return {}
     buyers = run.scaled(100, 5)
     with workspace() as space:
         node = Node(space, run)
