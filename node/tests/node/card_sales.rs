@@ -193,6 +193,19 @@ async fn a_sold_product_can_go_off_sale_but_not_be_deleted() {
 }
 
 #[tokio::test]
+async fn a_venue_that_has_issued_a_card_cannot_be_deleted() {
+    let show = SalesFixture::open().await;
+    let venue =
+        json!({"name": "Annex", "kind": "cinema", "city": "Phoenix", "zip": "85004", "country": "US"});
+    let venue = as_seller(&show, "POST", "/v1/venues", &venue).await.json();
+    let card = json!({"venue_id": venue["id"], "currency": "USD", "amount": 2500, "reason": "Raffle"});
+    assert_eq!(as_seller(&show, "POST", "/v1/gift-cards", &card).await.status, 201);
+    let path = format!("/v1/venues/{}", venue["id"].as_str().unwrap());
+    as_seller(&show, "DELETE", &path, &Value::Null).await.assert_problem(409, "has-performances");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn the_retention_period_of_a_card_sale_starts_with_its_order() {
     let show = SalesFixture::open().await;
     let product = offer(&show, &gift_card()).await;

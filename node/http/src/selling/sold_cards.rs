@@ -6,13 +6,13 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_formats::calendar::format_street_address;
 use marquee_ledger::cards::{Card, CardStatus};
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_print::gift_card::{PrintableCard, render_cards_pdf};
 use marquee_services::RequestContext;
 use marquee_services::branding::Branding;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_services::selling::PerformanceDetails;
-use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
 use marquee_services::selling::use_cases::load_authorized_order;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
@@ -25,7 +25,7 @@ use crate::{App, Problem, kinds};
 pub const CARDS_FILE_NAME: &str = "gift-cards.pdf";
 
 /// Returns the sold cards with their statuses. They show their original value, because the balance is the
-/// recipient's business. The code is empty if the caller may not see it, or if it no longer pays.
+/// recipient's business. A code is like cash, so only the buyer gets it, and only while it can pay.
 #[must_use]
 pub fn describe_cards(
     app: &App,
@@ -36,9 +36,9 @@ pub fn describe_cards(
     let mut described = Vec::new();
     for CardSale { order, message, cards, .. } in sales {
         let Some(details) = app.selling.performance_details_or_draft(order.performance) else { continue };
-        if app.selling.order_role(order, caller).is_none() {
-            continue;
-        }
+        let Some(role) = app.selling.order_role(order, caller) else { continue };
+        let is_buyer = role == OrderRole::Buyer
+            && caller.token.is_none_or(|token| !app.selling.is_member_link(order, token));
         for (index, (state, ticket)) in cards.iter().zip(&order.tickets).enumerate() {
             let mut card = describe_card(app, texts, &details, &state.card, ticket.place.price);
             card.message.clone_from(message);
@@ -46,6 +46,7 @@ pub fn describe_cards(
                 card.issuer = format!("{notice} · {}", card.issuer);
             }
             if matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Pending)
+                && is_buyer
                 && app.selling.may_see_ticket_code(order, index, caller)
                 && let Some(code) = state.card.code_for_buyer()
             {
@@ -139,16 +140,14 @@ fn describe_card(
     let money = |amount: i64| texts.money(amount, card.currency);
     let venue = &details.venue.facts;
     let brand = Branding::for_event(&app.selling, &details.event);
-    let url = match brand.seller.map(|seller| Shop::of_seller(&app.replica, seller)) {
-        Some(shop) => shop.canonical_url(&app.replica, &app.shop_url(), &shop.path("/")),
-        None => app.shop_url(),
-    };
+    let shop = Shop::of_seller(&app.replica, OrganizationId::from_owner(details.event.stamp.owner));
+    let url = |path: &str| shop.canonical_url(&app.replica, &app.shop_url(), path);
     let mut printed = PrintableCard::default();
     printed.issuer.clone_from(&venue.name);
     printed.name.clone_from(&details.event.facts.title);
     printed.color = brand.dark_color();
     printed.terms = vec![
-        texts.with("card-sale-how-to-pay", "url", url),
+        texts.with("card-sale-how-to-pay", "url", url(&shop.path("/"))),
         texts.with2("card-sale-only-at", "venue", &venue.name, "address", format_street_address(venue)),
     ];
     if let Some(pass) = card.pass {
@@ -165,5 +164,7 @@ fn describe_card(
         }
         None => texts.t("card-sale-no-expiry").into_owned(),
     });
+    let balance_url = url(&format!("/venues/{}/balance", details.venue.id));
+    printed.terms.push(format!("{}: {balance_url}", texts.t("cards-check")));
     printed
 }

@@ -8,6 +8,7 @@ use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::card_products::{CardProduct, CardProductKind, NAME_CHARS_MAX};
 use marquee_ledger::{Currency, PerformanceId, VenueId};
+use marquee_payments::stripe;
 use marquee_services::catalog::card_products::{delete_product, list_products, save_product};
 use marquee_services::statements::parse_currency;
 use marquee_state::catalog::entity::Venue;
@@ -126,16 +127,23 @@ fn default_values(organizer: &OrganizerContext, venue: &Venue, is_pass: bool) ->
     let currency = latest.or_else(|| country_currency(&venue.facts.country));
     let mut values = FormValues::from_pairs([
         ("kind", if is_pass { "pass" } else { "gift_card" }),
-        ("suggested_amounts", "25,50,100"),
-        ("min_amount", "10"),
-        ("max_amount", "250"),
         ("visits", "10"),
         ("visits_per_performance", "2"),
         ("on_sale", "true"),
     ]);
     values
         .push("name", organizer.localizer.t(if is_pass { "card-sale-pass" } else { "card-sale-gift-card" }));
-    values.push("currency", currency.map(|currency| currency.to_string()).unwrap_or_default());
+    let Some(currency) = currency else { return values };
+    values.push("currency", currency.to_string());
+    // The gateway's minimum tells roughly what the currency is worth.
+    let mut unit = 100_i64;
+    while 2 * unit < stripe::minimum_charge(currency.code()) {
+        unit *= 10;
+    }
+    let amount = |units: i64| format_for_input(units * unit, currency);
+    values.set_list("suggested_amounts", vec![amount(25), amount(50), amount(100)]);
+    values.push("min_amount", amount(10));
+    values.push("max_amount", amount(250));
     values
 }
 

@@ -10,6 +10,7 @@ use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_ledger::VenueId;
 use marquee_ledger::pricing::Tax;
 use marquee_search::places::{Country, LocalitySource};
+use marquee_services::catalog::card_products::has_cards;
 use marquee_services::catalog::terms::{PartialTerms, WarningContext, terms_warnings};
 use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::command::{Action, CreatedEntity};
@@ -66,7 +67,7 @@ struct ExistingVenueView {
     hall_new_href: String,
     office_href: String,
     deletion: String,
-    has_performances: bool,
+    is_in_use: bool,
     embed_line: String,
     halls: Vec<HallRow>,
 }
@@ -246,7 +247,8 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormSta
         hall_new_href: format!("{here}/halls/new"),
         office_href: format!("{here}/office"),
         deletion: format!("{here}/deletion"),
-        has_performances: catalog.has_performances(venue.id),
+        is_in_use: catalog.has_performances(venue.id)
+            || has_cards(&organizer.page_context.app.replica, venue.id).unwrap_or(true),
         embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
         halls: halls.collect(),
     };

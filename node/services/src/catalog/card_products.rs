@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::card_products::{
     CardProduct, CardProductKind, InvalidProduct, NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
@@ -11,6 +12,7 @@ use marquee_state::catalog::{Action, CreatedEntity, ExtendedCommand, Outcome};
 use marquee_state::organizations::{Permission, Resource};
 
 use super::CatalogWriter;
+use crate::office::read_ledger;
 use crate::selling::use_cases::validate_line;
 use crate::{Problem, RequestContext, kinds};
 
@@ -135,6 +137,15 @@ fn check_against_stored(
     }
     let pointer = if product.currency == previous.currency { "/pass/visits" } else { "/currency" };
     Err(Problem::invalid(pointer, "cannot change; create another gift card or pass instead"))
+}
+
+/// Returns whether a venue offers or has issued cards, which prevents its deletion.
+///
+/// # Errors
+/// If the ledger cannot be read.
+pub fn has_cards(replica: &Replica, venue: VenueId) -> Result<bool, Failure> {
+    let has_products = replica.catalog_cache().read().card_products(venue).next().is_some();
+    Ok(has_products || !read_ledger(replica, |ledger| ledger.cards(venue.partition(), None, 1))?.is_empty())
 }
 
 #[allow(clippy::wildcard_enum_match_arm, reason = "the enum is not exhaustive")]

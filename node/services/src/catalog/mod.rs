@@ -415,6 +415,9 @@ impl CatalogWriter {
                     return Err(Refusal::HasPerformances.into());
                 }
             }
+            Action::DeleteVenue { venue, .. } if card_products::has_cards(&self.replica, *venue)? => {
+                return Err(Refusal::HasPerformances.into());
+            }
             Action::CreateVenue { number: Some(_), .. }
             | Action::UpdateVenue { .. }
             | Action::EditPictures { .. }
