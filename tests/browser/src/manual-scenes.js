@@ -153,6 +153,24 @@ export const SCENES = [
     crop: ["[data-testid=refund-form]"],
   },
   {
+    name: "card-shop",
+    async open(page, { cinema }) {
+      await page.goto(`/venues/${cinema}/gift-cards`);
+      await page.getByLabel("Message").first().fill("Happy birthday, Tom! The popcorn is on me.");
+    },
+    shows: ["Gift cards and passes", "Ten-visit pass"],
+    crop: ["main h1", "[data-testid=card-offer]"],
+  },
+  {
+    name: "pass-form", as: "organizer",
+    async open(page, { cinema }) {
+      await page.goto(`/organizer/venues/${cinema}/card-products`);
+      await page.getByRole("link", { name: "Ten-visit pass" }).click();
+    },
+    shows: ["Number of visits", "Price per visit", "Most tickets per performance", /^Covers tickets up to/, /^Days until expiry/, "On sale"],
+    crop: ["[data-testid=card-product-form]"],
+  },
+  {
     name: "door", viewport: { width: 340, height: 560 },
     async open(page, { organizer, office, booking }) {
       // A note keeps the green result on the screen.

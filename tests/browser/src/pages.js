@@ -30,6 +30,7 @@ export const CUSTOMER_PAGES = [
   { name: "person", path: () => "/people/Buster%20Keaton" },
   { name: "following", path: async (world) => { await world.film(); return "/account/following"; }, as: "customer", unlisted: true },
   { name: "lists", path: async (world) => { await world.film(); return "/account/lists"; }, as: "customer", unlisted: true },
+  { name: "card-shop", path: async (world) => `/venues/${await world.cardVenue()}/gift-cards` },
   { name: "card-balance", path: ({ venue }) => `/venues/${venue}/balance`, unlisted: true },
   { name: "venue", path: ({ venue }) => `/venues/${venue}` },
   { name: "cinema", path: async (world) => `/venues/${await world.cinema()}` },
@@ -130,6 +131,8 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-office", path: ({ venue }) => `/organizer/venues/${venue}/office`, ready: "#performance-details .door-rules" },
   { name: "organizer-venue-pictures", path: ({ venue }) => `/organizer/venues/${venue}/pictures`, ready: ".album[data-ready]" },
   { name: "organizer-venue-terms", path: ({ venue }) => `/organizer/venues/${venue}/terms` },
+  { name: "organizer-card-products", path: async (world) => `/organizer/venues/${await world.cardVenue()}/card-products` },
+  { name: "organizer-card-product", path: ({ venue }) => `/organizer/venues/${venue}/card-products?product=new` },
   { name: "organizer-gift-cards", path: () => "/organizer/gift-cards" },
   { name: "organizer-gift-card", path: async (world) => `/organizer/gift-cards/${await world.issuedCard(world.venue)}` },
   { name: "organizer-gift-card-new", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/new` },
@@ -201,6 +204,11 @@ export async function furnish(node) {
     async cinema() {
       const film = (await guest("GET", "/v1/events?q=orbit")).items[0];
       return (await guest("GET", `/v1/performances/${film.next_performance.id}`)).venue.id;
+    },
+    /** The venue that sells a gift card and a pass. */
+    async cardVenue() {
+      const organizer = await signedIn(node, "organizer");
+      return (await organizer("GET", "/v1/venues?limit=200")).items.find(({ name }) => name === "Grand Lake Theatre").id;
     },
     /** A performance without seats. */
     async standing() {

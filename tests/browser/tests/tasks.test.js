@@ -10,7 +10,7 @@ import { api, signedIn } from "../src/marquee.js";
 import { book, signInAs } from "../src/pages.js";
 import { chooseCard } from "../src/paying.js";
 
-/** @import { Page } from "playwright-core" */
+/** @import { Locator, Page } from "playwright-core" */
 
 const DAY_MS = 86_400_000;
 const PHONE = { width: 390, height: 844 };
@@ -72,6 +72,7 @@ async function newSeller(name) {
 async function addVenue(seller, kind, halls) {
   const { id } = await seller("POST", "/v1/venues", { name: `Roosevelt ${kind}`, kind, ...CITY });
   for (const name of halls) await seller("POST", `/v1/venues/${id}/halls`, { name, seat_map: SEAT_MAP });
+  return id;
 }
 
 function assertAtMost(t, effort, limits) {
@@ -162,13 +163,57 @@ async function pay({ context, page, wrong }, total, onBooking) {
   await page.waitForURL("**/checkout/**");
   await page.getByLabel("E-mail", { exact: true }).fill("nina@example.org");
   await page.getByLabel("Name").fill("Nina Novak");
-  await chooseCard(page);
+  if (await page.locator("#payment").isVisible()) await chooseCard(page);
   assert.match(await page.getByTestId("pay").innerText(), total);
   await page.getByTestId("pay").click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
   await onBooking?.();
   assert.deepEqual(wrong, []);
   await context.close();
+}
+
+/** @type {(sellerPage: Page, name: string, total: RegExp, choose?: (offer: Locator) => Promise<void>) => Promise<string>} Returns the code. */
+async function buyCard(sellerPage, name, total, choose) {
+  const buyer = await visitEvent(sellerPage, "Nosferatu");
+  await buyer.page.getByTestId("menu").click();
+  await follow(buyer.page, "Gift cards");
+  const offer = buyer.page.getByRole("form", { name, exact: true });
+  await choose?.(offer);
+  await offer.getByTestId("card-continue").click();
+  let code;
+  await pay(buyer, total, async () => {
+    code = await buyer.page.getByTestId("sold-card-code").innerText();
+  });
+  return code;
+}
+
+/** @type {(performance: {id: string}, code: string) => ReturnType<typeof newPerson>} A buyer chooses a seat and enters a card at checkout. */
+async function enterCard({ id }, code) {
+  const buyer = await newPerson(browser, node.url, { viewport: PHONE });
+  await buyer.page.goto(`/performances/${id}`);
+  await chooseSeat(buyer.page);
+  await buyer.page.waitForURL("**/checkout/**");
+  await buyer.page.locator("#card-box summary").click();
+  await buyer.page.getByLabel("Card code").fill(code);
+  await buyer.page.getByTestId("apply-card").click();
+  await buyer.page.getByTestId("applied-card").waitFor();
+  return buyer;
+}
+
+/** @type {(page: Page, code: string, cash: RegExp) => Promise<void>} Sells one ticket at an open till, for a card and any rest in cash. */
+async function redeemAtTill(page, code, cash) {
+  const dialog = page.locator("dialog[open]");
+  await page.locator("[data-testid=live][data-state=live]").waitFor();
+  await page.getByTestId("free").getByText(/[1-9]/).first().waitFor();
+  await page.getByRole("button", { name: "1", exact: true }).click();
+  await page.getByTestId("basket").locator(".till-line").waitFor();
+  await page.getByRole("button", { name: "Gift card or pass" }).click();
+  await dialog.getByLabel("Scan or type the code").fill(code);
+  await dialog.getByRole("button", { name: "Apply" }).click();
+  await page.getByTestId("total").getByText(cash).waitFor();
+  await page.getByRole("button", { name: /^(Cash|Redeem)$/ }).click();
+  await dialog.getByRole("button", { name: "Sell" }).click();
+  await page.getByTestId("last").getByText(/^Receipt /).waitFor();
 }
 
 test("a club publishes a standing night", async (t) => {
@@ -279,7 +324,7 @@ test("a theater with a hall publishes six performances with two ticket types and
 test("a cinema with its films and price lists", async (t) => {
   const { seller, page, wrong, effort } = await newSeller("cinema");
   const screens = { "Screen 1": "Metropolis", "Screen 2": "Nosferatu", "Screen 3": "Sunrise" };
-  await addVenue(seller, "cinema", Object.keys(screens));
+  const venue = await addVenue(seller, "cinema", Object.keys(screens));
   for (const title of Object.values(screens)) await seller("POST", "/v1/events", { kind: "movie", title, duration_min: 100 });
   for (const [name, from, until, amount] of [["Matinee", "06:00", "17:00", 800], ["Evening", "17:00", "06:00", 1200]]) {
     const terms = { currency: "USD", prices: [{ amount }], fees: [{ name: "Booking fee", per: "ticket", amount: 150 }] };
@@ -340,6 +385,56 @@ test("a cinema with its films and price lists", async (t) => {
     await buyer.page.getByTestId("performance").filter({ hasText: /night from .*Fri.* to .*Sat/ }).click();
     await chooseSeat(buyer.page);
     await pay(buyer, /\$16\b/);
+  });
+
+  // The till starts with the first performance, which is on Friday and costs $16.
+  const office = await seller("GET", `/v1/offices/${venue}`);
+  const saturday = (await onSale("Sunrise")).find((show) => start(show) === `${day(6)}T20:00`);
+  const remaining = async (code) => {
+    await page.goto(`/venues/${venue}/balance`);
+    await fill(page, { "Card code": code });
+    await follow(page, "Check balance");
+    return page.getByTestId("card-left").innerText();
+  };
+
+  await t.test("sells a gift card, which is spent online and at the till, and refunds to it", async () => {
+    await page.goto("/organizer/gift-cards");
+    await follow(page, "Set up sales");
+    await follow(page, "Save");
+    const code = await buyCard(page, "Gift card", /\$20\b/, async (offer) => {
+      await offer.getByText("Other", { exact: true }).click();
+      await offer.getByRole("textbox", { name: "Amount" }).fill("20");
+      await offer.getByLabel("Message").fill("Happy birthday, Tom!");
+    });
+    const recipient = await enterCard(saturday, code);
+    await pay(recipient, /pay with gift card/);
+    assert.equal(await remaining(code), "$6.50");
+
+    await page.goto(`/till?office=${office.id}`);
+    await page.getByRole("button", { name: "Till 1" }).click();
+    await page.getByLabel("Float").fill("100");
+    await page.keyboard.press("Enter");
+    await redeemAtTill(page, code, /\$9\.50/);
+    assert.match(await remaining(code), /^\$0(\.00)?$/);
+
+    await page.goto(`/organizer/orders/${recipient.page.url().match(/bookings\/(\w+)/)[1]}/refund`);
+    await page.getByLabel("Reason").fill("Tom is ill");
+    await follow(page, "Review refund");
+    await Promise.all([page.waitForEvent("load"), page.getByTestId("refund-confirm").click()]);
+    assert.equal(await remaining(code), "$13.50");
+  });
+
+  await t.test("sells a pass, which is used online and at the till", async () => {
+    await page.goto(`/organizer/venues/${venue}/card-products`);
+    await follow(page, "Add a gift card or pass");
+    await fill(page, { "Price per visit": "9", "Covers tickets up to": "12" });
+    await follow(page, "Save");
+    const code = await buyCard(page, "Pass", /\$90\b/);
+    // The pass covers neither the booking fee nor Friday's higher price.
+    await pay(await enterCard(saturday, code), /\$1\.50/);
+    await page.goto(`/till?office=${office.id}`);
+    await redeemAtTill(page, code, /\$4\b/);
+    assert.equal(await remaining(code), "8 visits");
   });
   assert.deepEqual(wrong, []);
 });
