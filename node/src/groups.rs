@@ -40,7 +40,7 @@ use marquee_services::selling::live::LiveUpdates;
 use marquee_services::selling::retention;
 use marquee_services::selling::sales_totals::{self, ChangedPerformances};
 use marquee_services::selling::unpaid_limit::UnpaidSeatLimiter;
-use marquee_services::selling::{consistency_check, view_counts, waiting_invoices};
+use marquee_services::selling::{consistency_check, renewal_notices, view_counts, waiting_invoices};
 use marquee_services::support::emails::SupportEmailSignal;
 use marquee_services::webhooks::delivery;
 use marquee_state::directory::DirectoryView;
@@ -331,6 +331,7 @@ impl GroupManager {
         ));
         workers.spawn_for_leader(marquee_cluster::limits::follow_settings(replica.clone()));
         workers.spawn_for_leader(waiting_invoices::run_invoice_worker(app.selling.clone()));
+        workers.spawn_for_leader(renewal_notices::run_renewal_worker(app.selling.clone()));
         workers.spawn_for_leader(waiting_room::run_room_worker(replica.clone()));
         if replica.id().0 == resources.node.0 {
             // The node's own group stays open for as long as the node runs.

@@ -460,6 +460,7 @@ routes! {
     GET    "/v1/packages/{id}/renewals"                           Id       Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("packages.renewals.view") => PACKAGE_RENEWALS;
     DELETE "/v1/packages/{id}/renewals/{renewal}"                 Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("packages.renewals.delete") needs ServeBuyers => PACKAGE_RENEWAL_DELETE;
     POST   "/v1/packages/{id}/invitations"                        Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("packages.invitations.create") => PACKAGE_INVITATIONS;
+    POST   "/v1/packages/{id}/subscriber-imports"                 Id       Organizer(EditCatalog)      Usual Large Api  1 Never  NoStore Import("packages.subscribers.import") => SUBSCRIBER_IMPORTS;
     GET    "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Off    => EVENT_PROMO_CODES;
     POST   "/v1/events/{id}/promo-codes"                          Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.create") needs Prepare => EVENT_PROMO_CODES_POST;
     PATCH  "/v1/events/{id}/promo-codes/{code}"                   Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.promo-codes.update") needs Prepare => EVENT_PROMO_CODE_PATCH;
@@ -665,6 +666,15 @@ routes! {
     POST   "/organizer/price-lists/{id}"                          Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.update") needs Prepare => ORGANIZER_PRICE_LIST_POST;
     GET    "/organizer/price-lists/{id}/deletion"                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PRICE_LIST_DELETION;
     POST   "/organizer/price-lists/{id}/deletion"                 Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("price-lists.delete") needs Prepare => ORGANIZER_PRICE_LIST_DELETION_POST;
+    GET    "/organizer/packages"                                  Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PACKAGES;
+    GET    "/organizer/packages/new"                              Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PACKAGE_NEW;
+    POST   "/organizer/packages/new"                              Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("packages.create") needs Prepare => ORGANIZER_PACKAGE_NEW_POST;
+    GET    "/organizer/packages/{id}"                             Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PACKAGE;
+    POST   "/organizer/packages/{id}"                             Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("packages.update") needs Prepare => ORGANIZER_PACKAGE_POST;
+    POST   "/organizer/packages/{id}/deletion"                    Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("packages.delete") needs Prepare => ORGANIZER_PACKAGE_DELETION;
+    GET    "/organizer/packages/{id}/renewals"                    Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("packages.renewals.view") => ORGANIZER_RENEWALS;
+    POST   "/organizer/packages/{id}/renewals"                    Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("packages.renewals.submit") needs ServeBuyers => ORGANIZER_RENEWALS_POST;
+    GET    "/organizer/packages/{id}/renewals/import"             Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SUBSCRIBER_IMPORT;
     GET    "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TERMS;
     POST   "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("organizations.terms.update") needs Prepare => ORGANIZER_TERMS_POST;
     GET    "/organizer/venues/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off +OwnData => ORGANIZER_VENUE_TERMS;
@@ -885,6 +895,11 @@ routes! {
     GET    "/waitlist/{id}/confirmation"                          Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_WAITLIST_CONFIRMATION;
     POST   "/waitlist/{id}/confirmation"                          Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_WAITLIST_CONFIRMATION_POST;
     GET    "/waitlist/{id}/acceptance"                            Id       Holder                      Usual Small Page 1 Never  NoStore Off    +SellerHost => PAGE_WAITLIST_ACCEPTANCE;
+    GET    "/packages/{id}"                                       Id       Anyone                      Usual Small Page 1 Browse Guests  Off    +Indexed +SellerHost => PAGE_PACKAGE;
+    GET    "/packages/{id}/seats"                                 Id       Anyone                      Usual Small Page 1 Never  Guests  Off    +SellerHost => PAGE_PACKAGE_SEATS;
+    POST   "/packages/{id}/seats"                                 Id       Anyone                      Usual Small Page 4 Hold   NoStore Off    +GuestForm +SellerHost => PAGE_PACKAGE_SEATS_POST;
+    GET    "/packages/{id}/renewal"                               Id       Holder                      Usual Small Page 4 Never  NoStore Off    +SellerHost => PAGE_RENEWAL;
+    POST   "/packages/{id}/renewal"                               Id       Holder                      Usual Small Page 4 Hold   NoStore Off    +SellerHost => PAGE_RENEWAL_POST;
     POST   "/language"                                            Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    +GuestForm +SellerHost => PAGE_LANGUAGE;
     GET    "/till"                                                Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_TILL;
     GET    "/preview/{id}"                                        Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    +Moderated => PAGE_PREVIEW;

@@ -303,6 +303,17 @@ impl<'a> Quotas<'a> {
         )
     }
 
+    /// Returns the recipient's quota for a renewal e-mail, which it shares with e-mails about imported orders.
+    #[must_use]
+    pub fn for_renewal_delivery(
+        node: &'a dyn NodeServices,
+        seller: OrganizationId,
+        to: &EmailAddress,
+    ) -> Self {
+        let name = "deliveries_per_imported_recipient";
+        Self::for_imported_recipient(node, name, seller, &to.folded(), IMPORT_EMAILS_PER_RECIPIENT)
+    }
+
     fn for_imported_recipient(
         node: &'a dyn NodeServices,
         name: &'static str,

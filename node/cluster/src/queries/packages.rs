@@ -1,7 +1,7 @@
 //! Reads season ticket packages and their renewals.
 
 use marquee_ledger::packages::{PackageOffer, Renewal};
-use marquee_ledger::{PackageId, RenewalId};
+use marquee_ledger::{OrderId, PackageId, RenewalId};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -21,6 +21,18 @@ pub struct RenewalsQuery {
     id: Option<RenewalId>,
     after: Option<RenewalId>,
     limit: usize,
+}
+
+/// Fetches the order, ticket index and series barcode of each ticket to which such a barcode admits.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct SeriesBarcodesQuery(Vec<OrderId>);
+
+impl SeriesBarcodesQuery {
+    /// Selects orders of one group.
+    #[must_use]
+    pub const fn new(orders: Vec<OrderId>) -> Self {
+        Self(orders)
+    }
 }
 
 impl PackagesQuery {
@@ -85,5 +97,25 @@ impl ReadQuery for RenewalsQuery {
             Some(id) => Vec::from_iter(ledger.renewal(self.package, id)?),
             None => ledger.renewals(self.package, self.after, self.limit.min(Self::LIMIT))?,
         })
+    }
+}
+
+impl ReadQuery for SeriesBarcodesQuery {
+    type Answer = Vec<(OrderId, u8, String)>;
+
+    fn sold(&self) -> Vec<u32> {
+        super::distinct_venues(self.0.iter().map(|order| order.partition()))
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut barcodes = Vec::new();
+        for id in self.0 {
+            let Some(order) = ledger.order(id)? else { continue };
+            for index in (0..=u8::MAX).take(order.tickets.len()) {
+                barcodes.extend(ledger.series_barcode(&order, index)?.map(|barcode| (id, index, barcode)));
+            }
+        }
+        Ok(barcodes)
     }
 }

@@ -137,7 +137,7 @@ fn labeled(target: &str) -> (String, String) {
 }
 
 /// Matches the whole name, or else a usual word in it, such as "Kids" for `child`.
-fn find_ticket_type(keys: &[String], name: &str) -> Option<u8> {
+pub(super) fn find_ticket_type(keys: &[String], name: &str) -> Option<u8> {
     let name = fold(name);
     position_of(keys, &name)
         .or_else(|| name.split(' ').filter_map(common_ticket_type).find_map(|key| position_of(keys, key)))

@@ -9,6 +9,7 @@ mod mapping;
 mod orders;
 mod performances;
 mod seats;
+pub mod subscribers;
 pub(crate) mod table;
 #[cfg(test)]
 mod tests;

@@ -146,6 +146,9 @@ pub fn format_order_refund_terms(
     if !order.has_online_terms() {
         return texts.t("counter-policy").into_owned();
     }
+    if order.is_package() {
+        return texts.t("season-terms").into_owned();
+    }
     let is_open = order.cancel_until_ms > now_ms;
     format_refund_policy(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)
 }

@@ -120,6 +120,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(crate::selling::order_imports::router(app))
         .merge(crate::selling::gift_cards::router(app))
         .merge(crate::selling::card_imports::router(app))
+        .merge(crate::selling::subscriber_imports::router(app))
         .merge(crate::selling::promo_codes::router(app))
         .merge(office::router(app))
         .merge(seats::router(app))

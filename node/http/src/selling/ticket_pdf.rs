@@ -117,6 +117,11 @@ pub async fn render_orders_pdf(
     texts: Texts,
 ) -> Result<Option<Vec<u8>>, Problem> {
     let mut sheets = Vec::new();
+    if only.is_none() {
+        for code in super::series_codes::series_codes(app, orders, asker).await? {
+            sheets.push(code.build_sheet(app, orders, asker, texts)?);
+        }
+    }
     for order in orders {
         sheets.push(build_ticket_sheet(app, order, only, asker, texts)?);
     }

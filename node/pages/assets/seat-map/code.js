@@ -1,4 +1,4 @@
-/** Shows the hall as a promo code unlocks it. Loaded only for a link with a valid code. */
+/** Shows the hall with the prices and seats of a promo code or a season ticket. Loaded only for those. */
 
 import { Hall } from "./hall.js";
 

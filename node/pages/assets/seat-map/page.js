@@ -43,9 +43,10 @@ function notice(kind, words, ...actions) {
 async function start() {
   let hall;
   try {
-    const [seats, { offer }] = [await loadSeats(`${api}/seats`), root.dataset];
+    const [seats, { offer, series }] = [await loadSeats(`${api}/seats`), root.dataset];
     await nextTask();
     hall = offer ? (await import("./code.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
+    if (series) await (await import("./series.js")).restrictToSeries(hall, series.split(" "));
   } catch (error) {
     failed(error);
     return;
@@ -256,10 +257,10 @@ function nearest(find, lost) {
 /** Holds what is chosen and goes on to pay; or says why not. */
 async function hold(hall, neighbours, choice, basket, find) {
   basket.busy(true);
-  const exchange = document.getElementById("exchange");
-  if (exchange) {
-    exchange.elements.selection.value = JSON.stringify(choice.request());
-    return exchange.submit();
+  const step = document.querySelector("[name=selection]")?.form;
+  if (step) {
+    step.elements.selection.value = JSON.stringify(choice.request());
+    return step.submit();
   }
   const chosen = [...choice.seats.keys()];
   try {

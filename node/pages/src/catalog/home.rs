@@ -20,6 +20,7 @@ use crate::catalog::billboard::HomeHighlights;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::visitor_location::VisitorLocation;
 use crate::operator_setup::landing_page;
+use crate::selling::packages::overview::PackageCard;
 use crate::web::error_pages::{
     INVALID_DATE_MESSAGE, INVALID_KIND_MESSAGE, ProblemView, UNKNOWN_LOCATION_MESSAGE,
 };
@@ -52,6 +53,7 @@ struct EventsPage {
     /// Empty when a kind or date filter is active.
     billboard: HomeHighlights,
     cards: Vec<EventCard>,
+    packages: Vec<PackageCard>,
     /// Whether a storefront's list would only repeat its featured event.
     has_single_event: bool,
     /// The path of the checklist, for the operator of a new installation.
@@ -128,6 +130,12 @@ pub(crate) async fn list_events(
         true => HomeHighlights::for_storefront(&page_context.app, &shop, texts, now_ms),
         false => HomeHighlights::default(),
     };
+    let venues = if is_unfiltered && cursor.is_none() {
+        super::venue::storefront_venues(&page_context, &shop)
+    } else {
+        Vec::new()
+    };
+    let packages = PackageCard::list(&page_context, &shop, &venues).await;
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
     let (cards, next, is_nothing_near) = {
         let catalog = page_context.app.replica.catalog_cache().read();
@@ -156,6 +164,7 @@ pub(crate) async fn list_events(
         has_single_event: !is_marketplace && billboard.feature.is_some() && cards.len() == 1,
         billboard,
         cards,
+        packages,
         setup: page_context.caller.claims().and_then(|claims| landing_page(&page_context.app, claims.roles)),
         next: next.map(|cursor| filter.build_url(&home, Some(&cursor))),
         feed: applied.build_url(&shop.path("/feed.atom"), None),

@@ -18,6 +18,7 @@ use crate::catalog::home::EventListPosition;
 use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
 use crate::selling::card_shop::card_shop_path;
+use crate::selling::packages::overview::PackageCard;
 use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 
 /// Events per page.
@@ -37,6 +38,7 @@ struct VenuePage {
     timetable: Timetable,
     /// The events that the timetable does not show.
     cards: Vec<EventCard>,
+    packages: Vec<PackageCard>,
     next: Option<String>,
 }
 
@@ -92,7 +94,7 @@ pub(crate) async fn show_timetable(
     show_venue(page_context, shop, Id(id), Query(query), page).await
 }
 
-fn storefront_venues(page_context: &PageContext, shop: &Shop) -> Vec<VenueId> {
+pub(super) fn storefront_venues(page_context: &PageContext, shop: &Shop) -> Vec<VenueId> {
     let Some(seller) = shop.seller() else { return Vec::new() };
     page_context.app.replica.catalog_cache().read().storefront_venues(seller, page_context.app.now_ms())
 }
@@ -116,6 +118,7 @@ pub(crate) async fn show_venue(
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
     let filter = EventFilter { venue: Some(id), ..EventFilter::default() };
     let followed = load_follows(&page_context).await;
+    let packages = PackageCard::list(&page_context, &shop, &[id]).await;
     let (path, requested) = (shop.venue_path(id), day.as_deref().and_then(|day| day.parse().ok()));
     let scope = TimetableScope { venue: id, shop: &shop, now_ms };
     let timetable = Timetable::build(&page_context, &scope, requested)?;
@@ -158,6 +161,7 @@ pub(crate) async fn show_venue(
                 .collect(),
             card_shop: sells_cards.then(|| card_shop_path(id)),
             timetable,
+            packages,
             next: next.map(|cursor| scope.href(&format!("cursor={cursor}{day_query}"))),
         }
     };

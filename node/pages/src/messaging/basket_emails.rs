@@ -4,6 +4,7 @@
 use marquee_formats::calendar::format_street_address;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_venue};
+use marquee_http::selling::series_codes::series_codes;
 use marquee_http::selling::ticket_pdf::render_orders_pdf;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{BookingNumber, Order};
@@ -125,8 +126,25 @@ impl MessageComposer {
                 render_orders_calendar(&self.0, &valid, &self.0.shop_url(), |other| self.booking_url(other))?;
             attachments = ticket_attachments(pdf, calendar);
         }
-        if valid.iter().map(|other| other.valid_tickets().count()).sum::<usize>() <= EMBEDDED_TICKETS_MAX {
-            for other in &valid {
+        let series = series_codes(&self.0, &valid, &buyer).await?;
+        let is_single = |position: &usize| series.iter().all(|code| !code.orders.contains(position));
+        let singles: Vec<&Order> =
+            (0..valid.len()).filter(is_single).map(|position| &valid[position]).collect();
+        if let Some(code) = series.first().filter(|code| code.orders.len() == basket.len()) {
+            content.subject = texts.with("season-email", "name", &code.name);
+            content.headline.clone_from(&content.subject);
+        }
+        let single_count: usize = singles.iter().map(|other| other.valid_tickets().count()).sum();
+        if series.len() + single_count <= EMBEDDED_TICKETS_MAX {
+            for code in &series {
+                let first = &valid[code.orders[0]];
+                for ticket in
+                    self.embedded_tickets(texts, first, Some(code.index), &self.details_of(first)?, &buyer)?
+                {
+                    content.tickets.get_or_insert_default().push(ticket.for_series(texts, &code.barcode)?);
+                }
+            }
+            for other in singles {
                 let details = self.details_of(other)?;
                 for mut ticket in self.embedded_tickets(texts, other, None, &details, &buyer)? {
                     ticket.performance = describe_performance(texts, &details, 0);

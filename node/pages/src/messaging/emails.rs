@@ -46,6 +46,7 @@ use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
 use crate::messaging::payment_link::compose_payment_link;
 use crate::messaging::receipt::EmailReceipt;
+use crate::messaging::renewal_emails::compose_renewal;
 use crate::messaging::split_refunds::{describe_other_refunds, is_stated_elsewhere};
 use crate::messaging::transfer_emails::tickets_transferred_to;
 use crate::selling::checkout_page::selection_path;
@@ -233,6 +234,10 @@ impl MessageComposer {
         let texts = Texts::for_language(Language::by_tag(&draft.language).unwrap_or(Language::English));
         let content = match &draft.about {
             ExtendedSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
+            ExtendedSubject::RenewalInvitation(package, id)
+            | ExtendedSubject::RenewalReminder(package, id) => {
+                Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
+            }
             ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
             ExtendedSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))

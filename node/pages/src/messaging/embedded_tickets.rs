@@ -23,6 +23,16 @@ pub(crate) struct EmbeddedTicket {
     pub(super) image: Attachment,
 }
 
+impl EmbeddedTicket {
+    /// Shows the seat's series barcode instead of the code of one performance.
+    pub(super) fn for_series(mut self, texts: Texts, barcode: &str) -> Result<Self, Problem> {
+        self.performance = texts.t("season-code").into_owned();
+        self.image.name.insert_str(0, "series.");
+        self.image.content = render_png(barcode)?;
+        Ok(self)
+    }
+}
+
 impl MessageComposer {
     /// Returns the tickets whose codes `holder` may see, or `only` one of them.
     pub(super) fn embedded_tickets(
@@ -45,12 +55,11 @@ impl MessageComposer {
             let Some(code) = self.0.selling.ticket_code(order, index, &details.performance, holder) else {
                 continue;
             };
-            let matrix = QrMatrix::encode(&code).map_err(|error| Problem::internal(&error))?;
             let image = Attachment {
                 // A content id must be unique, or a mail client may show the image of an earlier e-mail.
                 name: format!("{}.{}@tickets.invalid", order.id.ticket(index), ticket.serial),
                 media_type: "image/png",
-                content: matrix.to_png().map_err(|error| Problem::internal(&error))?,
+                content: render_png(&code)?,
             };
             let item = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
             let alt = texts.with("printed-code", "place", &item.place);
@@ -64,4 +73,9 @@ impl MessageComposer {
         }
         Ok(tickets)
     }
+}
+
+fn render_png(code: &str) -> Result<Vec<u8>, Problem> {
+    let matrix = QrMatrix::encode(code).map_err(|error| Problem::internal(&error))?;
+    matrix.to_png().map_err(|error| Problem::internal(&error))
 }

@@ -13,6 +13,7 @@ pub(crate) mod payment_link;
 pub(crate) mod preferences;
 pub(crate) mod receipt;
 pub(crate) mod refund_text;
+mod renewal_emails;
 pub(crate) mod sms_and_push;
 mod split_refunds;
 pub(crate) mod support_emails;

@@ -26,6 +26,7 @@
 //! | [`sales_rules`], [`shared_terms`] | its pages for a performance, and for an organization, venue, event or price list |
 //! | [`price_lists`], [`list_conditions`], [`terms_report`] | price lists, and the performances that a change affects |
 //! | [`bulk_edit`], [`bulk_kinds`], [`bulk_change`] | one change to many performances, with a preview |
+//! | [`packages`] | season tickets and their renewals |
 //! | [`calendar`] | the week planner |
 //! | [`import`] | importing performances from a file |
 //! | [`live_sales`] | live sales of a performance |
@@ -115,6 +116,7 @@ mod order_payments;
 mod order_reader;
 mod orders;
 mod organization_forms;
+mod packages;
 mod payouts;
 mod performance_form;
 mod performance_series;
@@ -243,6 +245,15 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PERFORMANCE_EDIT_POST, performance_form::update_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_RULES, sales_rules::show_rules)
         .route(&routes::ORGANIZER_PERFORMANCE_RULES_POST, sales_rules::submit_rules)
+        .route(&routes::ORGANIZER_PACKAGES, packages::list_packages)
+        .route(&routes::ORGANIZER_PACKAGE_NEW, packages::form::show_new)
+        .route(&routes::ORGANIZER_PACKAGE_NEW_POST, packages::form::create)
+        .route(&routes::ORGANIZER_PACKAGE, packages::form::show_stored)
+        .route(&routes::ORGANIZER_PACKAGE_POST, packages::form::update)
+        .route(&routes::ORGANIZER_PACKAGE_DELETION, packages::form::delete)
+        .route(&routes::ORGANIZER_RENEWALS, packages::renewals::show_renewals)
+        .route(&routes::ORGANIZER_RENEWALS_POST, packages::renewals::submit_action)
+        .route(&routes::ORGANIZER_SUBSCRIBER_IMPORT, packages::renewals::show_import)
         .route(&routes::ORGANIZER_PRICE_LISTS, price_lists::list_price_lists)
         .route(&routes::ORGANIZER_PRICE_LIST_NEW, shared_terms::show_terms)
         .route(&routes::ORGANIZER_PRICE_LIST_NEW_POST, shared_terms::submit_terms)

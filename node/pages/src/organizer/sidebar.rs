@@ -69,6 +69,7 @@ const ORGANIZER_SECTIONS: &[Section] = &[
             page(EVENTS, "staff-all-events", "events-link"),
             page("/organizer/programme", "programme-title", "programme-link"),
             page("/organizer/price-lists", "staff-price-lists", "price-lists-link"),
+            page("/organizer/packages", "season-tickets", "packages-link"),
             page("/organizer/venues", "org-venues", "venues-link"),
             page("/organizer/import", "dashboard-nav-import", "import-link"),
         ],

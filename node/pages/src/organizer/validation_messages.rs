@@ -9,6 +9,12 @@ use marquee_texts::Texts;
 const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must not be empty", "org-fault-empty", &[]),
     ("must be one line", "org-fault-one-line", &[]),
+    ("the name must be one line *", "season-fault-name", &[]),
+    ("choose 2 to * performances (* for choose-your-own) *", "season-fault-performances", &["max", "most"]),
+    ("the performances of a series must use *", "season-fault-maps", &[]),
+    ("enter 1 to * valid prices, *", "season-fault-prices", &["max"]),
+    ("the minimum must be from 2 to *, *", "season-fault-minimum", &["max"]),
+    ("the sale ends before it begins", "season-fault-period", &[]),
     ("must have at most * characters", "org-fault-characters", &["most"]),
     ("must not contain control characters", "org-fault-control", &[]),
     ("is not an allowed answer", "answers-fault-choice", &[]),

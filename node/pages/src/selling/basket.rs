@@ -105,6 +105,13 @@ impl Basket {
                 }
             }
         }
+        // Opening a renewal link again replaces its holds, which is no loss.
+        basket.lost.retain(|(_id, lost)| {
+            !basket
+                .lines
+                .iter()
+                .any(|line| line.hold.is_package() && line.hold.performance == lost.performance.id)
+        });
         if !basket.lines.iter().all(BasketLine::is_canceled) {
             let canceled = basket.lines.extract_if(.., |line| line.is_canceled());
             basket.lost.extend(canceled.map(|line| (line.id, line.details)));

@@ -27,6 +27,7 @@ use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
 use marquee_print::qr_code::QrMatrix;
+use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
@@ -110,6 +111,8 @@ struct BookingPage {
     has_offer: bool,
     cancel_href: Option<String>,
     can_exchange: bool,
+    /// Set for a season ticket, whose terms do not state it.
+    exchange_deadline: Option<String>,
     exchanges: Vec<ExchangeLink>,
     consent: Option<ConsentNotice>,
     documents: Option<DocumentsSection>,
@@ -153,6 +156,8 @@ struct TicketView {
     kind: String,
     price: String,
     qr: Option<String>,
+    /// Whether `qr` is the seat's barcode for a whole series.
+    is_series: bool,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     whose: Option<String>,
     /// The reason why the ticket does not admit, or why the buyer cannot cancel it.
@@ -414,7 +419,10 @@ fn build_page(
         sent_to_key: wording("confirmation-sent-to", order.is_card_sale()),
         has_offer: tickets.iter().any(TicketView::has_pending_transfer),
         tickets,
-        cancel_href: can_cancel.then(|| format!("{here}/cancel")),
+        // A subscriber would give up the seat for nothing, unless the performance was rescheduled.
+        cancel_href: (can_cancel && (!order.is_package() || now_ms < order.whole_until_ms))
+            .then(|| format!("{here}/cancel")),
+        exchange_deadline: order.is_package().then(|| when(order.cancel_until_ms).text),
         can_exchange: role == OrderRole::Buyer
             && page_context.credentials().token.is_none_or(|token| !selling.is_member_link(order, token))
             && !exchangeable_tickets(page_context, order, Party::Buyer)?.is_empty(),
@@ -604,6 +612,10 @@ fn ticket_views(
     let views = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
         let id = order.id.ticket(index);
         let code = selling.ticket_code(order, index, &details.performance, &credentials);
+        // If the read fails, the ticket's own code admits just as well.
+        let series = code.as_ref().filter(|_code| order.is_package()).and_then(|_code| {
+            read_ledger(&page_context.app.replica, |ledger| ledger.series_barcode(order, index)).ok()?
+        });
         let words = format_line_item(texts, hall, &details.performance.sale, &ticket.place);
         let role = selling.ticket_role(order, index, &credentials);
         let base = format!("/bookings/{}/tickets/{index}", order.id);
@@ -624,7 +636,8 @@ fn ticket_views(
             place: seat_details(texts, hall, ticket.place.place),
             kind: words.kind,
             price: texts.money(ticket.place.price, order.currency),
-            qr: code.map(|code| render_qr_svg(&code)),
+            is_series: series.is_some(),
+            qr: series.or(code).map(|code| render_qr_svg(&code)),
             whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
             restriction,
             passing,

@@ -376,11 +376,13 @@ fn format_hold_deadline(
 
 /// Formats the cancellation policy shown before purchase.
 fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> String {
+    if line.hold.is_package() {
+        return texts.t("season-terms").into_owned();
+    }
     let details = &line.details;
     let performance = &details.performance;
     let policy = performance.sale.refund;
     let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
     let until = texts.format_time(until_ms, &details.zone, now_ms);
-    let share = if line.hold.is_package() { 0 } else { policy.share_basis_points };
-    format_refund_policy(texts, share, &until, until_ms > now_ms)
+    format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
 }

@@ -101,19 +101,7 @@ impl LinkedCode {
     ) -> CodeLinkView {
         let access = self.access.as_ref();
         let offer = access.map(|access| {
-            let prices = table.prices.iter().filter_map(|price| {
-                let category = &hall.map.categories.get(usize::from(price.category))?.key;
-                let concession = table.concessions.get(usize::from(price.concession))?;
-                Some(json!({ "category": category, "concession": concession, "amount": price.amount }))
-            });
-            let prices: Vec<_> = prices.collect();
-            let seats: Vec<_> = access
-                .held_back_seats
-                .iter()
-                .map(|seat| hall.id_prefix().seat_id(*seat).to_string())
-                .collect();
-            let concessions = self.concessions(performance, table);
-            json!({ "concessions": concessions, "prices": prices, "seats": seats }).to_string()
+            offer_json(hall, table, &self.concessions(performance, table), &access.held_back_seats)
         });
         let has_presale = access.is_some_and(|access| access.presale_from_ms.is_some());
         CodeLinkView {
@@ -126,6 +114,23 @@ impl LinkedCode {
             asks_for_code: is_before_sale && !has_presale && page_context.app.selling.has_order_lines(),
         }
     }
+}
+
+/// Returns the value of [`CodeLinkView::offer`].
+pub(super) fn offer_json(
+    hall: &HallMap,
+    table: &PriceTable,
+    concessions: &[&String],
+    held_back: &[u32],
+) -> String {
+    let prices = table.prices.iter().filter_map(|price| {
+        let category = &hall.map.categories.get(usize::from(price.category))?.key;
+        let concession = table.concessions.get(usize::from(price.concession))?;
+        Some(json!({ "category": category, "concession": concession, "amount": price.amount }))
+    });
+    let prices: Vec<_> = prices.collect();
+    let seats: Vec<_> = held_back.iter().map(|seat| hall.id_prefix().seat_id(*seat).to_string()).collect();
+    json!({ "concessions": concessions, "prices": prices, "seats": seats }).to_string()
 }
 
 fn concession_keys<'p>(performance: &'p Performance, indices: &[u8]) -> Vec<&'p String> {

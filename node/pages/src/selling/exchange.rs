@@ -77,6 +77,7 @@ struct ExchangePage {
     other_events: Vec<(String, String)>,
     has_seats: bool,
     is_staff: bool,
+    is_package: bool,
     waives_difference: bool,
     request: String,
 }
@@ -249,6 +250,7 @@ impl<'v> ExchangeFlow<'v> {
                 .allows(Capability::BePublic, Resource::Event(other.event));
         is_open
             && is_visible
+            && (other.event == self.order.event || !self.order.is_package())
             && !other.schedule.is_planned()
             && other.status == PerformanceStatus::Scheduled
             && other.id.partition() == self.order.id.partition()
@@ -366,6 +368,7 @@ impl<'v> ExchangeFlow<'v> {
             other_events: self.other_events(choices, &shown),
             has_seats: !selling.seat_map(&shown)?.map.seats.is_empty(),
             is_staff: self.by.is_some(),
+            is_package: self.order.is_package(),
             waives_difference: choices.waives_difference,
             request: random_token(),
         })

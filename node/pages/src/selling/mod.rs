@@ -28,6 +28,7 @@ pub(crate) mod exchange;
 pub(crate) mod exchange_review;
 pub mod legal;
 pub(crate) mod order_summary;
+pub(crate) mod packages;
 mod payment_notices;
 pub(crate) mod purchase_dates;
 pub(crate) mod remembered_bookings;

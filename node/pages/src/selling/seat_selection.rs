@@ -26,8 +26,9 @@ use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use crate::catalog::sale_state::SaleState;
-use crate::selling::code_link::{CodeLinkView, LinkedCode};
+use crate::selling::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::selling::exchange::{ExchangeSeats, FormPairs, find_field};
+use crate::selling::packages::seats::PackageSeats;
 use crate::selling::ticket_form::{
     TicketForm, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
 };
@@ -51,6 +52,12 @@ struct PerformancePage {
     link: CodeLinkView,
     /// Set if the visitor chooses the new seats of an exchange.
     exchange: Option<ExchangeSeats>,
+    /// Set if the visitor chooses the seats of a season ticket.
+    package: Option<PackageSeats>,
+    /// The URL that receives the selection.
+    action: String,
+    has_fixed_quantity: bool,
+    continue_key: &'static str,
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
     has_waiting_room: bool,
@@ -190,17 +197,70 @@ pub(super) fn show_exchange_seats(
     seats: ExchangeSeats,
     problem: Option<&Problem>,
 ) -> Result<Response, Problem> {
-    let mut page = PerformancePage {
+    let page = PerformancePage {
         frame,
         closed: None,
         returns: None,
         party_max: None,
         order_fees: None,
         limit: seats.count as u32,
+        action: seats.action.clone(),
+        has_fixed_quantity: true,
         exchange: Some(seats),
         ..build_page(page_context, id, problem, false, &LinkedCode::default())?
     };
+    render_step(page_context, page, problem)
+}
+
+/// Shows the seat map with a package's prices. The package's sales period applies instead of the performance's.
+pub(super) fn show_package_seats(
+    page_context: &PageContext,
+    details: &PerformanceDetails,
+    table: &PriceTable,
+    seats: PackageSeats,
+    problem: Option<&Problem>,
+) -> Result<Response, Problem> {
+    let texts = page_context.texts();
+    let hall = page_context.app.selling.seat_map(&details.performance)?;
+    let option = |key: &String| SelectOption { key: key.clone(), name: texts.word("concession", key) };
+    let mut page = PerformancePage {
+        event_href: seats.back.clone(),
+        action: seats.action.clone(),
+        limit: seats.limit,
+        has_fixed_quantity: seats.has_fixed_quantity,
+        continue_key: if seats.is_last { "continue-to-checkout" } else { "season-next" },
+        closed: None,
+        returns: None,
+        party_max: None,
+        price_notice: String::new(),
+        legend: build_price_legend(texts, &hall, table),
+        places: best_available_options(texts, &hall, table),
+        concessions: table.concessions.iter().map(option).collect(),
+        ..build_page(page_context, details.performance.id, problem, false, &LinkedCode::default())?
+    };
+    page.link.offer = offer_json(&hall, table, &Vec::from_iter(&table.concessions), &[]);
     if let Some(tickets) = &mut page.tickets {
+        *tickets = TicketForm {
+            has_group_discounts: false,
+            ..TicketForm::new(page_context, details, &hall, table)?
+        };
+    }
+    if let Some(summary) = &seats.summary {
+        page.title.clone_from(&seats.name);
+        page.when.text.clone_from(summary);
+    }
+    page.package = Some(seats);
+    render_step(page_context, page, problem)
+}
+
+fn render_step(
+    page_context: &PageContext,
+    mut page: PerformancePage,
+    problem: Option<&Problem>,
+) -> Result<Response, Problem> {
+    if page.has_fixed_quantity
+        && let Some(tickets) = &mut page.tickets
+    {
         tickets.preselect(page.limit);
     }
     match problem {
@@ -271,6 +331,10 @@ fn build_page(
         hall: distinct_hall_name(&details),
         geometry_version,
         exchange: None,
+        package: None,
+        action: format!("/performances/{id}/hold"),
+        has_fixed_quantity: false,
+        continue_key: "continue-to-checkout",
         problem: problem.map(ProblemView::new),
         link: code.view(page_context, &details.performance, &hall, &table, is_soon),
         closed,

@@ -10,7 +10,8 @@ use marquee_state::catalog::entity::{Aid, EventKind, VenueKind};
 use marquee_texts::{Language, message_files};
 
 /// Prefixes of keys that are built at run time, such as `problem-` plus a code.
-const DYNAMIC_KEY_PREFIXES: [&str; 5] = ["map-label-", "problem-", "language-", "card-", "what-"];
+const DYNAMIC_KEY_PREFIXES: [&str; 7] =
+    ["renewals-done-", "subscriber-import-", "map-label-", "problem-", "language-", "card-", "what-"];
 
 /// Methods whose first argument is a message key.
 const TRANSLATION_CALLS: [&str; 8] =

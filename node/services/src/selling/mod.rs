@@ -47,6 +47,7 @@ pub mod promo_codes;
 pub mod promo_management;
 mod refunds;
 pub mod remote_records;
+pub mod renewal_notices;
 mod replay;
 pub mod reports;
 mod repricing;

@@ -6,6 +6,7 @@ mod history;
 mod ports;
 mod rush;
 mod sales_rules;
+mod season;
 mod setup;
 mod single_node;
 mod staff;

@@ -67,6 +67,10 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
     seller.remove_redundant_overrides(cinema).await?;
     Box::pin(enroll_clerk(node, cinema)).await?;
     Box::pin(super::cards::add(&seller.context, seller.organization, &matinee)).await?;
+    let concert_hall = seller.first_performance(EVENT_KEY)?.venue;
+    Box::pin(super::season::add(&seller.context, concert_hall))
+        .await
+        .map_err(|problem| CliError::new(problem.message()))?;
     let (selling, event) = (&node.app().selling, seller.first_performance(EVENT_KEY)?.event);
     if Box::pin(selling.promo_codes(event, Some(PROMO_CODE))).await?.codes.is_empty() {
         let code = PromoCode {

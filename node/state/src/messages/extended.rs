@@ -3,7 +3,7 @@
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
-use marquee_ledger::{HoldId, OrganizationId};
+use marquee_ledger::{HoldId, OrganizationId, PackageId, RenewalId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -25,6 +25,12 @@ pub enum ExtendedSubject {
     /// A notice to an owner about a storefront's host name.
     #[stored(since = 20, fields = 3)]
     HostName(OrganizationId, String, HostNotice),
+    /// A subscriber's link to renew their seats.
+    #[stored(since = 20, fields = 2)]
+    RenewalInvitation(PackageId, RenewalId),
+    /// The same link, shortly before the deadline.
+    #[stored(since = 20, fields = 2)]
+    RenewalReminder(PackageId, RenewalId),
 }
 
 /// A change to a storefront's host name that the organization's owners must know about.
@@ -68,6 +74,9 @@ impl ExtendedSubject {
     pub const fn venue(&self) -> Option<u32> {
         match self {
             Self::PaymentLink(reservation) => Some(reservation.partition()),
+            Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
+                Some(package.partition())
+            }
             Self::PayoutConnected(_) | Self::HostName(..) => None,
         }
     }

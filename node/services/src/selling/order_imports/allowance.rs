@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::order_imports::ImportsQuery;
+use marquee_cluster::queries::packages::PackagesQuery;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::imported_orders::ImportStatus;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_state::partition::Partition;
 
 use super::FileOrder;
+use crate::selling::packages::query_packages;
 
 /// A venue that takes longer is not counted, so that an offline box office does not stop imports at other venues.
 const VENUE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -22,17 +24,28 @@ const UNDONE_DIVISOR: u64 = 10;
 
 /// Removes the e-mail addresses of the new orders that exceed the seller's allowance.
 pub(super) async fn apply_allowance(replica: &Replica, seller: OrganizationId, orders: &mut [FileOrder]) {
+    if orders.iter().any(FileOrder::has_new_recipient) {
+        let left = remaining(replica, seller).await;
+        orders
+            .iter_mut()
+            .filter(|entry| entry.has_new_recipient())
+            .skip(left)
+            .for_each(FileOrder::remove_email);
+    }
+}
+
+/// Returns the number of e-mail addresses that the seller can still import, with orders or subscribers.
+pub(super) async fn remaining(replica: &Replica, seller: OrganizationId) -> usize {
     let max = allowance(replica, seller);
-    if max == 0 || !orders.iter().any(FileOrder::has_new_recipient) {
-        return;
+    if max == 0 {
+        return usize::MAX;
     }
     let mut queries = Vec::new();
     for venue in venues(replica, seller) {
         queries.push(used_at(replica, seller, venue));
     }
     let used: u64 = join_all(queries).await.into_iter().sum();
-    let left = usize::try_from(max.saturating_sub(used)).unwrap_or(usize::MAX);
-    orders.iter_mut().filter(|entry| entry.has_new_recipient()).skip(left).for_each(FileOrder::remove_email);
+    usize::try_from(max.saturating_sub(used)).unwrap_or(usize::MAX)
 }
 
 /// Returns 0 for no limit.
@@ -57,6 +70,8 @@ async fn used_at(replica: &Replica, seller: OrganizationId, venue: u32) -> u64 {
         tracing::warn!(venue, "failed to count a venue's imported e-mail addresses; continuing without them");
         return 0;
     };
+    let offers = query_packages(replica, venue, PackagesQuery::venue(venue)).await.unwrap_or_default();
+    let own = offers.iter().filter(|offer| offer.package.seller == seller);
     let counts = imports.iter().map(|import| {
         if import.status == ImportStatus::Undone {
             import.emails.min(import.kept_orders).max(import.emails / UNDONE_DIVISOR)
@@ -64,5 +79,5 @@ async fn used_at(replica: &Replica, seller: OrganizationId, venue: u32) -> u64 {
             import.emails
         }
     });
-    counts.sum()
+    counts.chain(own.map(|offer| u64::from(offer.package.imported_emails))).sum()
 }

@@ -7,6 +7,7 @@ mod allowance;
 mod file_order;
 mod history;
 mod report;
+mod subscribers;
 mod unlisted;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +27,7 @@ use tokio::time::Instant;
 pub use self::file_order::FileOrder;
 pub use self::history::{OrderImportSummary, list_imports, undo_import};
 pub use self::report::{ImportReport, OrderImportCounts};
+pub use self::subscribers::import_subscriber_file;
 pub use self::unlisted::{UnlistedTicket, UnlistedTickets};
 use super::SalesError;
 use super::use_cases::validate_line;

@@ -167,7 +167,7 @@ pub async fn find_package(replica: &Replica, id: PackageId) -> Result<PackageOff
         .ok_or(PackageRefusal::Unknown)?)
 }
 
-async fn query_packages(
+pub(super) async fn query_packages(
     replica: &Replica,
     venue: u32,
     query: PackagesQuery,

@@ -1,0 +1,84 @@
+//! The one barcode of each seat of a series, for e-mails and PDFs.
+
+use marquee_cluster::queries::packages::SeriesBarcodesQuery;
+use marquee_compile_once::compile_once;
+use marquee_ledger::Order;
+use marquee_print::ticket::PrintableBooking;
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_state::partition::Partition;
+use marquee_texts::Texts;
+
+use super::ticket_pdf::build_ticket_sheet;
+use crate::{App, Problem};
+
+/// A seat of a series.
+#[non_exhaustive]
+pub struct SeriesCode {
+    /// The package's name.
+    pub name: String,
+    /// The content of the QR code.
+    pub barcode: String,
+    /// The seat's ticket index, which is the same in all orders.
+    pub index: u8,
+    /// The positions, among the given orders, of those to which the barcode admits. Never empty.
+    pub orders: Vec<usize>,
+}
+
+/// Returns the series barcodes that `asker` may see among orders of one venue.
+///
+/// # Errors
+/// If the venue's group does not respond.
+#[compile_once]
+pub async fn series_codes(
+    app: &App,
+    orders: &[Order],
+    asker: &CallerCredentials,
+) -> Result<Vec<SeriesCode>, Problem> {
+    let mut codes: Vec<SeriesCode> = Vec::new();
+    let ids: Vec<_> = orders.iter().filter(|order| order.is_package()).map(|order| order.id).collect();
+    let Some(venue) = ids.first().map(|id| Partition::Venue(id.partition())) else { return Ok(codes) };
+    let barcodes =
+        app.replica.context().query_extended(app.replica.id(), venue, SeriesBarcodesQuery::new(ids)).await?;
+    for (id, index, barcode) in barcodes {
+        let Some(position) = orders.iter().position(|order| order.id == id) else { continue };
+        let order = &orders[position];
+        let performance = app.selling.performance_or_draft(order.performance);
+        if performance.and_then(|known| app.selling.ticket_code(order, index, &known, asker)).is_none() {
+            continue;
+        }
+        if let Some(code) = codes.iter_mut().find(|code| code.barcode == barcode) {
+            code.orders.push(position);
+        } else if let Some(line) = order.pricing.as_ref().and_then(|pricing| pricing.lines.first()) {
+            codes.push(SeriesCode { name: line.name.clone(), barcode, index, orders: vec![position] });
+        }
+    }
+    Ok(codes)
+}
+
+impl SeriesCode {
+    /// Builds a ticket that names the series instead of a performance.
+    pub(super) fn build_sheet(
+        &self,
+        app: &App,
+        orders: &[Order],
+        asker: &CallerCredentials,
+        texts: Texts,
+    ) -> Result<PrintableBooking, Problem> {
+        let mut sheet = build_ticket_sheet(app, &orders[self.orders[0]], Some(self.index), asker, texts)?;
+        sheet.title = texts.with("printed-title", "title", &self.name);
+        sheet.event.clone_from(&self.name);
+        sheet.when = texts.t("season-code").into_owned();
+        sheet.when_more = texts.t("season-code-printed").into_owned();
+        sheet.terms = ["season-code-terms", "season-terms", "printed-fold-hint"]
+            .map(|key| texts.t(key).into_owned())
+            .into();
+        for ticket in &mut sheet.tickets {
+            ticket.counted = texts.t("season-ticket").into_owned();
+            ticket.code.clone_from(&self.barcode);
+            // The id and the price are those of one performance.
+            ticket.id.clear();
+            ticket.facts.retain(|(label, _value)| *label != texts.t("printed-price"));
+        }
+        Ok(sheet)
+    }
+}

@@ -1,0 +1,66 @@
+//! The invitation to renew a season ticket, and its reminder.
+
+use marquee_cluster::queries::packages::RenewalsQuery;
+use marquee_http::{App, Problem};
+use marquee_ledger::{PackageId, RenewalId, RequestKey};
+use marquee_services::quotas::Quotas;
+use marquee_services::selling::packages;
+use marquee_state::messages::{ExtendedDraft, ExtendedSubject, has_email};
+use marquee_state::partition::Partition;
+use marquee_texts::Texts;
+
+use crate::messaging::email_branding::EmailBranding;
+use crate::messaging::emails::{EmailContent, EmailListItem};
+use crate::selling::packages::ShopPackage;
+use crate::selling::packages::renewal::{RenewalOffer, renewal_path};
+
+/// Returns `None` if the renewal has ended or was erased.
+pub(super) async fn compose_renewal(
+    app: &App,
+    texts: Texts,
+    draft: &ExtendedDraft,
+    package: PackageId,
+    id: RenewalId,
+) -> Result<Option<EmailContent>, Problem> {
+    let venue = Partition::Venue(package.partition());
+    let mut found = app
+        .replica
+        .context()
+        .query_extended(app.replica.id(), venue, RenewalsQuery::one(package, id))
+        .await?;
+    let Some(renewal) = found.pop().filter(|renewal| has_email(&renewal.buyer, &draft.to)) else {
+        return Ok(None);
+    };
+    let Some(package) = ShopPackage::new(app, packages::public_package(app, package).await?) else {
+        return Ok(None);
+    };
+    let offer = RenewalOffer { package, renewal };
+    if !offer.is_open(app) {
+        return Ok(None);
+    }
+    // The seller may have entered the e-mail address. An error postpones the e-mail, and a retry counts once.
+    let quotas = Quotas::for_renewal_delivery(app, offer.package.offer.package.seller, &draft.to);
+    quotas.count(Some(RequestKey { id: draft.id.0, body: 0 })).await?;
+
+    let mut paragraphs = vec![offer.deadline(texts)];
+    paragraphs.extend(offer.renewal.has_conflicts().then(|| texts.t("renewal-conflict").into_owned()));
+    let seats = offer.seats(app, texts)?;
+    let kept = seats.iter().filter_map(|seat| {
+        let price = seat.types.iter().find(|option| option.is_chosen)?;
+        Some(format!("{} · {}", seat.label, price.label))
+    });
+    let mut branding = EmailBranding::for_seller(app, texts, &offer.package.dates[0], None);
+    branding.test_notice = app.is_test_mode().then(|| texts.t("test-mode-sale").into_owned());
+    let url = format!("{}{}", app.shop_url(), renewal_path(&offer.renewal));
+    let is_reminder = matches!(draft.about, ExtendedSubject::RenewalReminder(..));
+    let subject = if is_reminder { "renewal-email-reminder" } else { "renewal-email" };
+    Ok(Some(EmailContent {
+        paragraphs,
+        facts: kept.chain(offer.package.program(texts)).map(EmailListItem::from).collect(),
+        action: Some((texts.t("renewal-title").into_owned(), format!("{url}&pay=yes"))),
+        instead: Some((texts.t("renewal-email-change").into_owned(), url)),
+        branding: Some(branding),
+        foot: texts.t("renewal-email-foot").into_owned(),
+        ..EmailContent::with_title(texts, texts.with(subject, "name", offer.package.name()))
+    }))
+}

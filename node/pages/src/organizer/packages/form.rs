@@ -1,0 +1,377 @@
+//! The form that creates or edits a package, including its renewal period.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_formats::datetime::{parse_end_ms, parse_instant_ms};
+use marquee_formats::forms::amount::{format_for_input, parse_amount};
+use marquee_formats::forms::series::format_local_minute;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::packages::{
+    MAX_DESCRIPTION_CHARS, MAX_NAME_CHARS, Package, PackageDefinition, PackageKind, PackagePrice,
+    RenewalTerms,
+};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{PackageId, PerformanceId};
+use marquee_services::selling::{PerformanceDetails, packages};
+use marquee_state::catalog::entity::{PriceCategory, Venue};
+
+use super::{LIST_PATH, played_venues, sample_performance};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, PriceCell, PriceGrid, PriceGridRow,
+    first_pointer_segment,
+};
+use crate::organizer::form_state::FormState;
+use crate::organizer::performance_form::{time_field, time_zone_hint};
+use crate::organizer::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+/// The number of upcoming performances that the form offers.
+const OFFERED_PERFORMANCES: usize = 1_000;
+/// The value of `renewal` for a series whose subscribers are all imported.
+const IMPORTED: &str = "import";
+
+#[derive(Template)]
+#[template(path = "packages/form.html")]
+struct PackageFormPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    form: FormView,
+    /// The URL that deletes a stored package.
+    deletion: Option<String>,
+}
+
+/// The choices that the form offers at one venue.
+struct PackageForm {
+    organizer: OrganizerContext,
+    stored: Option<Package>,
+    venue: Arc<Venue>,
+    zone: TimeZone,
+    /// The upcoming performances and those of the stored package, earliest first.
+    dates: Vec<PerformanceDetails>,
+    categories: Vec<PriceCategory>,
+    ticket_types: Vec<String>,
+    /// The series that this one can renew.
+    earlier: Vec<Package>,
+}
+
+pub(crate) async fn show_new(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
+    PackageForm::load(page_context, None, &FormValues::from_query(&uri).get("venue")).await?.show()
+}
+
+pub(crate) async fn create(
+    page_context: PageContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    PackageForm::load(page_context, None, &posted.form.get("venue")).await?.submit(&posted).await
+}
+
+pub(crate) async fn show_stored(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+) -> Result<Response, Problem> {
+    PackageForm::load(page_context, Some(id), "").await?.show()
+}
+
+pub(crate) async fn update(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    PackageForm::load(page_context, Some(id), "").await?.submit(&posted).await
+}
+
+pub(crate) async fn delete(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+    posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    packages::delete_package(&page_context.context(), posted.idempotency_key(), id).await?;
+    Ok(redirect_to(LIST_PATH))
+}
+
+impl PackageForm {
+    /// A new package belongs to `venue`, which defaults to the organization's first one.
+    async fn load(page_context: PageContext, id: Option<PackageId>, venue: &str) -> Result<Self, Problem> {
+        let organizer = OrganizerContext::authorize(page_context)?;
+        let context = organizer.page_context.context();
+        let stored = match id {
+            Some(id) => Some(packages::managed_package(&context, id).await?),
+            None => None,
+        };
+        let is_requested = |known: &Arc<Venue>| match id {
+            Some(id) => known.id.partition() == id.partition(),
+            None => venue.is_empty() || known.id.to_string() == venue,
+        };
+        let venue = stored
+            .as_ref()
+            .and_then(|offer| sample_performance(&organizer, offer))
+            .map(|date| date.venue)
+            .or_else(|| played_venues(&organizer).into_iter().find(is_requested))
+            .ok_or_else(|| Problem::not_found("venue"))?;
+        let stored = stored.map(|offer| offer.package);
+        let seller = stored.as_ref().map_or(organizer.grant.organization, |package| package.seller);
+        let others = packages::managed_packages(&context, venue.id.partition()).await?;
+        let mut earlier: Vec<Package> = others.into_iter().map(|offer| offer.package).collect();
+        earlier.retain(|other| other.is_series() && other.seller == seller && Some(other.id) != id);
+
+        let catalog = context.replica().catalog_cache().read();
+        let zone = catalog.time_zone(venue.id);
+        let mut ids: BTreeSet<PerformanceId> = catalog
+            .organization_schedule(seller, context.now_ms()..u64::MAX)
+            .filter(|performance| {
+                performance.venue == venue.id && performance.status == PerformanceStatus::Scheduled
+            })
+            .take(OFFERED_PERFORMANCES)
+            .map(|performance| performance.id)
+            .collect();
+        drop(catalog);
+        ids.extend(stored.iter().flat_map(|package| &package.definition.performances));
+        let mut dates: Vec<_> =
+            ids.into_iter().filter_map(|id| context.selling().performance_details_or_draft(id)).collect();
+        dates.sort_by_key(|date| date.performance.schedule.starts_at_ms);
+        let mut seen = BTreeSet::new();
+        let categories =
+            dates.iter().flat_map(|date| date.hall.categories(date.performance.seat_map_version));
+        let categories = categories.filter(|category| seen.insert(category.key.clone())).cloned().collect();
+        seen.clear();
+        let ticket_types = dates.iter().flat_map(|date| date.performance.price_table(0, &[]).concessions);
+        let ticket_types = ticket_types.filter(|key| seen.insert(key.clone())).collect();
+        Ok(Self { organizer, stored, venue, zone, dates, categories, ticket_types, earlier })
+    }
+
+    fn show(&self) -> Result<Response, Problem> {
+        let blank = || FormValues::from_pairs([("kind", "series"), ("min_events", "3")]);
+        let fields = self.stored.as_ref().map_or_else(blank, |package| self.stored_fields(package));
+        self.organizer.page_context.render(&self.build_page(&FormState::from_fields(fields)))
+    }
+
+    async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
+        let mut state = FormState::from_submission(posted);
+        let definition = self.parse(&mut state);
+        if state.faulty.is_empty() {
+            let has_renewals = definition.renewal.is_some();
+            let id = self.stored.as_ref().map(|package| package.id);
+            let saved = packages::save_package(
+                &self.organizer.page_context.context(),
+                posted.idempotency_key(),
+                id,
+                definition,
+            )
+            .await;
+            match state.record_result(saved, first_pointer_segment)? {
+                Some(id) if has_renewals => return Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals"))),
+                Some(_id) => return Ok(redirect_to(LIST_PATH)),
+                None => {}
+            }
+        }
+        self.organizer.show_rejected_form(&state, &self.build_page(&state))
+    }
+
+    fn stored_fields(&self, package: &Package) -> FormValues {
+        let definition = &package.definition;
+        let mut fields =
+            FormValues::from_pairs([("name", &definition.name), ("description", &definition.description)]);
+        fields.push("kind", if package.is_series() { "series" } else { "choice" });
+        if let PackageKind::Choice { min_events } = definition.kind {
+            fields.push("min_events", min_events.to_string());
+        }
+        for date in self.dates.iter().filter(|date| definition.performances.contains(&date.performance.id)) {
+            fields.push(date.event.id.to_string(), date.performance.id.to_string());
+        }
+        for price in &definition.prices {
+            fields.push(
+                price_field(&price.category, &price.ticket_type),
+                format_for_input(price.amount, package.currency),
+            );
+        }
+        let mut times = vec![
+            ("on_sale_from", definition.on_sale_from_ms),
+            ("on_sale_until", definition.on_sale_until_ms),
+        ];
+        if let Some(terms) = definition.renewal {
+            fields.push("renewal", terms.previous.map_or_else(|| IMPORTED.to_owned(), |id| id.to_string()));
+            times.push(("renew_until", terms.until_ms));
+        }
+        for (name, at_ms) in times.into_iter().filter(|(_name, at_ms)| (1..u64::MAX).contains(at_ms)) {
+            fields.push(name, format_local_minute(at_ms, &self.zone));
+        }
+        fields
+    }
+
+    /// The result is meaningless if errors were recorded. The use case checks the package's rules.
+    fn parse(&self, state: &mut FormState) -> PackageDefinition {
+        let FormState { fields, faulty, .. } = state;
+        self.organizer.localizer.normalize_time_fields(&self.venue.facts.country, fields);
+        let kind = match fields.get("kind").as_str() {
+            "choice" => {
+                PackageKind::Choice { min_events: fields.parse_number("min_events", faulty).unwrap_or(0) }
+            }
+            _series => PackageKind::Series,
+        };
+        let is_chosen = |date: &&PerformanceDetails| {
+            fields.get_all(&date.event.id.to_string()).contains(&date.performance.id.to_string())
+        };
+        let chosen: Vec<&PerformanceDetails> = self.dates.iter().filter(is_chosen).collect();
+        let performances = chosen.iter().map(|date| date.performance.id).collect();
+        let mut definition = PackageDefinition::new(fields.get("name"), kind, performances, Vec::new());
+        definition.description = fields.get("description");
+        for category in &self.categories {
+            for ticket_type in &self.ticket_types {
+                let name = price_field(&category.key, ticket_type);
+                let Some((text, first)) = fields.get_non_empty(&name).zip(chosen.first()) else { continue };
+                match parse_amount(&text, first.performance.sale.currency) {
+                    Ok(amount) => definition.prices.push(PackagePrice::new(
+                        category.key.clone(),
+                        ticket_type.clone(),
+                        amount,
+                    )),
+                    Err(error) => faulty.add(name, error.to_string()),
+                }
+            }
+        }
+        let mut time = |name: &str, parse: fn(&str, &TimeZone) -> Result<u64, String>| {
+            parse(&fields.get_non_empty(name)?, &self.zone).map_err(|detail| faulty.add(name, detail)).ok()
+        };
+        definition.on_sale_from_ms = time("on_sale_from", parse_instant_ms).unwrap_or(0);
+        definition.on_sale_until_ms = time("on_sale_until", parse_end_ms).unwrap_or(u64::MAX);
+        if let Some(previous) = fields.get_non_empty("renewal").filter(|_value| kind == PackageKind::Series) {
+            let until_ms = time("renew_until", parse_end_ms).unwrap_or(0);
+            let now_ms = self.organizer.localizer.now_ms();
+            // A mistyped year must not release all seats.
+            let has_ended = self
+                .stored
+                .as_ref()
+                .and_then(|package| package.definition.renewal)
+                .is_some_and(|terms| terms.until_ms <= now_ms);
+            if until_ms <= now_ms && !has_ended {
+                faulty.add("renew_until", self.organizer.localizer.t("renewals-deadline-fault"));
+            }
+            definition.renewal = Some(RenewalTerms::new(previous.parse().ok(), until_ms));
+        }
+        definition
+    }
+
+    fn build_page(&self, state: &FormState) -> PackageFormPage {
+        let localizer = &self.organizer.localizer;
+        let kinds = vec![
+            FieldOption::new("series", localizer.t("season-kind-series")),
+            FieldOption::new("choice", localizer.t("season-kind-choice")),
+        ];
+        let about = vec![
+            Field::text("name", localizer.t("rules-name")).with_max_chars(MAX_NAME_CHARS).required(),
+            Field::select("kind", localizer.t("kind"), kinds).required(),
+            Field::number("min_events", localizer.t("season-min-events"))
+                .required()
+                .shown_when("kind", &["choice"]),
+            Field::with_kind("textarea", "description", localizer.t("org-description"))
+                .with_max_chars(MAX_DESCRIPTION_CHARS)
+                .full_width(),
+        ];
+        let prices = Field {
+            grid: Some(self.price_grid()),
+            ..Field::with_kind("prices", "prices", localizer.t("season-price-per-seat"))
+        };
+        let sale = vec![
+            time_field("on_sale_from", localizer.t("org-on-sale-from"))
+                .with_hint(localizer.t("season-on-sale-from-hint")),
+            time_field("on_sale_until", localizer.t("org-on-sale-until"))
+                .with_hint(localizer.t("season-on-sale-until-hint")),
+        ];
+        let mut sources = vec![
+            FieldOption::new("", localizer.t("renewals-source-none")),
+            FieldOption::new(IMPORTED, localizer.t("renewals-source-import")),
+        ];
+        sources.extend(
+            self.earlier
+                .iter()
+                .map(|series| FieldOption::new(series.id.to_string(), &series.definition.name)),
+        );
+        let renewing: Vec<&str> = sources.iter().skip(1).map(|option| option.value.as_str()).collect();
+        let deadline = time_field("renew_until", localizer.t("renewals-deadline"))
+            .required()
+            .shown_when("renewal", &renewing);
+        let renewal = vec![Field::select("renewal", localizer.t("renewals-source"), sources), deadline];
+        let groups = vec![
+            FieldGroup::new(self.venue.facts.name.clone(), about),
+            FieldGroup::new(localizer.t("season-performances"), self.date_fields())
+                .with_hint(localizer.t("season-performances-hint")),
+            FieldGroup::new(
+                localizer.t("org-prices"),
+                vec![prices.with_hint(localizer.t("season-prices-hint"))],
+            ),
+            FieldGroup::new(localizer.t("season-sales-period"), sale)
+                .with_hint(time_zone_hint(localizer, &self.zone)),
+            FieldGroup::new(localizer.t("renewals-title"), renewal)
+                .with_hint(localizer.t("renewals-source-hint"))
+                .shown_when("kind", &["series"]),
+        ];
+        let stored = self.stored.as_ref();
+        let action = stored
+            .map_or_else(|| format!("{LIST_PATH}/new"), |package| format!("{LIST_PATH}/{}", package.id));
+        PackageFormPage {
+            frame: self.organizer.page_context.layout(NavItem::Organize),
+            trail: Vec::new(),
+            heading: stored
+                .map_or_else(|| localizer.t("season-new"), |package| package.definition.name.clone()),
+            problem: state.problem_view(),
+            deletion: stored.map(|_package| format!("{action}/deletion")),
+            form: FormView::new(localizer, action, groups, state)
+                .with_hidden_field("venue", self.venue.id.to_string())
+                .with_cancel_link(LIST_PATH),
+        }
+    }
+
+    /// Returns one field per event, named by the event's id.
+    fn date_fields(&self) -> Vec<Field> {
+        let has_several_halls = self.dates.windows(2).any(|pair| pair[0].hall.id != pair[1].hall.id);
+        let mut fields: Vec<Field> = Vec::new();
+        for date in &self.dates {
+            let name = date.event.id.to_string();
+            let start =
+                self.organizer.localizer.format_time(date.performance.schedule.starts_at_ms, &self.zone).text;
+            let label = if has_several_halls { format!("{start} · {}", date.hall.name) } else { start };
+            let option = FieldOption::new(date.performance.id.to_string(), label);
+            match fields.iter_mut().find(|field| field.name == name) {
+                Some(field) => field.options.push(option),
+                None => fields.push(Field {
+                    options: vec![option],
+                    ..Field::with_kind("checks", &name, date.event.facts.title.clone())
+                }),
+            }
+        }
+        fields
+    }
+
+    fn price_grid(&self) -> PriceGrid {
+        let columns: Vec<String> =
+            self.ticket_types.iter().map(|key| self.organizer.localizer.concession_label(key)).collect();
+        let mut rows = Vec::new();
+        for category in &self.categories {
+            let cells = self.ticket_types.iter().zip(&columns).map(|(key, label)| PriceCell {
+                name: price_field(&category.key, key),
+                label: format!("{}, {label}", category.name),
+                ..PriceCell::default()
+            });
+            rows.push(PriceGridRow {
+                label: category.name.clone(),
+                color: category.color.clone(),
+                cells: cells.collect(),
+            });
+        }
+        PriceGrid { columns, rows }
+    }
+}
+
+fn price_field(category: &str, ticket_type: &str) -> String {
+    format!("price.{category}.{ticket_type}")
+}

@@ -1,0 +1,101 @@
+//! `/organizer/packages`: the list of season tickets.
+
+pub(super) mod form;
+pub(super) mod renewals;
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use futures_util::future::join_all;
+use marquee_http::Problem;
+use marquee_ledger::PackageId;
+use marquee_ledger::packages::PackageOffer;
+use marquee_services::selling::{PerformanceDetails, packages};
+use marquee_state::catalog::entity::Venue;
+
+use super::access::OrganizerContext;
+use super::form::FieldOption;
+use crate::selling::packages::{describe_kind, describe_saving, sale_notice};
+use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
+
+const LIST_PATH: &str = "/organizer/packages";
+
+#[derive(Template)]
+#[template(path = "packages/list.html")]
+struct PackageListPage {
+    frame: PageLayout,
+    venues: Vec<FieldOption>,
+    /// The names of the venues that did not respond.
+    unavailable: Vec<String>,
+    rows: Vec<PackageRow>,
+}
+
+struct PackageRow {
+    id: PackageId,
+    name: String,
+    summary: String,
+    prices: String,
+    saving: Option<String>,
+    sale_notice: Option<String>,
+    sold: String,
+    has_renewals: bool,
+}
+
+pub(super) async fn list_packages(page_context: PageContext) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let context = organizer.page_context.context();
+    let venues = played_venues(&organizer);
+    let mut queries = Vec::new();
+    for venue in &venues {
+        queries.push(ok_within_timeout(packages::managed_packages(&context, venue.id.partition())));
+    }
+    let answers = join_all(queries).await;
+    let mut page = PackageListPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        venues: Vec::new(),
+        unavailable: Vec::new(),
+        rows: Vec::new(),
+    };
+    for (venue, answer) in venues.iter().zip(answers) {
+        page.venues.push(FieldOption::new(venue.id.to_string(), &venue.facts.name));
+        page.unavailable.extend(answer.is_none().then(|| venue.facts.name.clone()));
+        let own =
+            answer.iter().flatten().filter(|offer| offer.package.seller == organizer.grant.organization);
+        page.rows.extend(own.rev().map(|offer| package_row(&organizer, venue, offer)));
+    }
+    organizer.page_context.render(&page)
+}
+
+/// Returns the member's venues at which the organization has performances.
+fn played_venues(organizer: &OrganizerContext) -> Vec<Arc<Venue>> {
+    let seller = organizer.grant.organization;
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let covered = catalog
+        .venues_played_by(seller)
+        .filter(|id| organizer.grant.covers(seller.owner(), Some(id.partition())));
+    covered.filter_map(|id| catalog.venue(id).cloned()).collect()
+}
+
+/// Returns the package's next performance, or else any of its past ones.
+fn sample_performance(organizer: &OrganizerContext, offer: &PackageOffer) -> Option<PerformanceDetails> {
+    let mut ids = offer.dates.iter().chain(&offer.package.definition.performances);
+    ids.find_map(|id| organizer.page_context.app.selling.performance_details_or_draft(*id))
+}
+
+fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer) -> PackageRow {
+    let texts = organizer.localizer.texts();
+    let definition = &offer.package.definition;
+    let mut summary = vec![venue.facts.name.clone()];
+    summary.extend((!offer.dates.is_empty()).then(|| describe_kind(texts, offer)));
+    PackageRow {
+        id: offer.package.id,
+        name: definition.name.clone(),
+        summary: summary.join(" · "),
+        prices: texts.price_range(definition.prices.iter().map(|price| price.amount), offer.package.currency),
+        saving: describe_saving(texts, offer),
+        sale_notice: sale_notice(&organizer.page_context, offer),
+        sold: texts.number(offer.subscriptions.into()),
+        has_renewals: definition.renewal.is_some(),
+    }
+}

@@ -1,0 +1,197 @@
+//! `/packages/{id}`: a package's performances and prices. Also the cards that lead there.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::future::join_all;
+use marquee_http::Problem;
+use marquee_http::api::display_text::format_venue;
+use marquee_http::api::price_text::order_fee_notice;
+use marquee_http::api::start_text::format_start;
+use marquee_http::extract::Id;
+use marquee_ledger::packages::OfferPrice;
+use marquee_ledger::{EventId, PackageId, PerformanceId, VenueId};
+use marquee_services::organizations::storefronts::Shop;
+use marquee_services::selling::packages;
+use marquee_texts::Texts;
+
+use super::seats::query_values;
+use super::{ShopPackage, describe_kind, describe_saving, min_events, sale_notice};
+use crate::catalog::images::ImageView;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{PageContext, PageLayout};
+
+/// A storefront shows the packages of this many venues. Each venue's timetable shows its own.
+const VENUES_MAX: usize = 20;
+/// A list appears without the packages of a venue that takes longer to respond.
+const VENUE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The data of `packages/cards.html`.
+pub(crate) struct PackageCard {
+    pub(crate) href: String,
+    pub(crate) name: String,
+    pub(crate) summary: String,
+    pub(crate) venue: String,
+    pub(crate) prices: String,
+    pub(crate) saving: Option<String>,
+    pub(crate) sale_notice: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "packages/overview.html")]
+struct PackagePage {
+    frame: PageLayout,
+    card: PackageCard,
+    description: String,
+    problem: Option<ProblemView>,
+    is_series: bool,
+    events: Vec<EventDates>,
+    prices: Vec<PriceRow>,
+    price_note: String,
+    order_fees: Option<String>,
+}
+
+struct EventDates {
+    id: EventId,
+    title: String,
+    href: String,
+    poster: ImageView,
+    dates: Vec<DateOption>,
+}
+
+struct DateOption {
+    id: PerformanceId,
+    when: String,
+    is_chosen: bool,
+    is_sold_out: bool,
+}
+
+struct PriceRow {
+    category: String,
+    ticket_type: String,
+    amount: String,
+    saving: Option<String>,
+}
+
+impl PackageCard {
+    /// Returns the cards of a shop's packages at these venues.
+    pub(crate) async fn list(page_context: &PageContext, shop: &Shop, venues: &[VenueId]) -> Vec<Self> {
+        let app = &page_context.app;
+        let mut queries = Vec::new();
+        for venue in venues.iter().take(VENUES_MAX) {
+            if !app.is_box_office_only(venue.partition()) {
+                queries.push(tokio::time::timeout(
+                    VENUE_TIMEOUT,
+                    packages::public_packages(app, venue.partition()),
+                ));
+            }
+        }
+        let answers = join_all(queries).await;
+        answers
+            .into_iter()
+            .filter_map(|answer| answer.ok()?.ok())
+            .flatten()
+            .filter_map(|offer| ShopPackage::new(app, offer))
+            .filter(|package| shop.includes(&package.dates[0].event))
+            .map(|package| Self::new(page_context, &package))
+            .collect()
+    }
+
+    fn new(page_context: &PageContext, package: &ShopPackage) -> Self {
+        let texts = page_context.texts();
+        let offer = &package.offer;
+        Self {
+            href: package.path(),
+            name: package.name(),
+            summary: describe_kind(texts, offer),
+            venue: format_venue(&package.dates[0]),
+            prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
+            saving: describe_saving(texts, offer),
+            sale_notice: sale_notice(page_context, offer),
+        }
+    }
+}
+
+pub(crate) async fn show_package(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let package = ShopPackage::load(&page_context, id).await?;
+    render(&page_context, &package, &uri, None)
+}
+
+/// Shows the page with the performances that the URL names, and the reason why they were rejected.
+pub(super) fn render(
+    page_context: &PageContext,
+    package: &ShopPackage,
+    uri: &Uri,
+    problem: Option<ProblemView>,
+) -> Result<Response, Problem> {
+    let texts = page_context.texts();
+    let offer = &package.offer;
+    let definition = &offer.package.definition;
+    page_context.render(&PackagePage {
+        frame: page_context.performance_layout(&package.dates[0]),
+        card: PackageCard::new(page_context, package),
+        description: definition.description.clone(),
+        problem,
+        is_series: offer.package.is_series(),
+        events: group_by_event(page_context, package, &query_values(uri, "date"))?,
+        prices: offer.prices.iter().map(|price| price_row(texts, package, price)).collect(),
+        price_note: match min_events(offer) {
+            Some(count) => texts.count("season-price-choice", count),
+            None if offer.dates.len() < definition.performances.len() => {
+                texts.t("season-price-remaining").into_owned()
+            }
+            None => texts.t("season-price-series").into_owned(),
+        },
+        order_fees: package.dates.iter().find_map(|date| order_fee_notice(texts, &date.performance)),
+    })
+}
+
+fn group_by_event(
+    page_context: &PageContext,
+    package: &ShopPackage,
+    chosen: &[String],
+) -> Result<Vec<EventDates>, Problem> {
+    let sold_out = page_context.app.selling.sold_out_performances(package.offer.dates.iter().copied())?;
+    let mut events: Vec<EventDates> = Vec::new();
+    for date in &package.dates {
+        let id = date.performance.id;
+        let start_ms = date.performance.schedule.starts_at_ms;
+        let option = DateOption {
+            id,
+            when: format_start(page_context.texts(), start_ms, &date.zone, page_context.app.now_ms()).text,
+            is_chosen: chosen.contains(&id.to_string()),
+            is_sold_out: sold_out.contains(&id),
+        };
+        match events.iter_mut().find(|event| event.id == date.event.id) {
+            Some(event) => event.dates.push(option),
+            None => events.push(EventDates {
+                id: date.event.id,
+                title: date.event.facts.title.clone(),
+                href: page_context.event_href(&date.event),
+                poster: ImageView::poster(&date.event),
+                dates: vec![option],
+            }),
+        }
+    }
+    Ok(events)
+}
+
+fn price_row(texts: Texts, package: &ShopPackage, price: &OfferPrice) -> PriceRow {
+    let money = |amount: i64| texts.money(amount, package.offer.package.currency);
+    let mut categories =
+        package.dates.iter().flat_map(|date| date.hall.categories(date.performance.seat_map_version));
+    let category = categories.find(|category| category.key == price.category);
+    PriceRow {
+        category: category.map_or(&price.category, |category| &category.name).clone(),
+        ticket_type: texts.word("concession", &price.ticket_type),
+        amount: money(price.amount),
+        saving: (price.singles > price.amount)
+            .then(|| texts.with("season-save", "amount", money(price.singles - price.amount))),
+    }
+}

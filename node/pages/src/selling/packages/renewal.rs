@@ -1,0 +1,242 @@
+//! `/packages/{id}/renewal`: a subscriber renews, changes or gives up the kept seats, with the key of an e-mailed link.
+
+use askama::Template;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use marquee_http::api::display_text::{format_seat, format_venue};
+use marquee_http::extract::{Id, Query};
+use marquee_http::selling::guest_tokens;
+use marquee_http::{App, Problem};
+use marquee_ledger::command::{SeatOrArea, Secret};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::packages::{Renewal, RenewalStatus};
+use marquee_ledger::{Hold, HoldId, PackageId, RenewalId, RequestKey};
+use marquee_services::office::read_ledger;
+use marquee_services::selling::packages::{self, PackageHoldInput};
+use marquee_state::keys::random_bytes;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use super::ShopPackage;
+use crate::selling::basket::checkout_path;
+use crate::selling::exchange::{FormPairs, find_field};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+
+#[derive(Template)]
+#[template(path = "packages/renewal.html")]
+struct RenewalPage {
+    frame: PageLayout,
+    name: String,
+    venue: String,
+    package_href: String,
+    action: String,
+    request: String,
+    problem: Option<ProblemView>,
+    /// `open`, `renewed` or `released`.
+    status: &'static str,
+    deadline: String,
+    has_conflicts: bool,
+    seats: Vec<KeptSeat>,
+    program: Vec<String>,
+}
+
+pub(crate) struct KeptSeat {
+    pub(crate) label: String,
+    /// None is chosen if the seat could not be kept.
+    pub(crate) types: Vec<TypeOption>,
+}
+
+pub(crate) struct TypeOption {
+    key: String,
+    /// The ticket type with its price for the season.
+    pub(crate) label: String,
+    pub(crate) is_chosen: bool,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct RenewalQuery {
+    #[serde(default)]
+    key: String,
+    /// Set in the e-mail's main link, which leads straight to the checkout.
+    pay: Option<String>,
+}
+
+/// A renewal with its package.
+pub(crate) struct RenewalOffer {
+    pub(crate) package: ShopPackage,
+    pub(crate) renewal: Renewal,
+}
+
+/// Returns the path and query of a subscriber's link.
+pub(crate) fn renewal_path(renewal: &Renewal) -> String {
+    format!(
+        "/packages/{}/renewal?key={}.{}",
+        renewal.package,
+        renewal.id,
+        guest_tokens::encode(renewal.secret)
+    )
+}
+
+/// Returns the name of a renewal's status in forms and text keys.
+pub(crate) fn status_name(renewal: &Renewal) -> &'static str {
+    if renewal.status == RenewalStatus::Open {
+        "open"
+    } else if renewal.status == RenewalStatus::Released {
+        "released"
+    } else {
+        "renewed"
+    }
+}
+
+/// Returns the subscriber whose renewal a hold belongs to.
+pub(crate) fn subscriber_of(app: &App, id: HoldId, hold: &Hold) -> Result<Option<Buyer>, Problem> {
+    let renewal = read_ledger(&app.replica, |ledger| {
+        let Some(set) = ledger.package_hold(hold.performance, id)? else { return Ok(None) };
+        set.renewal.map_or(Ok(None), |renewal| ledger.renewal(set.package, renewal))
+    })?;
+    Ok(renewal.map(|renewal| renewal.buyer))
+}
+
+pub(crate) async fn show_renewal(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+    Query(query): Query<RenewalQuery>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let offer = RenewalOffer::load(&page_context, id, &query.key).await?;
+    // A new hold replaces the subscriber's earlier one, so link scanners and prefetches must not place it.
+    let is_navigation = headers.get("sec-fetch-dest").is_some_and(|value| value == "document")
+        && !headers.contains_key("sec-purpose");
+    if query.pay.is_some()
+        && is_navigation
+        && offer.is_open(&page_context.app)
+        && !offer.renewal.has_conflicts()
+    {
+        let secret = Secret(u128::from_be_bytes(random_bytes()));
+        return offer.hold(&page_context, &offer.renewal, None, secret).await;
+    }
+    page_context.render(&offer.build_page(&page_context, None)?)
+}
+
+/// Holds the chosen seats and redirects to the checkout, or releases all seats.
+pub(crate) async fn submit_renewal(
+    page_context: PageContext,
+    Id(id): Id<PackageId>,
+    Query(query): Query<RenewalQuery>,
+    posted: PostedForm<FormPairs>,
+) -> Result<Response, Problem> {
+    let offer = RenewalOffer::load(&page_context, id, &query.key).await?;
+    let mut chosen = offer.renewal.clone();
+    if find_field(&posted.form, "decline").is_some() {
+        packages::release_renewal(&page_context.context(), id, chosen.id, Some(chosen.secret)).await?;
+        return Ok(redirect_to(&renewal_path(&chosen)));
+    }
+    for (index, (_seat, ticket_type)) in chosen.seats.iter_mut().enumerate() {
+        find_field(&posted.form, &format!("seat-{index}")).unwrap_or_default().clone_into(ticket_type);
+    }
+    chosen.seats.retain(|(_seat, ticket_type)| !ticket_type.is_empty());
+    offer.hold(&page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
+}
+
+impl RenewalOffer {
+    async fn load(page_context: &PageContext, id: PackageId, key: &str) -> Result<Self, Problem> {
+        let (renewal, secret) = key.split_once('.').unwrap_or_default();
+        let (Ok(renewal), Some(secret)) = (renewal.parse::<RenewalId>(), guest_tokens::decode(secret)) else {
+            return Err(Problem::not_found("renewal"));
+        };
+        let renewal = packages::load_renewal(&page_context.context(), id, renewal, secret).await?;
+        Ok(Self { package: ShopPackage::load(page_context, id).await?, renewal })
+    }
+
+    pub(crate) fn is_open(&self, app: &App) -> bool {
+        self.renewal.status == RenewalStatus::Open
+            && self.package.offer.package.accepts_renewals(app.now_ms())
+    }
+
+    /// Returns the sentence that states the deadline.
+    pub(crate) fn deadline(&self, texts: Texts) -> String {
+        let until_ms = self.package.offer.package.definition.renewal.map_or(0, |terms| terms.until_ms);
+        texts.with(
+            "renewal-kept-until",
+            "when",
+            texts.format_time(until_ms, &self.package.dates[0].zone, 0).text,
+        )
+    }
+
+    pub(crate) fn seats(&self, app: &App, texts: Texts) -> Result<Vec<KeptSeat>, Problem> {
+        let offer = &self.package.offer;
+        let hall = app.selling.seat_map(&self.package.dates[0].performance)?;
+        let mut seats = Vec::new();
+        for (place, ticket_type) in &self.renewal.seats {
+            let category = match *place {
+                SeatOrArea::Seat(seat) => hall.map.seats.categories.get(seat as usize).copied(),
+                SeatOrArea::Area(area) => hall.area(area).map(|(area, _section)| area.category),
+            };
+            let is_kept =
+                self.renewal.conflicts.iter().all(|(_performance, seat)| SeatOrArea::Seat(*seat) != *place);
+            let prices: Vec<_> = offer
+                .prices
+                .iter()
+                .filter(|price| hall.category_index(&price.category) == category)
+                .collect();
+            let chosen = prices.iter().position(|price| price.ticket_type == *ticket_type).unwrap_or(0);
+            let types = prices.iter().enumerate().map(|(index, price)| TypeOption {
+                key: price.ticket_type.clone(),
+                label: format!(
+                    "{}, {}",
+                    texts.word("concession", &price.ticket_type),
+                    texts.money(price.amount, offer.package.currency)
+                ),
+                is_chosen: is_kept && index == chosen,
+            });
+            seats.push(KeptSeat { label: format_seat(texts, &hall, *place), types: types.collect() });
+        }
+        Ok(seats)
+    }
+
+    /// Redirects to the checkout with the seats of `chosen`, or shows why they cannot be held.
+    async fn hold(
+        &self,
+        page_context: &PageContext,
+        chosen: &Renewal,
+        key: Option<RequestKey>,
+        secret: Secret,
+    ) -> Result<Response, Problem> {
+        let first = &self.package.dates[0].performance;
+        let mut input = PackageHoldInput::default();
+        input.dates.push((first.id, chosen.selection(&first.sale.concessions)));
+        input.renewal = Some((chosen.id, chosen.secret));
+        match packages::hold_package(&page_context.context(), key, secret, chosen.package, input).await {
+            Ok(placed) => {
+                let holds: Vec<_> = placed.iter().map(|(_performance, placed)| placed.hold).collect();
+                Ok(redirect_to(&checkout_path(&holds)))
+            }
+            Err(problem) if problem.status().is_server_error() => Err(problem),
+            Err(problem) => page_context
+                .render_with_status(problem.status(), &self.build_page(page_context, Some(&problem))?),
+        }
+    }
+
+    fn build_page(
+        &self,
+        page_context: &PageContext,
+        problem: Option<&Problem>,
+    ) -> Result<RenewalPage, Problem> {
+        let texts = page_context.texts();
+        Ok(RenewalPage {
+            frame: page_context.performance_layout(&self.package.dates[0]),
+            name: self.package.name(),
+            venue: format_venue(&self.package.dates[0]),
+            package_href: self.package.path(),
+            action: renewal_path(&self.renewal),
+            request: random_token(),
+            problem: problem.map(ProblemView::new),
+            status: status_name(&self.renewal),
+            deadline: self.deadline(texts),
+            has_conflicts: self.renewal.has_conflicts(),
+            seats: self.seats(&page_context.app, texts)?,
+            program: self.package.program(texts),
+        })
+    }
+}

@@ -1,0 +1,114 @@
+season-ticket = Season ticket
+season-tickets = Season tickets
+season-series-summary = { $count ->
+    [one] { $count } remaining performance
+   *[other] The same seats at { $count } performances
+}
+season-choice-summary = { $count ->
+    [one] Choose { $count } event or more
+   *[other] Choose { $count } or more events
+}
+season-save-up-to = Save up to { $share }
+season-save = Save { $amount }
+season-performances = Performances
+season-price-series = Per seat, for all performances.
+season-price-remaining = Per seat. You pay only for the remaining performances.
+season-price-choice = { $count ->
+    [one] Per seat, for { $count } event. Add more at the same rate.
+   *[other] Per seat, for { $count } events. Add more at the same rate.
+}
+season-not-chosen = No date chosen
+season-choose-between = Choose a date for { $least } to { $max } events.
+season-choose-seats = Choose seats
+season-map-series = The seats on offer are free at every performance. Prices are for the whole series.
+season-step = Performance { $nth } of { $max }. Your seats are held once you have chosen them all.
+season-same-types = Choose { $types }, as before.
+season-next = Next performance
+season-terms = Season tickets are non-refundable. Until a performance’s deadline, you can exchange its tickets for another date of the same event. If a performance is canceled, you get its share of the price back.
+season-exchange-until = You can exchange the tickets for this performance until { $until }.
+season-exchange-note = You keep your season price. A more expensive seat or date costs the difference, and a cheaper one is not refunded. At the door, show the new tickets.
+season-code = This code admits once to each performance of your series.
+season-code-printed = The single tickets that follow show the dates. Use either at the door.
+season-code-terms = If you transfer or exchange one ticket, this code stops working for that performance. Do not share it.
+season-email = Your season ticket: { $name }
+
+season-new = New season ticket
+season-empty = No season tickets yet
+season-empty-words = Schedule your performances, then sell them together as a fixed series or a choose-your-own package.
+season-unavailable = These venues did not respond, so their season tickets are missing: { $names }
+season-subscribers = Subscribers
+season-view = View in shop
+season-kind-series = Fixed series, same seats
+season-kind-choice = Choose your own
+season-min-events = Number of events to choose
+season-performances-hint = Select the dates of the series, or all dates that buyers can choose from.
+season-price-per-seat = Price of one seat for the whole package
+season-prices-hint = Leave a field blank to not sell it. Ticket fees and tax apply as they do to single tickets.
+season-sales-period = Sales period
+season-on-sale-from-hint = Leave blank to start now, even before single tickets.
+season-on-sale-until-hint = If blank, late joiners can buy the remaining performances.
+season-delete = Delete season ticket
+season-delete-words = This is possible only while it has no subscribers.
+season-fault-name = Enter a name on one line.
+season-fault-performances = Select 2 to { $max } performances with one currency, or up to { $most } for choose-your-own.
+season-fault-maps = The performances of a series need the same hall and seat map version.
+season-fault-prices = Enter 1 to { $max } prices, only for categories and ticket types that the selected performances sell.
+season-fault-minimum = Enter 2 to { $max }, and select dates of at least that many events.
+season-fault-period = The sale must end after it begins.
+
+renewal-title = Renew your seats
+renewal-kept-until = We are keeping your seats for the new season until { $when }. After that, they go on general sale.
+renewal-conflict = We could not keep all of your seats. Contact the box office to choose others before you renew.
+renewal-skip-seat = Do not renew this seat
+renewal-other-seats = To move to other seats, contact the box office.
+renewal-decline = Not renewing this season?
+renewal-release = Release the seats
+renewal-release-words = The seats go on general sale. This cannot be undone.
+renewal-renewed = You have renewed your seats. Thank you!
+renewal-released = Your seats were released. You can still buy the series if seats are free.
+renewal-email = Renew your seats: { $name }
+renewal-email-reminder = Last days to renew: { $name }
+renewal-email-change = Change or decline
+renewal-email-foot = Nothing renews automatically. Anyone with these links can renew or release your seats, so do not forward them.
+
+renewals-title = Renewals
+renewals-source = Keep seats for subscribers of
+renewals-source-none = No renewals
+renewals-source-import = A spreadsheet that I import
+renewals-source-hint = Saving keeps the subscribers’ seats, so do it before any sale opens. No e-mail is sent yet.
+renewals-deadline = Renewal deadline
+renewals-deadline-fault = Enter a time in the future.
+renewals-stage-ended = Seats that were not renewed are released.
+renewals-stage-preparing = Seats are still being set aside. Reload this page in a moment.
+renewals-stage-unpublished = Publish all performances, then invite the subscribers.
+renewals-stage-no-mail = E-mail is not set up. Pass on each renewal link yourself, or renew at the till.
+renewals-stage-invited = Subscribers are invited by e-mail, and reminded three days before the deadline.
+renewals-stage-ready = Check the list, then send the invitations.
+renewals-status-open = Not yet renewed
+renewals-status-renewed = Renewed
+renewals-status-released = Released
+renewals-status-conflict = Seat conflicts
+renewals-search = Name or e-mail address
+renewals-empty = No subscribers found.
+renewals-no-email = No e-mail address
+renewals-invited = Invited
+renewals-seat-taken = { $seat } was already taken for { $when }
+renewals-seats-missing = Seats missing from the new seat map: { $number }
+renewals-invite = Send invitations
+renewals-link = Renewal link
+renewals-resend = E-mail the link
+renewals-erase = Delete from the list
+renewals-end = Release all remaining seats now
+renewals-done-invite = The invitations are being sent.
+renewals-done-resend = The link is being sent.
+renewals-done-release = The seats were released.
+renewals-done-erase = The subscriber was deleted from the list.
+renewals-done-end = The renewal period has ended.
+
+subscriber-import-title = Import subscribers
+subscriber-import-lead = Their seats are kept until the renewal deadline. Each row needs a seat, and a name or an e-mail address. Invitations use the language of this page.
+subscriber-import-limits = CSV or Excel (.xlsx) with one row per seat, up to { $max } rows and { $size } MB of text.
+subscriber-import-new = New subscribers
+subscriber-import-imported = Imported subscribers
+subscriber-import-apply = Import the subscribers
+subscriber-import-interrupted = The import was interrupted. To continue, import the same file again. No subscriber is added twice.
