@@ -67,7 +67,7 @@ export class BasketPanel {
     this.add.hidden = this.giftCard.hidden = back !== null;
     this.credit.hidden = sells || !back?.tickets.length;
     this.types.disabled = !this.list.querySelector("select");
-    this.options.disabled = !basket.hasSelection || basket.package !== null;
+    this.options.disabled = !sells;
     if (!sells) this.counter.basket.options = {};
     this.#quote();
   }
@@ -92,7 +92,7 @@ export class BasketPanel {
   showReceipt(receipt) {
     const { counter } = this;
     this.#number = receipt.number;
-    const { amount, cash, change, currency, rounding, sold, tender } = { ...receipt, ...receipt.basket };
+    const { amount, cash, change, currency, rounding, sold } = { ...receipt, ...receipt.basket };
     const handed = cash + rounding < 0 ? -(cash + rounding) : change;
     const reprint = () => (sold && !receipt.basket ? counter.ring("handouts", { booking_id: sold.booking_id }) : counter.till.print(receipt.number));
     this.last.replaceChildren(make("div", { class: "stack-s" },

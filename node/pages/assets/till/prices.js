@@ -51,7 +51,7 @@ export function receiptLines(receipt) {
   return [
     ...(sold && returned ? returned.places.map(({ place, price }) => priced(`${t("till-taken-back")}: ${place}`, 0 - price)) : []),
     ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
-    ...taxLines(parts.flatMap((traded) => traded?.tax ?? []), currency),
+    ...taxLines(parts.length === 1 ? (parts[0]?.tax ?? []) : [], currency),
     giftCards ? priced(t("till-sum-gift-cards"), -giftCards) : null,
     rounding ? priced(t("till-sum-rounding"), rounding) : null,
     ...(tender === "split" ? [priced(t("till-tender-card"), card), priced(t("till-tender-cash"), cash + rounding)] : []),
@@ -76,7 +76,7 @@ export async function askOptions(counter) {
   const { basket, currency } = counter;
   const findDate = () => counter.dates.find(({ id }) => id === basket.performanceId);
   if (findDate()?.add_ons?.some(({ remaining }) => remaining !== undefined)) await counter.seating.readDates();
-  const date = findDate();
+  const date = basket.hasSelection && !basket.package ? findDate() : undefined;
   const [offered, before] = [date?.add_ons ?? [], basket.options];
   const quantity = (/** @type {string} */ key) => before.add_ons?.find((chosen) => chosen.key === key)?.quantity;
   dialog(t("till-options"), [
