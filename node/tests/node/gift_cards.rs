@@ -72,7 +72,17 @@ async fn an_unusable_card_is_explained_and_keeps_the_hold() {
     import(&show, "", &format!("{file}1003,,much,\n")).await.assert_problem(422, "invalid");
     look_up(&show, "1001:77").await.assert_problem(422, "gift-card-unknown");
     assert_eq!(import(&show, "", file).await.json()["counts"]["imported"], 2);
-    assert_eq!(purchase(&show, &show.hold(&[0]).await, "1001:77", None).await.status, 201);
+    let seat = show.seat_id(0).await;
+    for (code, status) in [("1002:77", 409), ("1001:77", 201)] {
+        let body = json!({
+            "performance_id": show.performance.to_string(), "seats": [seat], "gift_cards": [code],
+            "payment": {"method": "card_ok"}, "email": "ada@example.com",
+        });
+        assert_eq!(
+            show.post(&format!("/v1/events/{}/bookings", show.event), &[], &body).await.status,
+            status
+        );
+    }
     assert_eq!(import(&show, "", file).await.status, 200);
 
     let card = issue(&show, 2_000).await;

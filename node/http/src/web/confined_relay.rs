@@ -80,7 +80,7 @@ impl<'r> ConfinedRelay<'r> {
         let headers = &mut forwarded.headers;
         cookies::remove(headers, cookies::REFRESH_TOKEN_COOKIE);
         cookies::remove(headers, cookies::KNOWN_BROWSER_COOKIE);
-        cookies::retain(headers, |name| venue_of_room_cookie(name).is_none_or(|owner| owner == venue));
+        cookies::retain(headers, |name| venue_of_cookie(name).is_none_or(|owner| owner == venue));
         if request.method.is_safe() {
             // The previous page's URL can contain a token.
             headers.remove(header::REFERER);
@@ -249,9 +249,8 @@ impl<'r> ConfinedRelay<'r> {
             "marquee_offer" => is_own_path || path == BOOKINGS_PATH,
             "marquee_buyer" | "marquee_checkout" | "marquee_code" | "marquee_held" | "marquee_order"
             | "marquee_paid" | "marquee_ticket" => is_own_path,
-            cookies::GIFT_CARDS_COOKIE => is_own_path,
             "marquee_basket" | "marquee_return" => path == "/",
-            _ => path == "/" && venue_of_room_cookie(name) == Some(self.venue),
+            _ => matches!(path, "/" | "/checkout") && venue_of_cookie(name) == Some(self.venue),
         };
         if !is_allowed {
             return None;
@@ -276,8 +275,11 @@ impl<'r> ConfinedRelay<'r> {
     }
 }
 
-/// Returns the venue of a waiting room's token or pass cookie, or `None` for other cookies.
-fn venue_of_room_cookie(name: &str) -> Option<u32> {
+/// Returns the venue of a waiting room's token or pass cookie or of a gift card cookie, or `None` for other cookies.
+fn venue_of_cookie(name: &str) -> Option<u32> {
+    if let Some(venue) = name.strip_prefix(cookies::GIFT_CARDS_PREFIX) {
+        return venue.parse().ok();
+    }
     let room = name.strip_prefix("marquee_queue_").or_else(|| name.strip_prefix("marquee_pass_"))?;
     // A room's id has the same layout as a performance's.
     Some(PerformanceId(u128::from_str_radix(room, 16).ok()?).partition())

@@ -21,8 +21,8 @@ pub(crate) const REFRESH_TOKEN_COOKIE: &str = "marquee_refresh";
 pub const LANGUAGE: &str = "marquee_lang";
 /// The cookie with the location that the visitor entered on the home page.
 pub const LOCATION: &str = "marquee_place";
-/// The gift cards that were applied in a checkout. It is scoped to that checkout's path.
-pub const GIFT_CARDS_COOKIE: &str = "marquee_cards";
+/// Followed by a venue's number, names the cookie with the gift cards that were applied in a checkout.
+pub const GIFT_CARDS_PREFIX: &str = "marquee_cards_";
 /// A longer location cookie is ignored.
 const LOCATION_BYTES_MAX: usize = 512;
 

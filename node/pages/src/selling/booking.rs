@@ -45,6 +45,7 @@ use crate::selling::basket::{checkout_path, format_holds};
 use crate::selling::basket_cookie::BasketCookie;
 use crate::selling::booking_cards::BookingCards;
 use crate::selling::cancellation::{cancellable_tickets, describe_restriction};
+use crate::selling::checkout_cards::cards_cookie;
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
@@ -281,6 +282,7 @@ pub(crate) async fn show_booking(
     let cookies = [
         remembered_bookings::remember(&page_context, &together),
         BasketCookie::remove(&page_context, &holds).filter(|_cookie| !may_retry),
+        (stored.order.paid_by_cards() > 0).then(|| cards_cookie(&page_context, &holds, "")).flatten(),
     ];
     for cookie in cookies.into_iter().flatten() {
         response.headers_mut().append(header::SET_COOKIE, cookie);
@@ -430,7 +432,7 @@ fn build_page(
         consent: consent::build_notice(page_context, order, role, &details),
         documents: DocumentsSection::load(page_context, order, here.clone())?,
         placed: when(order.placed_at_ms),
-        payment_words: describe_payment(texts, order),
+        payment_words: describe_payment(texts, together.first().unwrap_or(order)),
         refunds: purchase_refunds(&own)
             .into_iter()
             .filter_map(|(payer, refund)| refund_view(texts, payer, refund))

@@ -8,7 +8,6 @@ use axum::response::Response;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::campaigns::visitor_campaign;
-use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
@@ -19,6 +18,7 @@ use serde::Deserialize;
 use super::basket::{Basket, BasketLookup, checkout_path, parse_holds};
 use super::basket_cookie::BasketCookie;
 use super::checkout_access::{checkout_proof_cookie, grant_booking, redirect_to_booking};
+use super::checkout_cards::remembered_cards;
 use super::checkout_choices::{apply_choices, refresh_prices, share_codes};
 use super::checkout_form::{CheckoutForm, Feedback};
 use super::checkout_page::{render_checkout, render_expired, selection_path};
@@ -89,7 +89,7 @@ pub(crate) async fn show_checkout(
         return Ok(redirect_to(&checkout_path(&basket.ids())));
     };
     let mut form = CheckoutForm::default();
-    form.cards = cookies::get(&headers, cookies::GIFT_CARDS_COOKIE).unwrap_or_default().to_owned();
+    form.cards = remembered_cards(&headers, &basket).unwrap_or_default().to_owned();
     if hold.is_reservation()
         && let Some(order) = read_ledger(&page_context.app.replica, |ledger| ledger.phone_order(id))?
     {

@@ -1,17 +1,21 @@
 //! The gift cards and passes of a checkout. Nothing is reserved before the order, so the form carries the applied codes.
-//! A cookie restores them after a reload or a declined payment.
+//! A cookie restores them after a reload, a change of the basket or a declined payment.
 
+use axum::http::{HeaderMap, HeaderValue};
 use marquee_http::Problem;
 use marquee_http::selling::card_text::card_label;
+use marquee_http::web::cookies;
 use marquee_ledger::cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
-use marquee_ledger::{Hold, levels};
+use marquee_ledger::{Hold, HoldId, levels};
 use marquee_services::selling::gift_cards::{card_balance, quote_cards};
 use marquee_texts::Texts;
 
-use super::basket::Basket;
+use super::basket::{Basket, format_holds, parse_holds};
 use super::checkout_form::CheckoutForm;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::PageContext;
+
+const COOKIE_SECONDS: u64 = 3_600;
 
 #[derive(Default)]
 pub(super) struct CardsView {
@@ -31,6 +35,33 @@ pub(super) struct CardRow {
     pub(super) label: String,
     pub(super) amount: String,
     pub(super) left: String,
+}
+
+/// Builds the cookie with the cards that are `applied` to holds, or deletes it if there are none.
+pub(super) fn cards_cookie(
+    page_context: &PageContext,
+    holds: &[HoldId],
+    applied: &str,
+) -> Option<HeaderValue> {
+    let value = format!("{}:{applied}", format_holds(holds));
+    let seconds = if applied.is_empty() { 0 } else { COOKIE_SECONDS };
+    cookies::set_host_cookie_header(
+        &page_context.app,
+        &cookie_name(*holds.first()?),
+        &value,
+        "/checkout",
+        seconds,
+    )
+}
+
+/// Returns the cookie's cards, unless they were applied to an earlier basket, perhaps by another user of the browser.
+pub(super) fn remembered_cards<'h>(headers: &'h HeaderMap, basket: &Basket) -> Option<&'h str> {
+    let (holds, applied) = cookies::get(headers, &cookie_name(basket.id))?.split_once(':')?;
+    parse_holds(holds).into_iter().any(|hold| basket.line(hold).is_some()).then_some(applied)
+}
+
+fn cookie_name(hold: HoldId) -> String {
+    format!("{}{}", cookies::GIFT_CARDS_PREFIX, hold.partition())
 }
 
 impl CheckoutForm {

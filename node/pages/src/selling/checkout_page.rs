@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use super::bank_transfer::BankTransferChoice;
 use super::basket::{Basket, BasketLine, format_holds};
 use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
-use super::checkout_cards::CardsView;
+use super::checkout_cards::{CardsView, cards_cookie};
 use super::checkout_choices::can_change;
 use super::checkout_codes::CodeView;
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
@@ -159,8 +159,8 @@ pub(super) async fn render_checkout(
     let page = build_page(page_context, basket, form, feedback).await?;
     let mut response =
         allow_payment_form(page_context, &page, page_context.render_with_status(status, &page)?);
-    if page.cards.applied != form.cards {
-        let cookie = page_context.gift_cards_cookie(basket.id, &page.cards.applied);
+    if !page.cards.applied.is_empty() || !form.cards.is_empty() {
+        let cookie = cards_cookie(page_context, &basket.ids(), &page.cards.applied);
         response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     }
     response.headers_mut().extend(basket.cookie(page_context).map(|cookie| (header::SET_COOKIE, cookie)));

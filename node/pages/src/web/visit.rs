@@ -449,11 +449,6 @@ impl PageContext {
         self.cookie_with_max_age(HELD_COOKIE_SECONDS, ORDER_COOKIE, &token, &path)
     }
 
-    /// Builds the cookie with the gift cards that were applied in a checkout.
-    pub(crate) fn gift_cards_cookie(&self, hold: HoldId, cards: &str) -> Option<HeaderValue> {
-        self.cookie_with_max_age(3_600, cookies::GIFT_CARDS_COOKIE, cards, &format!("/checkout/{hold}"))
-    }
-
     /// Builds the cookie that redirects a completed checkout to its booking.
     pub(crate) fn paid_checkout_cookie(&self, hold: HoldId, order: OrderId) -> Option<HeaderValue> {
         self.scoped_cookie(PAID_CHECKOUT_COOKIE, &order.to_string(), &format!("/checkout/{hold}"))

@@ -133,6 +133,9 @@ struct DirectPurchaseForm {
     areas: Option<Vec<AreaTicketsRequest>>,
     /// The payment method.
     payment: PaymentMethodForm,
+    /// Up to five codes of gift cards, credit or passes, as `CODE` or `CODE:PIN`. `payment` pays the rest.
+    #[serde(default)]
+    gift_cards: Vec<String>,
     /// E-mail address for the tickets. Required for guests; defaults to the account's.
     email: Option<String>,
     /// The name on the tickets.
@@ -291,6 +294,7 @@ async fn hold_and_book(
     (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
+    input.gift_cards = body.gift_cards;
     (input.method, input.gateway) = (Some(body.payment.method), body.payment.gateway);
     let options =
         merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?

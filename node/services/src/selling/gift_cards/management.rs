@@ -7,12 +7,10 @@ use marquee_ledger::cards::{
     CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, ImportedCard,
     MAX_CARDS_PER_IMPORT,
 };
-use marquee_ledger::command::Secret;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrganizationId, RequestKey, VenueId,
 };
-use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
@@ -20,7 +18,7 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::query_cards;
-use crate::selling::use_cases::validate_required_reason;
+use crate::selling::use_cases::{random_secret, validate_required_reason};
 use crate::{Problem, RequestContext};
 
 const SUFFIX_CHARS_MAX: usize = 4;
@@ -250,11 +248,6 @@ async fn submit(
         Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
         Err(other) => Err(Problem::unexpected(&other)),
     }
-}
-
-/// Returns the secret for a new code. A retry gets the first outcome, and with it the first code.
-fn random_secret() -> Secret {
-    Secret(u128::from_be_bytes(random_bytes()))
 }
 
 fn venue_cards_of(state: &CardState) -> Result<VenueCards, Problem> {

@@ -12,7 +12,7 @@ use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::{Hold, HoldId, OrderId, PerformanceId, RequestKey};
 use marquee_state::accounts::Claims;
 
-use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, seat_problem};
+use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, place_hold, seat_problem};
 use crate::quotas::Quotas;
 use crate::selling::SalesError;
 use crate::selling::unpaid_limit::ClientNetwork;
@@ -39,7 +39,7 @@ pub struct OrderInput {
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order.
     pub extension: OrderExtension,
-    /// The gift cards and passes that pay first, each as `CODE` or `CODE:PIN`. Only existing holds take them.
+    /// The gift cards and passes that pay first, each as `CODE` or `CODE:PIN`.
     pub gift_cards: Vec<String>,
     /// The amount that the buyer agreed to pay besides the cards, in minor units.
     pub expected_rest: Option<i64>,
@@ -137,7 +137,7 @@ pub async fn book_hold(
 /// Holds seats and places the order in one step.
 ///
 /// # Errors
-/// See [`place_hold`](super::place_hold) and [`book_hold`].
+/// See [`place_hold`] and [`book_hold`].
 #[compile_once]
 pub async fn buy(
     context: &RequestContext,
@@ -146,6 +146,9 @@ pub async fn buy(
     pass: Option<&str>,
     input: OrderInput,
 ) -> Result<OrderId, Problem> {
+    if !input.gift_cards.is_empty() {
+        return Box::pin(buy_with_cards(context, key, hold, pass, input)).await;
+    }
     let performance = hold.performance;
     let (contact, mut placement) =
         input.validate(context, OrderSeats::New { request: Box::new(hold), pass: None })?;
@@ -155,6 +158,27 @@ pub async fn buy(
     }
     let quotas = Quotas::for_payment(context.node(), &placement.payment, &placement.buyer);
     quotas.enforce(key, Box::pin(buy_within_quotas(context, key, performance, placement))).await
+}
+
+/// Cards pay only for holds, so this takes two commands. A rejected order releases the hold.
+async fn buy_with_cards(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    request: HoldRequest,
+    pass: Option<&str>,
+    input: OrderInput,
+) -> Result<OrderId, Problem> {
+    let secret = request.secret;
+    // The order uses the request's idempotency key, so the hold needs another one.
+    let hold =
+        place_hold(context, key.map(|key| RequestKey { id: !key.id, ..key }), request, pass).await?.hold;
+    let order = book_hold(context, key, hold, Some(secret), input).await;
+    if order.as_ref().is_err_and(|problem| problem.status().is_client_error())
+        && let Err(error) = context.selling().release_hold(None, hold, secret).await
+    {
+        tracing::debug!(%hold, ?error, "failed to release an unused hold; it will expire");
+    }
+    order
 }
 
 async fn buy_within_quotas(
