@@ -96,6 +96,12 @@ pub(crate) async fn show_checkout(
         form.email = order.link.email;
         form.name = order.reservation.name;
     }
+    if hold.is_package()
+        && let Some(buyer) = super::packages::renewal::subscriber_of(&page_context.app, id, hold)?
+    {
+        form.email = buyer.email;
+        form.name = buyer.name;
+    }
     let feedback = match query.full.as_str() {
         "" => Feedback::default(),
         _set => Feedback::rejected(page_context.texts(), &Problem::new(kinds::BASKET_LIMIT), &basket),
