@@ -207,7 +207,7 @@ impl LedgerEntry<'_> {
             }
             hold.order = Some(order.id);
             if due == 0 {
-                self.book_without_payment(order, hold)?;
+                self.book_at_once(order, hold)?;
             } else if order.is_basket_member() {
                 if !order.is_paid_by_transfer() {
                     self.add_claim(order, hold)?;
@@ -239,7 +239,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Gives a new order the seats of its hold. The caller must book the sale.
-    fn book_without_payment(&mut self, order: &mut Order, hold: &mut Hold) -> Result<(), FatalError> {
+    fn book_at_once(&mut self, order: &mut Order, hold: &mut Hold) -> Result<(), FatalError> {
         order.payment = PaymentStatus::Free;
         self.inventory_mut(hold.performance)?.transition_seats(
             without_prices(&hold.places),
