@@ -9,6 +9,7 @@
 //! * No limited tier or add-on is oversold.
 //! * Journal rows name their seller, and each seller's periods are consecutive and never change.
 //! * An exchange leaves either the old or the new tickets valid.
+//! * A basket is booked as a whole. No card has a negative balance, and the balances equal the liability account.
 //! * No waiting party fits the free seats, or the seats that were offered to a later party.
 //!
 //! At the end, the journal's movements equal the money at the gateway, the tills and the bank, every acknowledged order

@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::accounting::{Account, AccountingPeriod};
 use marquee_ledger::commerce::Tender;
+use marquee_ledger::ids::CardId;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{FatalError, OrderId, OrganizationId, PerformanceId};
+use marquee_ledger::{EventId, FatalError, OrderId, OrganizationId, PerformanceId};
 
+use super::cards::check_liability;
 use super::venue::{GUEST, GUEST_EVENT, HOST, HOST_EVENT};
 use crate::cluster::gateway::PaymentTotals;
 use crate::cluster::journal::VenueJournal;
@@ -39,6 +41,8 @@ pub(super) struct Books {
     pub(super) closings: BTreeSet<PeriodKey>,
     /// The orders of till exchanges whose card has not been charged.
     pub(super) unpaid_exchanges: BTreeSet<OrderId>,
+    /// The final balance of each card that was sold.
+    pub(super) card_balances: BTreeMap<CardId, i64>,
     /// Each period as it was first seen.
     periods: BTreeMap<PeriodKey, ClosedPeriod>,
 }
@@ -58,6 +62,7 @@ impl Books {
         journal: &VenueJournal,
     ) -> Result<Vec<String>, FatalError> {
         let mut flaws: Vec<String> = check_sellers(journal).into_iter().collect();
+        flaws.extend(check_liability(ledger, venue, journal)?);
         for id in &self.unpaid_exchanges {
             if ledger.order(*id)?.is_some() || journal.by_order.contains_key(&Some(*id)) {
                 flaws.push(format!("the exchange {id} exists without its card payment"));
@@ -113,6 +118,12 @@ impl Books {
         ids.extend(
             journal.by_order.keys().chain(self.movements.keys()).flatten().chain(self.expected.keys()),
         );
+        for (id, expected) in &self.card_balances {
+            let available = ledger.card(*id, 0)?.map(|state| state.available);
+            if available != Some(*expected) {
+                flaws.push(format!("{id} ends with {available:?} instead of {expected}"));
+            }
+        }
         let mut clearing = 0;
         for id in ids {
             let PaymentTotals { captured, refunded } =
@@ -148,7 +159,7 @@ fn check_sellers(journal: &VenueJournal) -> Option<String> {
     for (number, row) in &journal.rows {
         let (seller, event) = (row.seller(), row.order().map(|order| order.event));
         are_recorded |= seller.organization.is_some() || event != Some(HOST_EVENT);
-        let expected = match event == Some(GUEST_EVENT) {
+        let expected = match event == Some(GUEST_EVENT) || event.is_some_and(EventId::is_card_product) {
             true => (Some(GUEST), Some(HOST)),
             false => (are_recorded.then_some(HOST), None),
         };

@@ -13,8 +13,10 @@ use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, DisputeWon, D
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, RefundId};
 use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, Outcome};
 
+use super::baskets::BasketCase;
 use super::books::FinalState;
 use super::buyers::{Shopper, guest, payment_choice, request_document};
+use super::cards::CardCase;
 use super::imports::ImportCase;
 use super::till::TillCase;
 use super::venue::{GUEST, GUEST_SEATS, HOST};
@@ -25,20 +27,25 @@ use crate::cluster::gateway::CARD_OK;
 pub(super) const STAFF: u8 = 3;
 
 /// The cases with their names in a run's statistics.
-const CASES: [(&str, Case); 19] = [
+const CASES: [(&str, Case); 24] = [
     ("partial chargebacks", Case::Dispute(DisputeCase::Partial)),
+    ("contested gift cards", Case::Card(CardCase::Contested)),
     ("chosen refunds", Case::ChosenRefund),
     ("partial transfers", Case::Transfer(TransferCase::Open)),
     ("declined till exchanges", Case::Till(TillCase::DeclinedExchange)),
     ("chargebacks of used tickets", Case::Dispute(DisputeCase::Used)),
+    ("declined baskets", Case::Basket(BasketCase::Declined)),
     ("written-off transfers", Case::Transfer(TransferCase::WrittenOff)),
     ("paid till exchanges", Case::Till(TillCase::PaidExchange)),
+    ("partly canceled baskets", Case::Basket(BasketCase::PartlyCanceled)),
     ("refunded imports", Case::Import(ImportCase::Refunded)),
     ("late wins", Case::Dispute(DisputeCase::Won)),
     ("cancellations after a reduction", Case::ReducedTicket),
+    ("refunds to gift cards", Case::Card(CardCase::Refunded)),
     ("completed transfers", Case::Transfer(TransferCase::Completed)),
     ("refunded till exchanges", Case::Till(TillCase::LateExchange)),
     ("wins after a resale", Case::Dispute(DisputeCase::WonAfterResale)),
+    ("returned visits", Case::Card(CardCase::Pass)),
     ("confirmed card sales", Case::Till(TillCase::ConfirmedSale)),
     ("withdrawn transfers", Case::Transfer(TransferCase::Withdrawn)),
     ("declined card sales", Case::Till(TillCase::DeclinedSale)),
@@ -55,6 +62,8 @@ pub(super) enum Case {
     Transfer(TransferCase),
     Till(TillCase),
     Import(ImportCase),
+    Basket(BasketCase),
+    Card(CardCase),
 }
 
 /// Every dispute is lost at first.
@@ -102,6 +111,8 @@ impl Shopper {
                 Case::ReducedTicket => self.reduce_and_cancel(seat).await,
                 Case::Transfer(case) => self.pay_by_transfer(seat, case).await,
                 Case::Import(case) => self.import_pair(seat, case).await,
+                Case::Basket(case) => self.buy_basket(seat, case).await,
+                Case::Card(case) => self.spend_card(seat, case).await,
                 Case::Till(case) => self.run_till_session(till, seat, case).await,
             };
             if let Some((order, state)) = result {

@@ -11,6 +11,7 @@
 //! | `buyers` | Purchases, exchanges, cancellations, documents and period closings |
 //! | `parties` | Parties that join the waitlist |
 //! | `cases`, `till`, `imports` | Disputes, refunds, bank transfers, till sessions and imports whose results are known exactly |
+//! | `baskets`, `cards` | Such cases for baskets, gift cards and passes |
 //! | `bookkeeper` | Sellers, statement items and each seller's periods |
 //! | `stock` | The quantities of a tier and an add-on |
 //! | `audit` | Checks of every leader's ledger |
@@ -21,9 +22,11 @@
 //! because it delivers no webhooks or e-mail and its performances are not in the catalog.
 
 mod audit;
+mod baskets;
 mod bookkeeper;
 mod books;
 mod buyers;
+mod cards;
 mod cases;
 mod imports;
 mod order_checks;

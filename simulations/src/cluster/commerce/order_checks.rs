@@ -151,11 +151,18 @@ fn check_lines(order: &Order, account: &OrderAccount, journal: &VenueJournal) ->
         .then(|| format!("{sold} was sold and {reversed} reversed, but the sold lines cost {live}"))
 }
 
-/// Order fees last as long as any ticket of the purchase, and an exchange does not duplicate an add-on.
+/// A basket is booked as a whole. Order fees last as long as any ticket of the purchase, and an exchange
+/// does not duplicate an add-on.
 fn check_extras(id: OrderId, purchase: &[(&Order, OrderAccount)], journal: &VenueJournal) -> Option<String> {
-    let Some((_order, first)) = purchase.iter().find(|(order, _account)| order.id == id) else {
+    let Some((payer, first)) = purchase.iter().find(|(order, _account)| order.id == id) else {
         return Some("the first order is missing".to_owned());
     };
+    if purchase
+        .iter()
+        .any(|(order, _account)| order.is_basket_member() && was_booked(order) != was_booked(payer))
+    {
+        return Some("only a part of the basket was booked".to_owned());
+    }
     let lines = purchase.iter().flat_map(|(_order, account)| &account.lines);
     let sold: Vec<Line> = lines.filter(|line| line.is_sold).copied().collect();
     if !sold.iter().any(|line| line.item == Item::Ticket) {
