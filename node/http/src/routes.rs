@@ -500,6 +500,7 @@ routes! {
     DELETE "/v1/holds/{id}"                                       Id       Holder                      Usual Small Api  1 Never  NoStore Off    => HOLD_DELETE;
     POST   "/v1/holds/{id}/extension"                             Id       Holder                      Usual Small Api  1 Never  NoStore Off    => HOLD_EXTENSION;
     POST   "/v1/bookings"                                         HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => BOOKINGS;
+    POST   "/v1/baskets"                                          HoldId   Holder                      Usual Small Api  4 Never  NoStore Off    => BASKETS;
     POST   "/v1/purchases"                                        HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => PURCHASES;
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;

@@ -254,3 +254,20 @@ async fn free_seats_count_toward_their_quota_beside_paid_ones() {
     );
     show.close().await;
 }
+
+#[tokio::test]
+async fn joined_holds_count_as_one_toward_an_accounts_limit() {
+    let show = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let bearer = show.sign_up("ann@example.com", "Ann").await;
+    let ann = [("authorization", bearer.as_str())];
+    let path = show.performance_path("holds");
+    let seat = json!({"best_available": {"quantity": 1}});
+    let mut holds = Vec::new();
+    for _ in 0..5 {
+        holds.push(json!({"hold_id": show.post(&path, &ann, &seat).await.json()["id"]}));
+    }
+    assert_eq!(show.post(&path, &ann, &seat).await.json()["code"], "too-many-holds");
+    assert_eq!(show.post("/v1/baskets", &ann, &json!({"holds": holds})).await.status, 204);
+    assert_eq!(show.post(&path, &ann, &seat).await.status, 201);
+    show.close().await;
+}

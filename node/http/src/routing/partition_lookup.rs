@@ -65,7 +65,7 @@ impl RoutingInput<'_> {
                 Some(key) => Some(Partition::Venue(key.office.partition())),
                 None => self.scanned_venue().map(Partition::Venue),
             },
-            RoutingRule::HoldId if self.found.is(&routes::PURCHASES) => {
+            RoutingRule::HoldId if self.found.is(&routes::PURCHASES) || self.found.is(&routes::BASKETS) => {
                 let body: Value = serde_json::from_slice(self.body).ok()?;
                 partition_of_id(body["holds"][0]["hold_id"].as_str()?)
             }

@@ -11,6 +11,7 @@ use marquee_ledger::{BookingNumber, Order};
 use marquee_mail::Attachment;
 use marquee_print::ticket::PaperFormat;
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::order_view::OrderView;
 use marquee_state::messages::{MessageDraft, has_email};
 use marquee_texts::Texts;
 
@@ -69,6 +70,7 @@ impl MessageComposer {
             let mut parts = vec![describe_performance(texts, &details, 0)];
             if !details.is_undated() {
                 let hall = self.0.selling.seat_map(&details.performance)?;
+                parts.push(texts.count("summary-tickets", OrderView::new(order).ticket_count));
                 parts.push(distinct_hall_name(&details));
                 parts.extend(
                     order

@@ -4,11 +4,12 @@ use axum::http::HeaderValue;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_ledger::basket::MAX_HOLDS;
-use marquee_ledger::command::{Holder, Secret};
+use marquee_ledger::command::Holder;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OrderId};
 use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::use_cases::BasketItem;
 
 use super::basket_cookie::{BasketCookie, BasketEntry, basket_key, public_details};
 use super::checkout_access::{HoldLookup, find_own_hold};
@@ -166,8 +167,8 @@ impl Basket {
         self.lines.iter().map(|line| line.id).collect()
     }
 
-    pub(super) fn secrets(&self) -> Vec<(HoldId, Secret)> {
-        self.lines.iter().map(|line| (line.id, line.hold.secret)).collect()
+    pub(super) fn items(&self) -> Vec<BasketItem> {
+        self.lines.iter().map(|line| BasketItem::new(line.id, Some(line.hold.secret))).collect()
     }
 
     /// Returns the lines that are shown and removed together with `line`: all of its package, or else itself.

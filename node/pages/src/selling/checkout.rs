@@ -74,7 +74,7 @@ pub(crate) async fn show_checkout(
     let (known, added): (Vec<HoldId>, Vec<HoldId>) =
         basket.ids().into_iter().partition(|hold| page_context.basket.find(*hold).is_some());
     if !known.is_empty() && !added.is_empty() {
-        match use_cases::join_holds(&page_context.context(), None, basket.secrets(), false).await {
+        match use_cases::join_holds(&page_context.context(), None, basket.items(), false).await {
             Err(problem) if problem.code() == kinds::BASKET_LIMIT.code => {
                 return release(&page_context, &basket, &added, &format!("/checkout/{}?full=yes", known[0]))
                     .await;
@@ -265,11 +265,9 @@ async fn book(
     if is_single {
         return use_cases::book_hold(&context, key, first.id, Some(first.hold.secret), input).await;
     }
-    let mut items = Vec::new();
-    for line in &basket.lines {
-        let mut item = BasketItem::new(line.id, Some(line.hold.secret));
+    let mut items = basket.items();
+    for (item, line) in items.iter_mut().zip(&basket.lines) {
         item.answers = form.answers(basket, line)?;
-        items.push(item);
     }
     Ok(use_cases::book_basket(&context, key, items, input).await?.first_order)
 }
@@ -286,7 +284,7 @@ pub(crate) async fn extend_hold(
     let key = posted.content_idempotency_key();
     let extended = match basket.lines.as_slice() {
         [only] => use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret)).await.map(drop),
-        _several => use_cases::join_holds(&context, key, basket.secrets(), true).await,
+        _several => use_cases::join_holds(&context, key, basket.items(), true).await,
     };
     match extended {
         Ok(()) if !posted.form.has_input() => Ok(redirect_to(&format!("/checkout/{id}"))),
@@ -331,10 +329,9 @@ async fn release(
     holds: &[HoldId],
     next: &str,
 ) -> Result<Response, Problem> {
-    for (id, secret) in basket.secrets() {
-        if holds.contains(&id)
-            && let Err(problem) =
-                use_cases::release_hold(&page_context.context(), None, id, Some(secret)).await
+    for BasketItem { hold, token, .. } in basket.items() {
+        if holds.contains(&hold)
+            && let Err(problem) = use_cases::release_hold(&page_context.context(), None, hold, token).await
             && problem.code() != "hold-lapsed"
         {
             return Err(problem);

@@ -244,8 +244,9 @@ async fn build_page(
         form.holds().contains(id)
             || basket.lines.iter().all(|line| line.hold.performance != lost.performance.id)
     });
-    let dated = basket.lines.iter().filter(|line| !line.details.is_undated());
-    let policies = dated
+    let policies = basket
+        .lines
+        .iter()
         .map(|line| (line.details.event.facts.title.clone(), cancellation_policy_text(texts, line, now_ms)));
     Ok(CheckoutPage {
         frame,
@@ -380,6 +381,9 @@ fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> Str
         return texts.t("season-terms").into_owned();
     }
     let details = &line.details;
+    if details.is_undated() {
+        return texts.t("card-sale-refund-terms").into_owned();
+    }
     let performance = &details.performance;
     let policy = performance.sale.refund;
     let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);

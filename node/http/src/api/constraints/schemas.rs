@@ -226,6 +226,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("Purchase", hold_options()),
         ("Purchase", checkout()),
         ("Booking", checkout()),
+        ("JoinHoldsForm", json!({"holds": array_of(1..=MAX_HOLDS, json!({}))})),
         ("Basket", checkout()),
         (
             "Basket",

@@ -1,8 +1,9 @@
-//! `POST /v1/purchases`: books several holds with one payment.
+//! Joining several holds, and booking them with one payment.
 
 use std::collections::BTreeMap;
 
 use axum::extract::State;
+use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::RequestContext;
@@ -53,6 +54,14 @@ pub(super) struct BasketForm {
     campaign: Option<CampaignForm>,
 }
 
+/// Holds to keep together until they are booked.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct JoinHoldsForm {
+    /// All holds of the basket. Their answers are not stored.
+    holds: Vec<BasketHoldForm>,
+}
+
 /// One hold of a basket.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -89,6 +98,25 @@ impl BasketHoldForm {
         item.answers = validate_answers(self.answers.unwrap_or_default())?;
         Ok(item)
     }
+}
+
+/// Join holds into a basket
+///
+/// The holds then count as one toward the limit on open holds. They get the latest of their expiry times, up to 30
+/// minutes after the oldest was placed. `POST /v1/purchases` also accepts holds that were not joined.
+#[utoipa::path(
+    post, operation_id = "join_holds", path = routes::BASKETS.path, tag = "selling",
+    request_body = JoinHoldsForm,
+    responses((status = 204, description = "The holds are joined")),
+)]
+pub(super) async fn join_holds(
+    context: RequestContext,
+    idempotency: IdempotencyKey,
+    Json(body): Json<JoinHoldsForm>,
+) -> Result<StatusCode, Problem> {
+    let items = body.holds.into_iter().map(BasketHoldForm::validate).collect::<Result<Vec<_>, _>>()?;
+    use_cases::join_holds(&context, idempotency.key(), items, false).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Book several holds with one payment

@@ -62,6 +62,7 @@ const MAX_PAYMENT_WAIT: Duration = Duration::from_secs(30);
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::BOOKINGS, routes!(book_hold))
+        .api_route(&routes::BASKETS, routes!(baskets::join_holds))
         .api_route(&routes::PURCHASES, routes!(baskets::book_basket))
         .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
         .merge(comps::router(app))

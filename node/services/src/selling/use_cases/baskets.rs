@@ -40,9 +40,10 @@ impl BasketItem {
 pub async fn join_holds(
     context: &RequestContext,
     key: Option<RequestKey>,
-    holds: Vec<(HoldId, Secret)>,
+    items: Vec<BasketItem>,
     extend: bool,
 ) -> Result<(), Problem> {
+    let holds: Vec<_> = resolve_tokens(context, items)?.iter().map(|item| (item.hold, item.secret)).collect();
     let command = ExtendedCommand::JoinHolds { holds: holds.clone(), extend };
     context.replica().submit_extended(key, command).await?.result.map_err(basket_problem)?;
     for (id, _secret) in holds {
@@ -64,7 +65,8 @@ pub async fn book_basket(
     items: Vec<BasketItem>,
     mut input: OrderInput,
 ) -> Result<PlacedBasket, Problem> {
-    let first = items.first().filter(|_first| items.len() <= MAX_HOLDS).ok_or_else(basket_limit)?.hold;
+    let holds = resolve_tokens(context, items)?;
+    let first = holds[0].hold;
     let cards = enter_cards(context, first.partition(), &input.gift_cards)?;
     let mut expected_rest = input.expected_rest;
     if input.method.is_none() && !cards.is_empty() {
@@ -79,6 +81,21 @@ pub async fn book_basket(
     let (contact, placement) =
         input.validate(context, OrderSeats::Held { hold: first, secret: Secret(0) })?;
     let buyer = if skips_buyer { placement.buyer } else { contact.into_caller(context).await? };
+    let mut basket = BasketOrder::new(holds, buyer, placement.payment);
+    basket.campaign = placement.campaign;
+    basket.cards = cards;
+    basket.expected_rest = expected_rest;
+
+    // A free hold has the same total at any size, so it must not grow after it has been counted.
+    let ids: Vec<HoldId> = basket.holds.iter().map(|item| item.hold).collect();
+    let _guards = context.selling().lock_sizes(&ids).await;
+    let quotas = basket_quotas(context, &mut basket).await?;
+    quotas.enforce(key, Box::pin(context.selling().submit_basket(key, basket))).await
+}
+
+/// Returns at least one hold, each with the secret for the ledger to check.
+fn resolve_tokens(context: &RequestContext, items: Vec<BasketItem>) -> Result<Vec<BasketHold>, Problem> {
+    let first = items.first().filter(|_first| items.len() <= MAX_HOLDS).ok_or_else(basket_limit)?.hold;
     let mut holds = Vec::with_capacity(items.len());
     for BasketItem { hold, token, answers } in items {
         // Another venue may belong to another group.
@@ -90,16 +107,7 @@ pub async fn book_basket(
         item.answers = answers;
         holds.push(item);
     }
-    let mut basket = BasketOrder::new(holds, buyer, placement.payment);
-    basket.campaign = placement.campaign;
-    basket.cards = cards;
-    basket.expected_rest = expected_rest;
-
-    // A free hold has the same total at any size, so it must not grow after it has been counted.
-    let ids: Vec<HoldId> = basket.holds.iter().map(|item| item.hold).collect();
-    let _guards = context.selling().lock_sizes(&ids).await;
-    let quotas = basket_quotas(context, &mut basket).await?;
-    quotas.enforce(key, Box::pin(context.selling().submit_basket(key, basket))).await
+    Ok(holds)
 }
 
 /// Returns the quotas for the payment and for each free hold, also beside paid ones. Ties the order to the total that
