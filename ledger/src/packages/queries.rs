@@ -7,14 +7,13 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket, Subscription};
-use crate::change::SeatStatus;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::ids::{HoldId, PackageId, PerformanceId, RenewalId};
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::pricing::{Basket, SaleKind};
-use crate::read::{Availability, Reader};
+use crate::read::Reader;
 
 /// A package as a new subscriber can buy it at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -64,36 +63,15 @@ impl Reader<'_> {
         let prices = (0..package.shares.len())
             .filter_map(|index| offer_price(&package, &dates, index, now_ms))
             .collect();
-        let subscriptions = self.subscription_count(package.id)?;
+        let subscriptions = self
+            .with_office_table(|rows| rows.items_between::<Subscription>(package.id.0, 0, u128::MAX))?
+            .len() as u32;
         Ok(PackageOffer {
             package,
             dates: dates.iter().map(|date| date.performance).collect(),
             prices,
             subscriptions,
         })
-    }
-
-    /// Returns the number of a package's sets that were sold and not canceled.
-    pub fn subscription_count(&self, id: PackageId) -> Result<u32, FatalError> {
-        Ok(self.with_office_table(|rows| rows.items_between::<Subscription>(id.0, 0, u128::MAX))?.len()
-            as u32)
-    }
-
-    /// Merges the availability of performances with one seat map: a seat is free only if it is free at all of them.
-    pub fn series_availability(&self, dates: &[PerformanceId]) -> Result<Option<Availability>, FatalError> {
-        let mut merged: Option<Availability> = None;
-        for id in dates {
-            let Some(date) = self.availability(*id)? else { continue };
-            let all = merged.get_or_insert_with(|| Availability { seq: 0, ..date.clone() });
-            all.seq += date.seq;
-            for (status, own) in all.statuses.iter_mut().zip(date.statuses) {
-                if *status == SeatStatus::Free {
-                    *status = own;
-                }
-            }
-            all.areas.iter_mut().zip(date.areas).for_each(|(free, own)| *free = own.min(*free));
-        }
-        Ok(merged)
     }
 
     /// Returns the set that an open hold belongs to.

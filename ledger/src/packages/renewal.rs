@@ -133,7 +133,7 @@ impl Subscriber {
     pub fn renewal_id(&self, package: PackageId) -> RenewalId {
         let mut seats: Vec<SeatOrArea> = self.seats.iter().map(|(seat, _ticket_type)| *seat).collect();
         seats.sort_unstable();
-        let person = if self.buyer.email.is_empty() { &self.buyer.name } else { &self.buyer.email };
+        let person = format!("{} <{}>", self.buyer.name, self.buyer.email);
         let bits = derive_bits(
             "marquee 2027 renewal id",
             package.0,

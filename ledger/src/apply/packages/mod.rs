@@ -57,8 +57,8 @@ impl LedgerEntry<'_> {
                 return Ok(ExtendedOutcome::PackageSaved(id));
             }
             PackageAction::Delete => {
-                self.load_package(id)?;
-                if self.has_subscribers(id)? {
+                // Deleting the package must not reset the seller's allowance of imported e-mail addresses.
+                if self.load_package(id)?.imported_emails > 0 || self.has_subscribers(id)? {
                     return Err(PackageRefusal::InUse.into());
                 }
                 self.tables.offices.delete_record::<Package>(group_scope(id.partition()), id.0)?;
