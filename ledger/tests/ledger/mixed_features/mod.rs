@@ -19,7 +19,7 @@
 //! | [`answers`] | separate sequences in which staff correct answers |
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
-//! | [`baskets`] | separate sequences, with their own model, in which several orders share a payment |
+//! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
 //! | [`packages`] | likewise, for season tickets and renewals |
 //! | [`cards`] | separate sequences, with their own model, in which gift cards, credit and passes pay for baskets |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
