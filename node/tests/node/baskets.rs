@@ -17,7 +17,7 @@ use crate::test_node::TestResponse;
 use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
 /// Adds an event with one performance on a day of December 2099, and returns the path of its seat page.
-async fn add_play(show: &SalesFixture, title: &str, day: u8, mut fields: Value) -> String {
+pub(crate) async fn add_play(show: &SalesFixture, title: &str, day: u8, mut fields: Value) -> String {
     let mut facts = event_facts();
     title.clone_into(&mut facts.title);
     let created =

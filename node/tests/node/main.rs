@@ -103,6 +103,7 @@ mod sales_fixture;
 mod sales_rules;
 mod scheduled_notifications;
 mod search;
+mod season_pages;
 mod self_repair;
 mod seller_hosts;
 mod sellers;

@@ -3,6 +3,7 @@
 import { openSeats } from "./browser.js";
 import { putOnSale, signedIn } from "./marquee.js";
 import { book, mostPicturesque } from "./pages.js";
+import { openRenewals } from "./season.js";
 import { sellSome } from "./staging.js";
 
 /** @import { Page } from "playwright-core" */
@@ -151,6 +152,18 @@ export const SCENES = [
     },
     shows: ["The whole order", "Custom amount", "Review refund"],
     crop: ["[data-testid=refund-form]"],
+  },
+  {
+    name: "season-ticket", viewport: { width: 1200, height: 1100 },
+    open: async (page, { node }) => page.goto(`/packages/${(await openRenewals(node)).series}`),
+    shows: ["Masterworks Series", "Choose seats", /^Save up to/],
+    crop: ["[data-testid=package]"],
+  },
+  {
+    name: "renewals", as: "organizer",
+    open: async (page, { node }) => page.goto(`/organizer/packages/${(await openRenewals(node)).series}/renewals`),
+    shows: ["Send invitations", "Import subscribers", "Seat conflicts", "Release all remaining seats now"],
+    crop: ["[data-testid=renewals]"],
   },
   {
     name: "card-shop",

@@ -7,6 +7,7 @@
 
 import { eventually } from "./browser.js";
 import { api, putStandingOnSale, signedIn } from "./marquee.js";
+import { openRenewals } from "./season.js";
 import { addStills } from "./stills.js";
 
 /** @typedef {{name: string, path: (world: World) => Promise<string> | string, as?: string, unlisted?: boolean, status?: number, ready?: string}} PageKind */
@@ -31,6 +32,10 @@ export const CUSTOMER_PAGES = [
   { name: "following", path: async (world) => { await world.film(); return "/account/following"; }, as: "customer", unlisted: true },
   { name: "lists", path: async (world) => { await world.film(); return "/account/lists"; }, as: "customer", unlisted: true },
   { name: "card-shop", path: async (world) => `/venues/${await world.cardVenue()}/gift-cards` },
+  { name: "package", path: async (world) => `/packages/${(await world.season()).series}` },
+  { name: "package-choice", path: async (world) => `/packages/${(await world.season()).choice}` },
+  { name: "package-seats", path: async (world) => `/packages/${(await world.season()).series}/seats`, unlisted: true, ready: SEATS_READY },
+  { name: "renewal", path: async (world) => (await world.season()).link, unlisted: true },
   { name: "card-balance", path: ({ venue }) => `/venues/${venue}/balance`, unlisted: true },
   { name: "venue", path: ({ venue }) => `/venues/${venue}` },
   { name: "cinema", path: async (world) => `/venues/${await world.cinema()}` },
@@ -137,6 +142,11 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-gift-card", path: async (world) => `/organizer/gift-cards/${await world.issuedCard(world.venue)}` },
   { name: "organizer-gift-card-new", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/new` },
   { name: "organizer-gift-card-import", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/import` },
+  { name: "organizer-packages", path: () => "/organizer/packages" },
+  { name: "organizer-package-new", path: () => "/organizer/packages/new" },
+  { name: "organizer-package", path: async (world) => `/organizer/packages/${(await world.season()).series}` },
+  { name: "organizer-renewals", path: async (world) => `/organizer/packages/${(await world.season()).series}/renewals` },
+  { name: "organizer-subscriber-import", path: async (world) => `/organizer/packages/${(await world.season()).series}/renewals/import` },
   { name: "organizer-default-terms", path: () => "/organizer/terms" },
   { name: "organizer-price-list", path: async (world) => `/organizer/price-lists/${await world.priceList()}` },
   { name: "organizer-price-list-deletion", path: async (world) => `/organizer/price-lists/${await world.priceList()}/deletion` },
@@ -175,7 +185,7 @@ export async function furnish(node) {
   await addStills(node, picturesque.event);
   const performance = await guest("GET", `/v1/performances/${picturesque.performance}`);
   const best = { best_available: { quantity: 2 } };
-  let standing, booked, hold, giving, offer, given, conversation, letters, unpaid, webhook;
+  let standing, season, booked, hold, giving, offer, given, conversation, letters, unpaid, webhook;
   /** A ticket that a guest bought and offers; gives it with the offer's token. */
   const offered = async () => {
     const order = await book(guest, picturesque.performance, { best_available: { quantity: 1 } }, { email: "ada@example.org", name: "Ada" });
@@ -210,6 +220,7 @@ export async function furnish(node) {
       const organizer = await signedIn(node, "organizer");
       return (await organizer("GET", "/v1/venues?limit=200")).items.find(({ name }) => name === "Grand Lake Theatre").id;
     },
+    season: () => (season ??= openRenewals(node)),
     /** A performance without seats. */
     async standing() {
       standing ??= await putStandingOnSale(await signedIn(node, "organizer"), performance.venue.id);

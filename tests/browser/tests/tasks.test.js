@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
+import { readQr } from "../../../node/pages/assets/door/qr.js";
 import { eventually, newPerson, openBrowser } from "../src/browser.js";
 import { measureEffort } from "../src/effort.js";
 import { install } from "../src/installation.js";
@@ -216,6 +217,29 @@ async function redeemAtTill(page, code, cash) {
   await page.getByTestId("last").getByText(/^Receipt /).waitFor();
 }
 
+/** @type {(page: Page, name: string, dates: {id: string}[]) => Promise<void>} Fills in the form of a fixed series at $75. */
+async function enterSeries(page, name, dates) {
+  await page.goto("/organizer/packages");
+  await follow(page, "New season ticket");
+  await fill(page, { Name: name, "Stalls, Adult": "75" });
+  for (const { id } of dates) await page.locator(`input[value=${id}]`).check();
+}
+
+/** @type {(page: Page) => Promise<string>} Reads the page's QR code with the door's decoder. */
+async function shownCode(page) {
+  const side = 400;
+  const values = await page.getByTestId("qr").locator("svg").evaluate(async (svg, side) => {
+    const image = Object.assign(new Image(), { src: `data:image/svg+xml,${encodeURIComponent(new XMLSerializer().serializeToString(svg))}` });
+    await image.decode();
+    const context = new OffscreenCanvas(side, side).getContext("2d");
+    context.fillStyle = "white";
+    context.fillRect(0, 0, side, side);
+    context.drawImage(image, 40, 40, side - 80, side - 80);
+    return context.getImageData(0, 0, side, side).data.filter((_, index) => index % 4 === 0).join();
+  }, side);
+  return readQr({ width: side, height: side, values: Float32Array.from(values.split(","), Number) });
+}
+
 test("a club publishes a standing night", async (t) => {
   const { seller, page, wrong, effort } = await newSeller("club");
   await follow(page, "Events");
@@ -317,6 +341,61 @@ test("a theater with a hall publishes six performances with two ticket types and
       await follow(buyer.page, "Ivanov");
       assert.equal(await buyer.page.getByTestId("qr").count(), 1);
     });
+  });
+
+  /** Schedules a play on these days. */
+  const schedule = async (title, ...offsets) => {
+    const event = await seller("POST", "/v1/events", { kind: "theatre", title });
+    const terms = { event_id: event.id, hall_id: run[0].hall.id, currency: "USD", prices: [{ category: "stalls", amount: 3000 }] };
+    return Promise.all(offsets.map((offset) => seller("POST", "/v1/performances", { ...terms, starts_at: `${day(offset)}T19:30` })));
+  };
+  let ownSeat;
+  await t.test("sells a series, exchanges one date, and scans the other two", async () => {
+    const [first, alternative] = await schedule("Three Sisters", 32, 33);
+    const later = [...await schedule("The Cherry Orchard", 39), ...await schedule("Platonov", 46)];
+    // The map must not propose the best seats, which are sold on the last date.
+    await buy(later[1], "adult", "adult");
+    await enterSeries(page, "Thursdays", [first, ...later]);
+    await follow(page, "Save");
+
+    const buyer = await visitEvent(page, "Uncle Vanya");
+    const card = buyer.page.getByTestId("package-card");
+    await eventually("the cached storefront to show the series", async () => {
+      await follow(buyer.page, "theater");
+      return card.isVisible();
+    });
+    assert.match(await card.innerText(), /\$75.*Save up to 16%/s);
+    await follow(buyer.page, "Thursdays");
+    await follow(buyer.page, "Choose seats");
+    await chooseSeat(buyer.page);
+    await pay(buyer, /\$75\b/, async () => {
+      const code = await shownCode(buyer.page);
+      ownSeat = await buyer.page.locator(".ticket .seat").innerText();
+      await buyer.page.getByTestId("exchange-link").click();
+      await buyer.page.locator(`input[value=${alternative.id}]`).check();
+      assert.equal(await buyer.page.getByTestId("exchange-other-events").count(), 0);
+      await follow(buyer.page, "Find the best seats");
+      await buyer.page.getByTestId("pay").click();
+      await buyer.page.locator("[data-testid=order-status][data-status=booked]").waitFor();
+      const admits = async (code, { id }) => (await seller("POST", "/v1/checkins", { code, performance_ids: [id] })).result === "admitted";
+      assert.deepEqual([await admits(code, first), await admits(await shownCode(buyer.page), alternative)], [false, true]);
+      for (const date of later) assert.deepEqual([await admits(code, date), await admits(code, date)], [true, false]);
+    });
+  });
+
+  await t.test("renews the series from its link, in one page", async () => {
+    await enterSeries(page, "Next Thursdays", [...await schedule("The Bear", 200), ...await schedule("The Proposal", 207)]);
+    await field(page, "Keep seats for subscribers of").selectOption({ label: "Thursdays" });
+    await fill(page, { "Renewal deadline": `${day(100)}T18:00` });
+    await follow(page, "Save");
+    // This installation sends no e-mail, so the test builds the e-mail's link from the list.
+    const link = await page.getByTestId("renewal-link").getAttribute("href");
+    const buyer = await newPerson(browser, node.url, { viewport: PHONE });
+    await buyer.page.goto(`${link}&pay=yes`);
+    assert.equal(await buyer.page.getByLabel("Name").inputValue(), "Nina Novak");
+    await pay(buyer, /\$75\b/, async () => assert.equal(await buyer.page.locator(".ticket .seat").innerText(), ownSeat));
+    await page.reload();
+    assert.equal(await page.getByTestId("count-renewed").innerText(), "1");
   });
   assert.deepEqual(wrong, []);
 });

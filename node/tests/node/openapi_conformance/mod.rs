@@ -207,6 +207,7 @@ async fn validation_matches_the_openapi_document() {
         // An import needs a file as its body.
         if path == "/v1/imports"
             || path.ends_with("/gift-card-imports")
+            || path.ends_with("/subscriber-imports")
             || (method, path) == ("post", "/v1/order-imports")
         {
             continue;

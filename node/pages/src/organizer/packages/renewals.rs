@@ -148,7 +148,8 @@ pub(crate) async fn submit_action(
             if let Some(terms) = &mut definition.renewal {
                 terms.until_ms = terms.until_ms.min(context.now_ms());
             }
-            packages::save_package(&context, key, Some(id), definition).await?;
+            // A repeated submission finds the deadline passed, and changes nothing.
+            packages::save_package(&context, None, Some(id), definition).await?;
         }
         _other => return Err(Problem::invalid("/step", "must be invite, resend, release, erase or end")),
     }

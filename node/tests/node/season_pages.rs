@@ -1,0 +1,216 @@
+//! Season tickets in the shop and the organizer pages, without JavaScript.
+
+use http_body_util::Full;
+use jiff::{SignedDuration, Timestamp};
+use marquee_ledger::OrganizationId;
+use marquee_node::accounts::Role;
+use serde_json::{Value, json};
+
+use crate::baskets::add_play;
+use crate::checkout_page::{assert_shows, submit};
+use crate::organizer::organizer_browser;
+use crate::pages::{Browser, body_text, field_value};
+use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::test_node::{TestResponse, build_request};
+use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
+
+const NEW: &str = "/organizer/packages/new";
+const SERIES: [(&str, &str); 3] = [("name", "Fridays"), ("kind", "series"), ("price.best.adult", "72")];
+const IMPORTING: [(&str, &str); 2] = [("renewal", "import"), ("renew_until", "2099-11-01T12:00")];
+const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda;ada@example.com;A;1\nBo;bo@example.com;B;1\nAda;ada@example.com;A;2\nCy;;B;2\n";
+
+/// Two plays at $45 a seat, as the ids of each event and its performance.
+struct Season<'s> {
+    show: &'s SalesFixture,
+    plays: Vec<(String, String)>,
+}
+
+impl<'s> Season<'s> {
+    async fn new(show: &'s SalesFixture, fields: Value) -> Self {
+        let mut plays = Vec::new();
+        for (title, day) in [("Hamlet", 1), ("Medea", 2)] {
+            let path = Box::pin(add_play(show, title, day, fields.clone())).await;
+            let id = path.trim_start_matches("/performances/");
+            let event = show.house.app.selling.performance(id.parse().unwrap()).unwrap().event;
+            plays.push((event.to_string(), id.to_owned()));
+        }
+        Self { show, plays }
+    }
+
+    /// Submits the seller's form with both plays. `fields` take precedence over those of [`SERIES`].
+    async fn save(&self, path: &str, fields: &[(&str, &str)]) -> TestResponse {
+        let mut form = fields.to_vec();
+        form.extend(SERIES);
+        form.extend(self.plays.iter().map(|(event, id)| (event.as_str(), id.as_str())));
+        post(&mut organizer_browser(&self.show.house), path, &form).await
+    }
+
+    /// Creates the package, and returns its path in the shop.
+    async fn create(&self, fields: &[(&str, &str)]) -> String {
+        assert_shows(&self.save(NEW, fields).await, 303, &[]);
+        let list = organizer_browser(&self.show.house).get("/organizer/packages").await;
+        link_starting(&list, "/packages/")
+    }
+
+    async fn import(&self, package: &str, query: &str, file: &str) -> Value {
+        let request = build_request("POST", &format!("/v1{package}/subscriber-imports?{query}"))
+            .header("authorization", self.show.bearer(ORGANIZER, &[Role::Organizer]));
+        self.show.house.send(request.body(Full::from(file.to_owned())).unwrap()).await.json()
+    }
+
+    /// Returns the first letter of each seat's status at the second play.
+    async fn seats(&self) -> String {
+        let map = self.show.get(&format!("/v1/performances/{}/seats", self.plays[1].1), &[]).await.json();
+        map["seats"].as_array().unwrap().iter().map(|seat| &seat["status"].as_str().unwrap()[..1]).collect()
+    }
+}
+
+fn link_starting(page: &TestResponse, start: &str) -> String {
+    let mut links = body_text(page).split("href=\"").filter_map(|rest| rest.split('"').next());
+    links.find(|link| link.starts_with(start)).unwrap_or_else(|| panic!("{}", body_text(page))).to_owned()
+}
+
+/// Opens a page, and submits its form to the same URL.
+async fn post(browser: &mut Browser<'_>, path: &str, fields: &[(&str, &str)]) -> TestResponse {
+    let page = Box::pin(browser.get(path)).await;
+    assert_shows(&page, 200, &[]);
+    Box::pin(browser.submit(&page, path, fields)).await
+}
+
+/// Pays at the checkout to which `held` redirects, which must show `parts`. Returns the booking page.
+async fn pay(browser: &mut Browser<'_>, held: &TestResponse, parts: &[&str]) -> TestResponse {
+    let page = Box::pin(browser.follow(held)).await;
+    assert_shows(&page, 200, parts);
+    let checkout = held.header("location").split('?').next().unwrap();
+    let holds = field_value(&page, "holds");
+    let paid = submit(browser, &page, checkout, &[("holds", holds.as_str())]).await;
+    Box::pin(browser.follow(&paid)).await
+}
+
+#[tokio::test]
+async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({"on_sale_from": "2099-10-01T10:00"})).await;
+    let rejected = season.save(NEW, &[("price.best.adult", "lots"), ("renewal", "import")]).await;
+    assert_shows(&rejected, 422, &["fault-price.best.adult", "Enter a time in the future", "Fridays"]);
+    let package = season.create(&[]).await;
+
+    let mut guest = Browser::new(&show.house);
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
+    assert_shows(&guest.get(&format!("/venues/{venue}")).await, 200, &[package.as_str(), "Save up to 20%"]);
+    let overview = guest.get(&package).await;
+    assert_shows(&overview, 200, &["Hamlet", "Medea", "Save $18.00"]);
+    assert!(overview.header("cache-control").starts_with("public"));
+    guest.get("/session").await;
+    let held = post(&mut guest, &format!("{package}/seats"), &[("quantity", "2")]).await;
+    let booking = pay(&mut guest, &held, &["$144.00", "Season tickets are non-refundable"]).await;
+    assert_shows(&booking, 200, &["series-code", "exchange-link"]);
+    assert!(!body_text(&booking).contains("cancel-link"));
+
+    wait_for_email(&catcher, "ada@example.com", "Your season ticket: Fridays").await;
+    assert_eq!(catcher.messages()[0].html.matches("src=\"data:image/png;base64,").count(), 2);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_choice_is_held_only_after_its_last_step() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    let too_many = season.save(NEW, &[("kind", "choice"), ("min_events", "3")]).await;
+    assert_shows(&too_many, 422, &["at least that many events"]);
+    let mistake = format!("/organizer{}", season.create(&[]).await);
+    let mut seller = organizer_browser(&show.house);
+    let form = seller.get(&mistake).await;
+    assert_shows(&seller.submit_once(&form, &format!("{mistake}/deletion"), &[]).await, 303, &[]);
+    let package = season.create(&[("kind", "choice"), ("min_events", "2")]).await;
+
+    let mut guest = Browser::new(&show.house);
+    let one_date = format!("{package}/seats?date={}", season.plays[1].1);
+    assert_shows(&guest.get(&one_date).await, 200, &["Choose a date for 2 to 20 events", " selected>"]);
+    let first =
+        post(&mut guest, &format!("{one_date}&date={}", season.plays[0].1), &[("quantity", "2")]).await;
+    let second = first.header("location");
+    let uneven = post(&mut guest, second, &[("quantity", "1")]).await;
+    assert!(body_text(&uneven).contains("package-incomplete") && body_text(&uneven).contains("2 × Adult"));
+    assert_eq!(season.seats().await, "ffffffffff");
+    let held = post(&mut guest, second, &[("quantity", "2")]).await;
+    let booking = pay(&mut guest, &held, &["$144.00"]).await;
+    assert_shows(&booking, 200, &["data-status=\"booked\""]);
+    assert!(!body_text(&booking).contains("series-code"));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_import_keeps_whole_subscribers_once_and_within_the_allowance() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    let faulty = format!("{SUBSCRIBERS}Bo;bo@example.com;Z;9\nDi;;A;1\n");
+    let preview = season.import(&package, "dry_run=true", &faulty).await;
+    assert_eq!(preview["counts"], json!({"new": 2, "imported": 0, "skipped": 0}));
+    assert_eq!(preview["errors"][1]["detail"], "line 2 has the same seat");
+    assert_eq!(season.import(&package, "", &faulty).await["error_count"], 2);
+    assert_eq!(season.seats().await, "ffffffffff");
+    season.import(&package, "skip_errors=true", &faulty).await;
+    assert_eq!(season.seats().await, "kkffffkfff");
+    assert_eq!(season.import(&package, "", SUBSCRIBERS).await["counts"]["imported"], 3);
+    assert_eq!(season.import(&package, "", "Name,Row,Seat\nDi,A,1").await["errors"][0]["pointer"], "seat");
+
+    let controls = format!("/v1/organizations/{}/controls", OrganizationId::from_owner(ORGANIZER));
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    show.send("PUT", &controls, &[("authorization", operator.as_str())], &json!({"imported_emails_max": 2}))
+        .await;
+    let third = season.import(&package, "", "E-mail,Row,Seat\ndi@example.com,A,5").await;
+    assert_eq!(third["errors"][0]["pointer"], "email");
+    assert_eq!(season.seats().await, "kkfffkkfff");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn subscribers_are_invited_and_reminded_until_they_renew_or_decline() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    season.import(&package, "", SUBSCRIBERS).await;
+    let mut seller = organizer_browser(&show.house);
+    let renewals = format!("/organizer{package}/renewals");
+    assert_shows(&post(&mut seller, &renewals, &[("step", "invite")]).await, 303, &[]);
+
+    let invitation = wait_for_email(&catcher, "ada@example.com", "Renew your seats: Fridays").await;
+    assert!(invitation.contains("row A, seat 2 · Adult, $72.00"), "{invitation}");
+    let link = first_link(&invitation);
+    let mut ada = Browser::new(&show.house);
+    let guessed = format!("{}.{}", link.split_once('.').unwrap().0, "A".repeat(22));
+    assert_eq!(ada.get(&guessed).await.status, 404);
+    let held = post(&mut ada, &link, &[("seat-0", "adult"), ("seat-1", "")]).await;
+    pay(&mut ada, &held, &["$72.00", "value=\"ada@example.com\""]).await;
+    assert_shows(&ada.get(&link).await, 200, &["You have renewed"]);
+    assert_eq!(season.seats().await, "bffffkkfff");
+
+    // In any time zone, this local time is one to three days away.
+    let soon = (Timestamp::now() + SignedDuration::from_hours(48)).strftime("%Y-%m-%dT12:00").to_string();
+    season.save(&format!("/organizer{package}"), &[IMPORTING[0], ("renew_until", soon.as_str())]).await;
+    let reminder = wait_for_email(&catcher, "bo@example.com", "Last days to renew: Fridays").await;
+    let bo = field_value(&seller.get(&format!("{renewals}?q=bo")).await, "renewal");
+    post(&mut seller, &renewals, &[("step", "resend"), ("renewal", bo.as_str())]).await;
+    wait_until(async || {
+        catcher.messages().iter().filter(|email| email.to == ["bo@example.com"]).count() == 3
+    })
+    .await;
+    post(&mut Browser::new(&show.house), &first_link(&reminder), &[("decline", "yes")]).await;
+    let counts = ["count-open\">1<", "count-renewed\">1<", "count-released\">1<"];
+    assert_shows(&seller.get(&renewals).await, 200, &counts);
+    post(&mut seller, &renewals, &[("step", "end")]).await;
+    wait_until(async || season.seats().await == "bfffffffff").await;
+    assert_eq!(catcher.messages().iter().filter(|email| email.subject.starts_with("Last days")).count(), 1);
+    show.close().await;
+}
+
+async fn wait_until(condition: impl AsyncFn() -> bool) {
+    let met = async {
+        while !condition().await {
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(30), met).await.unwrap();
+}
