@@ -12,7 +12,7 @@ use marquee_ledger::packages::{Package, PackageAction, RENEWALS_PER_STEP, Renewa
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
-use marquee_state::organizations::Permission;
+use marquee_state::organizations::{Capability, Permission};
 
 use super::use_cases::random_secret;
 use super::{SalesService, packages};
@@ -58,9 +58,12 @@ pub async fn resend_invitation(
     id: RenewalId,
 ) -> Result<(), Problem> {
     let seller = packages::authorize_package(context, Permission::EditOrders, package).await?.package.seller;
+    context.require_capability(Capability::Operate, seller)?;
+    let is_open =
+        packages::public_package(context.node(), package).await?.package.accepts_renewals(context.now_ms());
     let renewal = context.replica().snapshot()?.ledger()?.renewal(package, id).map_err(Failure::from)?;
     let renewal = renewal.ok_or_else(|| Problem::not_found("renewal"))?;
-    if renewal.status != RenewalStatus::Open {
+    if renewal.status != RenewalStatus::Open || !is_open {
         return Err(Problem::new(kinds::RENEWAL_CLOSED));
     }
     let attempt = key.map_or_else(|| random_secret().0, |key| key.id);
@@ -83,7 +86,9 @@ fn read_packages(replica: &Replica) -> Result<Vec<Package>, Failure> {
     let ledger = snapshot.ledger()?;
     let mut found = Vec::new();
     for venue in ledger.venues_with_office_records()? {
-        found.extend(ledger.packages(venue)?);
+        if ledger.migration_state(venue)?.is_selling() {
+            found.extend(ledger.packages(venue)?);
+        }
     }
     Ok(found)
 }
@@ -154,11 +159,13 @@ async fn queue_email(
     attempt: u128,
 ) -> Result<(), Problem> {
     let Ok(to) = renewal.buyer.email.parse::<EmailAddress>() else { return Ok(()) };
+    // Going live resets the invitations, which must then be sent again.
+    let is_test = u8::from(replica.context().has_test_payments());
     let draft = ExtendedDraft::new(
         to,
         &renewal.buyer.language,
         about,
-        &[b"renewal", &renewal.secret.0.to_be_bytes(), &attempt.to_be_bytes()],
+        &[b"renewal", &renewal.secret.0.to_be_bytes(), &attempt.to_be_bytes(), &[is_test]],
     );
     let answer = replica.submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft))).await?;
     answer.map(drop).map_err(|refusal| Problem::unexpected(&refusal))

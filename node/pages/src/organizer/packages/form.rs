@@ -54,6 +54,7 @@ struct PackageFormPage {
 struct PackageForm {
     organizer: OrganizerContext,
     stored: Option<Package>,
+    can_delete: bool,
     venue: Arc<Venue>,
     zone: TimeZone,
     /// The upcoming performances and those of the stored package, earliest first.
@@ -118,6 +119,8 @@ impl PackageForm {
             .map(|date| date.venue)
             .or_else(|| played_venues(&organizer).into_iter().find(is_requested))
             .ok_or_else(|| Problem::not_found("venue"))?;
+        let can_delete =
+            stored.as_ref().is_some_and(|offer| offer.subscriptions == 0 && offer.package.renewal_count == 0);
         let stored = stored.map(|offer| offer.package);
         let seller = stored.as_ref().map_or(organizer.grant.organization, |package| package.seller);
         let others = packages::managed_packages(&context, venue.id.partition()).await?;
@@ -145,8 +148,13 @@ impl PackageForm {
         let categories = categories.filter(|category| seen.insert(category.key.clone())).cloned().collect();
         seen.clear();
         let ticket_types = dates.iter().flat_map(|date| date.performance.price_table(0, &[]).concessions);
-        let ticket_types = ticket_types.filter(|key| seen.insert(key.clone())).collect();
-        Ok(Self { organizer, stored, venue, zone, dates, categories, ticket_types, earlier })
+        // The API can also price hidden types.
+        let priced = stored
+            .iter()
+            .flat_map(|package| &package.definition.prices)
+            .map(|price| price.ticket_type.clone());
+        let ticket_types = ticket_types.chain(priced).filter(|key| seen.insert(key.clone())).collect();
+        Ok(Self { organizer, stored, can_delete, venue, zone, dates, categories, ticket_types, earlier })
     }
 
     fn show(&self) -> Result<Response, Problem> {
@@ -324,7 +332,7 @@ impl PackageForm {
             heading: stored
                 .map_or_else(|| localizer.t("season-new"), |package| package.definition.name.clone()),
             problem: state.problem_view(),
-            deletion: stored.map(|_package| format!("{action}/deletion")),
+            deletion: self.can_delete.then(|| format!("{action}/deletion")),
             form: FormView::new(localizer, action, groups, state)
                 .with_hidden_field("venue", self.venue.id.to_string())
                 .with_cancel_link(LIST_PATH),

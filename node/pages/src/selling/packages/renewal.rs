@@ -112,6 +112,7 @@ pub(crate) async fn show_renewal(
         && is_navigation
         && offer.is_open(&page_context.app)
         && !offer.renewal.has_conflicts()
+        && offer.has_same_types(&page_context)?
     {
         let secret = Secret(u128::from_be_bytes(random_bytes()));
         return offer.hold(&page_context, &offer.renewal, None, secret).await;
@@ -195,6 +196,15 @@ impl RenewalOffer {
         Ok(seats)
     }
 
+    /// Returns whether the new season has a price for each seat's ticket type.
+    fn has_same_types(&self, page_context: &PageContext) -> Result<bool, Problem> {
+        let seats = self.seats(&page_context.app, page_context.texts())?;
+        Ok(seats
+            .iter()
+            .zip(&self.renewal.seats)
+            .all(|(seat, old)| seat.types.iter().any(|option| option.key == old.1)))
+    }
+
     /// Redirects to the checkout with the seats of `chosen`, or shows why they cannot be held.
     async fn hold(
         &self,
@@ -232,7 +242,10 @@ impl RenewalOffer {
             action: renewal_path(&self.renewal),
             request: random_token(),
             problem: problem.map(ProblemView::new),
-            status: status_name(&self.renewal),
+            status: match status_name(&self.renewal) {
+                "open" if !self.is_open(&page_context.app) => "released",
+                status => status,
+            },
             deadline: self.deadline(texts),
             has_conflicts: self.renewal.has_conflicts(),
             seats: self.seats(&page_context.app, texts)?,

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use axum::http::{HeaderMap, Uri};
+use axum::http::{HeaderMap, Uri, header};
 use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
+use marquee_ledger::basket::MAX_TICKETS;
 use marquee_ledger::command::Selection;
 use marquee_ledger::packages::MAX_SERIES_DATES;
 use marquee_ledger::terms::Price;
@@ -44,6 +45,8 @@ pub(crate) struct PackageSeats {
     /// Whether an earlier step has decided the number of tickets.
     pub(crate) has_fixed_quantity: bool,
     pub(crate) is_last: bool,
+    /// The URL of a waiting room that the buyer must pass first.
+    pub(crate) queue: Option<String>,
 }
 
 /// The buyer's choices so far.
@@ -53,6 +56,7 @@ struct Progress<'p> {
     steps: Vec<&'p PerformanceDetails>,
     /// The selections of the completed steps.
     selections: Vec<Selection>,
+    queue: Option<String>,
 }
 
 pub(crate) async fn show_seats(
@@ -100,7 +104,10 @@ pub(crate) async fn submit_seats(
         && let Some(performance) =
             problem.extension("performance_id").and_then(|id| id.as_str()?.parse().ok())
     {
-        return Ok(redirect_to_queue(performance, &problem, ""));
+        // The waiting room ends at the page for single tickets, so this page stays open beside it.
+        let redirect = redirect_to_queue(performance, &problem, "");
+        progress.queue =
+            redirect.headers().get(header::LOCATION).and_then(|path| path.to_str().ok()).map(str::to_owned);
     }
     // The seats of any step may have been sold meanwhile.
     progress.selections.clear();
@@ -116,7 +123,12 @@ impl<'p> Progress<'p> {
     /// Returns `None` unless the URL's performances are a complete set that is still on sale.
     fn parse(package: &'p ShopPackage, uri: &Uri) -> Option<Self> {
         let Some(min) = min_events(&package.offer) else {
-            return Some(Self { package, steps: vec![&package.dates[0]], selections: Vec::new() });
+            return Some(Self {
+                package,
+                steps: vec![&package.dates[0]],
+                selections: Vec::new(),
+                queue: None,
+            });
         };
         let chosen = query_values(uri, "date");
         let find = |id: &String| package.dates.iter().find(|date| date.performance.id.to_string() == *id);
@@ -127,7 +139,7 @@ impl<'p> Progress<'p> {
             query_values(uri, "seats").iter().map_while(|json| serde_json::from_str(json).ok()).collect();
         let is_valid =
             events.len() >= min && steps.len() <= MAX_SERIES_DATES && selections.len() < steps.len();
-        is_valid.then_some(Self { package, steps, selections })
+        is_valid.then_some(Self { package, steps, selections, queue: None })
     }
 
     fn current(&self) -> &'p PerformanceDetails {
@@ -156,6 +168,9 @@ impl<'p> Progress<'p> {
         let texts = page_context.texts();
         let offer = &self.package.offer;
         let step = self.selections.len() + 1;
+        let dates: Vec<&PerformanceDetails> =
+            if offer.package.is_series() { self.package.dates.iter().collect() } else { self.steps.clone() };
+        let limits = dates.iter().map(|date| tickets_per_hold(&page_context.app, &date.performance));
         let mut seats = PackageSeats {
             name: self.package.name(),
             action: self.url("/seats", &self.selections),
@@ -163,9 +178,10 @@ impl<'p> Progress<'p> {
             instructions: texts.with2("season-step", "nth", step, "max", self.steps.len()),
             summary: None,
             other_dates: String::new(),
-            limit: tickets_per_hold(&page_context.app, &self.current().performance),
+            limit: limits.fold((MAX_TICKETS / dates.len()) as u32, u32::min),
             has_fixed_quantity: step > 1,
             is_last: step == self.steps.len(),
+            queue: self.queue.clone(),
         };
         if offer.package.is_series() {
             seats.instructions = texts.t("season-map-series").into_owned();
@@ -186,12 +202,13 @@ impl<'p> Progress<'p> {
         show_package_seats(page_context, self.current(), &self.price_table(), seats, problem)
     }
 
-    /// Returns the prices of the whole series, or the current performance's share of a choice.
+    /// Returns the prices of the whole series, or the current performance's share of a choice, rounded up.
     fn price_table(&self) -> PriceTable {
         let offer = &self.package.offer;
         let date = self.current();
         let categories = date.hall.categories(date.performance.seat_map_version);
         let required = self.required_types();
+        let shares = min_events(offer).unwrap_or(1).max(1) as i64;
         let mut concessions = date.performance.sale.concessions.clone();
         concessions.retain(|key| {
             offer.prices.iter().any(|price| price.ticket_type == *key)
@@ -203,7 +220,7 @@ impl<'p> Progress<'p> {
                     .ok()?,
                 concession: u8::try_from(concessions.iter().position(|key| *key == price.ticket_type)?)
                     .ok()?,
-                amount: price.amount / min_events(offer).unwrap_or(1).max(1) as i64,
+                amount: (price.amount + shares - 1) / shares,
             })
         });
         let prices = prices.collect();
@@ -276,7 +293,7 @@ fn ticket_types(date: &PerformanceDetails, selection: &Selection) -> Vec<String>
     let mut keys: Vec<String> = counts
         .into_iter()
         .flat_map(|(concession, quantity)| std::iter::repeat_n(usize::from(concession), quantity.into()))
-        .take(marquee_ledger::ids::TICKETS_PER_ORDER_MAX + 1)
+        .take(MAX_TICKETS + 1)
         .filter_map(|index| date.performance.sale.concessions.get(index).cloned())
         .collect();
     keys.sort_unstable();
