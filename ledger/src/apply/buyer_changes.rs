@@ -41,9 +41,12 @@ impl LedgerEntry<'_> {
             self.check_buyer_limit(order.performance, &change.buyer, &order.customers, tickets)?;
         }
         // All checks passed; no rejection past this point.
+        let in_packages: Vec<_> =
+            orders.iter().filter(|order| order.is_package()).map(|order| order.id).collect();
         for order in orders {
             self.replace_buyer(order, change, is_limited)?;
         }
+        in_packages.into_iter().try_for_each(|order| self.update_next_renewals(order))?;
         Ok(Outcome::Done)
     }
 

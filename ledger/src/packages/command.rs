@@ -132,7 +132,7 @@ pub enum PackageRefusal {
     #[stored(since = 20)]
     InvalidSubscriber,
     /// A limit on the number of rows is reached.
-    #[error("a venue can have 200 packages, and a package 20,000 renewals")]
+    #[error("a venue can have 500 packages, and a package 20,000 renewals")]
     #[stored(since = 20)]
     TooMany,
     /// The change would remove something that subscribers rely on.

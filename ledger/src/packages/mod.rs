@@ -34,7 +34,7 @@ pub const MAX_CHOICE_DATES: usize = 200;
 /// Maximum number of prices per package.
 pub const MAX_PRICES: usize = 100;
 /// Maximum number of packages per venue, including past ones.
-pub const MAX_PACKAGES: usize = 200;
+pub const MAX_PACKAGES: usize = 500;
 /// Maximum length of a package's name.
 pub const MAX_NAME_CHARS: usize = 100;
 /// Maximum length of a package's description.
@@ -99,7 +99,7 @@ pub struct PackageDefinition {
 
 /// A stored package.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 20, fields = 11)]
+#[stored(since = 20, fields = 12)]
 #[non_exhaustive]
 pub struct Package {
     /// Unique id of the package.
@@ -114,7 +114,9 @@ pub struct Package {
     pub shares: Vec<Vec<i64>>,
     /// Whether the seller has asked for the renewal e-mails to be sent.
     pub invites: bool,
-    /// Number of renewals that were ever created.
+    /// Number of sets that were sold and not canceled.
+    pub subscriptions: u32,
+    /// Number of renewals that were ever created or given a new link.
     pub renewal_count: u32,
     /// Number of subscribers that were ever imported with an e-mail address.
     pub imported_emails: u32,

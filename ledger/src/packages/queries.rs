@@ -6,7 +6,7 @@ use std::collections::btree_map::{BTreeMap, Entry};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket, Subscription};
+use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket};
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::ids::{HoldId, PackageId, PerformanceId, RenewalId};
@@ -17,7 +17,7 @@ use crate::read::Reader;
 
 /// A package as a new subscriber can buy it at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[stored(since = 20, fields = 4)]
+#[stored(since = 20, fields = 3)]
 #[non_exhaustive]
 pub struct PackageOffer {
     /// The stored package.
@@ -26,8 +26,6 @@ pub struct PackageOffer {
     pub dates: Vec<PerformanceId>,
     /// The prices at which a complete set is still possible.
     pub prices: Vec<OfferPrice>,
-    /// Number of sets that were sold and not canceled.
-    pub subscriptions: u32,
 }
 
 /// The online price of one seat, in minor units with tax and ticket fees. For a choice, it is that of the cheapest events.
@@ -63,15 +61,7 @@ impl Reader<'_> {
         let prices = (0..package.shares.len())
             .filter_map(|index| offer_price(&package, &dates, index, now_ms))
             .collect();
-        let subscriptions = self
-            .with_office_table(|rows| rows.items_between::<Subscription>(package.id.0, 0, u128::MAX))?
-            .len() as u32;
-        Ok(PackageOffer {
-            package,
-            dates: dates.iter().map(|date| date.performance).collect(),
-            prices,
-            subscriptions,
-        })
+        Ok(PackageOffer { package, dates: dates.iter().map(|date| date.performance).collect(), prices })
     }
 
     /// Returns the set that an open hold belongs to.

@@ -151,7 +151,7 @@ impl Renewal {
             package,
             buyer: subscriber.buyer,
             seats: subscriber.seats,
-            secret: Secret(derive_bits("marquee 2027 renewal link", seed.0, &record::encode(&(package, id)))),
+            secret: Self::link_secret(package, id, seed),
             status: RenewalStatus::Open,
             previous_order: None,
             conflicts: Vec::new(),
@@ -160,6 +160,10 @@ impl Renewal {
             kept: Vec::new(),
             holds: Vec::new(),
         }
+    }
+
+    pub(crate) fn link_secret(package: PackageId, id: RenewalId, seed: Secret) -> Secret {
+        Secret(derive_bits("marquee 2027 renewal link", seed.0, &record::encode(&(package, id))))
     }
 
     /// Returns whether some seat could not be kept.

@@ -134,8 +134,8 @@ impl LedgerEntry<'_> {
         let shares =
             unchanged.map_or_else(|| definition.derive_shares(&dates), |old| Ok(old.shares.clone()))?;
         // All checks passed; no rejection past this point.
-        let renewal_count = old.as_ref().map_or(0, |old| old.renewal_count);
-        let imported_emails = old.as_ref().map_or(0, |old| old.imported_emails);
+        let (subscriptions, renewal_count, imported_emails) =
+            old.as_ref().map_or((0, 0, 0), |old| (old.subscriptions, old.renewal_count, old.imported_emails));
         let continued = old.filter(|old| old.definition.previous() == definition.previous());
         let mut package = Package {
             id,
@@ -144,6 +144,7 @@ impl LedgerEntry<'_> {
             definition: definition.clone(),
             shares,
             invites: continued.as_ref().is_some_and(|old| old.invites),
+            subscriptions,
             renewal_count,
             imported_emails,
             phase: if definition.renewal.is_some() { RenewalPhase::Preparing } else { RenewalPhase::Idle },

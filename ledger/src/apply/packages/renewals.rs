@@ -128,14 +128,41 @@ impl LedgerEntry<'_> {
         packages.into_iter().try_for_each(|id| self.erase_renewal(PackageId(id), RenewalId(first.0)))
     }
 
+    /// Updates next season's open renewals after the set that includes `order` was booked or canceled, or its buyer
+    /// was changed.
+    pub(in crate::apply) fn update_next_renewals(&mut self, order: OrderId) -> Result<(), FatalError> {
+        let Some(sale) = self.load_extension(order)?.package else { return Ok(()) };
+        let Some(first) = sale.first_order().filter(|_id| sale.is_series) else { return Ok(()) };
+        for (id, mut next) in self.tables.offices.all::<Package>(group_scope(first.partition()))? {
+            if next.definition.previous() != Some(sale.package) || !next.accepts_renewals(self.at.now_ms) {
+                continue;
+            }
+            match (self.tables.offices.one::<Renewal>(id, first.0)?, self.latest_active_order(&sale)?) {
+                (None, _) => self.renew_subscriptions(&mut next, &[first])?,
+                (Some(old), None) if old.status == RenewalStatus::Open => {
+                    self.erase_renewal(next.id, old.id)?
+                }
+                (Some(old), Some(latest)) if old.status == RenewalStatus::Open => {
+                    // The old link may have been e-mailed to a stranger.
+                    let secret = Renewal::link_secret(next.id, old.id, latest.secret);
+                    self.save_renewal(&Renewal { buyer: latest.buyer, secret, notices: 0, ..old })?;
+                    self.note_erased(Erased::OfficeRow);
+                    next.renewal_count += 1;
+                }
+                (Some(_closed), _) => {}
+            }
+            self.save_package(&next)?;
+        }
+        Ok(())
+    }
+
     /// For going live: deletes the renewals of test subscriptions, and gives imported subscribers their seats back.
     pub(in crate::apply) fn reset_sandbox_renewals(
         &mut self,
         performance: PerformanceId,
     ) -> Result<(), FatalError> {
         for (id, package) in self.tables.offices.all::<Package>(group_scope(performance.partition()))? {
-            if package.phase == RenewalPhase::Idle || !package.definition.performances.contains(&performance)
-            {
+            if !package.definition.performances.contains(&performance) {
                 continue;
             }
             for (_id, mut renewal) in self.tables.offices.all::<Renewal>(id)? {
@@ -149,7 +176,11 @@ impl LedgerEntry<'_> {
             }
             self.save_package(&Package {
                 invites: false,
-                phase: RenewalPhase::Open(RenewalId(0)),
+                subscriptions: 0,
+                phase: package
+                    .definition
+                    .renewal
+                    .map_or(RenewalPhase::Idle, |_terms| RenewalPhase::Open(RenewalId(0))),
                 ..package
             })?;
         }
@@ -178,21 +209,28 @@ impl LedgerEntry<'_> {
     }
 
     fn prepare_renewals(&mut self, package: &mut Package) -> Result<RenewalPhase, FatalError> {
-        let dates = PackageDate::remaining(self.package_dates(&package.definition.performances)?);
         let previous = package.definition.previous().filter(|_id| package.accepts_renewals(self.at.now_ms));
-        let (Some(previous), Some(first_date)) = (previous, dates.first()) else {
-            return Ok(RenewalPhase::Open(RenewalId(0)));
-        };
-        let rows = self.tables.offices.some::<Subscription>(
-            previous.0,
-            package.prepared_through.0 + 1,
-            RENEWALS_PER_STEP,
-        )?;
+        let Some(previous) = previous else { return Ok(RenewalPhase::Open(RenewalId(0))) };
+        let from = package.prepared_through.0 + 1;
+        let rows = self.tables.offices.some::<Subscription>(previous.0, from, RENEWALS_PER_STEP)?;
+        let ids: Vec<OrderId> = rows.into_iter().map(|(id, _entry)| OrderId(id)).collect();
+        package.prepared_through = ids.last().copied().unwrap_or(package.prepared_through);
+        self.renew_subscriptions(package, &ids)?;
+        Ok(if ids.len() < RENEWALS_PER_STEP {
+            RenewalPhase::Open(RenewalId(0))
+        } else {
+            RenewalPhase::Preparing
+        })
+    }
+
+    /// Creates the renewals that these subscriptions lack. The caller must save the package.
+    fn renew_subscriptions(&mut self, package: &mut Package, ids: &[OrderId]) -> Result<(), FatalError> {
+        let dates = PackageDate::remaining(self.package_dates(&package.definition.performances)?);
+        let Some(first_date) = dates.first() else { return Ok(()) };
         let mut matches = BTreeMap::new();
         let mut renewals = Vec::new();
-        for (id, _entry) in &rows {
-            package.prepared_through = OrderId(*id);
-            let Some((mut renewal, old_map)) = self.renewal_of(package.id, OrderId(*id))? else { continue };
+        for id in ids {
+            let Some((mut renewal, old_map)) = self.renewal_of(package.id, *id)? else { continue };
             if old_map != first_date.seat_map() {
                 if let Entry::Vacant(entry) = matches.entry(old_map) {
                     entry.insert(self.match_seats(old_map, first_date.seat_map())?);
@@ -207,12 +245,7 @@ impl LedgerEntry<'_> {
             renewals.push(renewal);
         }
         package.renewal_count += renewals.len() as u32;
-        self.add_renewals(&dates, renewals)?;
-        Ok(if rows.len() < RENEWALS_PER_STEP {
-            RenewalPhase::Open(RenewalId(0))
-        } else {
-            RenewalPhase::Preparing
-        })
+        self.add_renewals(&dates, renewals)
     }
 
     /// Returns a new renewal of the subscription that starts with `first`, and the seat map of its seats. It has the

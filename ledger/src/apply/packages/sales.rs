@@ -83,7 +83,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Updates the index and the renewal of a set after one of its orders has changed.
+    /// Updates the index and the renewals of a set after one of its orders has changed.
     pub(super) fn update_subscription(&mut self, changed: OrderId) -> Result<(), FatalError> {
         let Some(sale) = self.load_extension(changed)?.package else { return Ok(()) };
         let Some(first) = sale.first_order() else { return Ok(()) };
@@ -97,14 +97,19 @@ impl LedgerEntry<'_> {
         } else {
             rows.delete_record::<Subscription>(sale.package.0, first.0)?;
         }
+        let Some(mut package) = self.find_package(sale.package)? else { return Ok(()) };
+        package.subscriptions = package.subscriptions.saturating_add_signed(if is_active { 1 } else { -1 });
+        self.save_package(&package)?;
+        self.update_next_renewals(changed)?;
         let Some(id) = sale.renewal else { return Ok(()) };
-        let Some(mut renewal) = rows.one::<Renewal>(sale.package.0, id.0)? else { return Ok(()) };
+        let Some(mut renewal) = self.tables.offices.one::<Renewal>(sale.package.0, id.0)? else {
+            return Ok(());
+        };
         if is_active {
             renewal.status = RenewalStatus::Renewed(first);
         } else if renewal.status == RenewalStatus::Renewed(first) {
             // A void after a declined card at the till must not cost the subscriber their seats.
-            let is_open =
-                self.find_package(sale.package)?.is_some_and(|known| known.accepts_renewals(self.at.now_ms));
+            let is_open = package.accepts_renewals(self.at.now_ms);
             renewal.status = if is_open { RenewalStatus::Open } else { RenewalStatus::Released };
         }
         self.save_renewal(&renewal)

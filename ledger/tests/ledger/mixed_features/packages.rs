@@ -3,7 +3,7 @@
 //!
 //! The model predicts every seat, refund and renewal status, and reads only ids and secrets from the ledger.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::basket::PlacedBasket;
 use marquee_ledger::command::OrderRequest;
@@ -45,6 +45,7 @@ struct Model {
     sets: Vec<Set>,
     subscribers: Vec<Subscriber>,
     has_next_season: bool,
+    accepts_renewals: bool,
     canceled: BTreeSet<usize>,
     epoch: u64,
     reached: BTreeSet<&'static str>,
@@ -83,6 +84,7 @@ struct Subscriber {
 fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
     let goals = [
         "Conflict",
+        "JoinedLate",
         "Replaced",
         "Returned",
         "Renewed",
@@ -104,6 +106,7 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
             sets: Vec::new(),
             subscribers: Vec::new(),
             has_next_season: false,
+            accepts_renewals: false,
             canceled: BTreeSet::new(),
             epoch: 0,
             reached: BTreeSet::new(),
@@ -183,18 +186,22 @@ impl Model {
     fn open_renewals(&mut self) {
         self.shop.renew_until(DEADLINE_MS);
         self.has_next_season = true;
+        self.accepts_renewals = true;
         let active = self.sets.iter().filter(|set| set.is_paid && set.has_seats());
         let expected: BTreeSet<(OrderId, u32)> =
             active.filter_map(|set| Some((set.placed.as_ref()?.first_order, set.renewable_seat?))).collect();
-        let links = self.shop.renewals();
-        assert_eq!(links.len(), expected.len());
-        for (link, (order, seat)) in links.into_iter().zip(expected) {
-            let (kept_dates, taken): (Vec<usize>, Vec<usize>) =
-                self.remaining(3).into_iter().partition(|date| self.is_free(*date, seat));
-            assert_eq!((link.previous_order, link.conflicts.len()), (Some(order), taken.len()));
-            self.reached.extend(link.has_conflicts().then_some("Conflict"));
-            self.subscribers.push(Subscriber { link, seat, kept_dates, status: RenewalStatus::Open });
+        for (order, seat) in expected {
+            self.add_subscriber(order, seat);
         }
+    }
+
+    fn add_subscriber(&mut self, order: OrderId, seat: u32) {
+        let link = self.shop.renewals().into_iter().find(|link| link.previous_order == Some(order)).unwrap();
+        let (kept_dates, taken): (Vec<usize>, Vec<usize>) =
+            self.remaining(3).into_iter().partition(|date| self.is_free(*date, seat));
+        assert_eq!(link.conflicts.len(), taken.len());
+        self.reached.extend(link.has_conflicts().then_some("Conflict"));
+        self.subscribers.push(Subscriber { link, seat, kept_dates, status: RenewalStatus::Open });
     }
 
     fn hold_renewal(&mut self) -> Option<()> {
@@ -253,6 +260,13 @@ impl Model {
         set.is_paid = true;
         set.set_seats(is_bookable);
         set.refunded = if is_bookable { 0 } else { placed.total.amount };
+        if let Some(seat) = set.renewable_seat
+            && is_bookable
+            && self.accepts_renewals
+        {
+            self.add_subscriber(placed.first_order, seat);
+            return self.reach("JoinedLate");
+        }
         let subscriber = set.subscriber?;
         if !is_bookable {
             return self.reach("RenewalRefunded");
@@ -328,6 +342,7 @@ impl Model {
         self.subscribers.first()?;
         self.shop.renew_until(self.shop.0.now_ms);
         assert!(!self.shop.advance_renewals());
+        self.accepts_renewals = false;
         for subscriber in self.subscribers.iter_mut().filter(|known| known.status == RenewalStatus::Open) {
             subscriber.status = RenewalStatus::Released;
         }
@@ -350,8 +365,12 @@ impl Model {
             let refunded = set.placed.as_ref().map_or(0, |placed| self.shop.returned(placed.first_order));
             assert_eq!(refunded, set.refunded, "{set:?}");
         }
-        let statuses: Vec<_> = self.shop.renewals().iter().map(|renewal| renewal.status).collect();
-        assert_eq!(statuses, self.subscribers.iter().map(|known| known.status).collect::<Vec<_>>());
+        let statuses: BTreeMap<_, _> =
+            self.shop.renewals().iter().map(|renewal| (renewal.id, renewal.status)).collect();
+        assert_eq!(
+            statuses,
+            self.subscribers.iter().map(|known| (known.link.id, known.status)).collect::<BTreeMap<_, _>>()
+        );
     }
 
     /// Predicts a letter of `Shop::seat_letters`.

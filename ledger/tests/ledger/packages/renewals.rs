@@ -1,6 +1,6 @@
 //! Renewals. The races with payments and releases are in `mixed_features`.
 
-use marquee_ledger::command::{AreaRequest, CancellingParty, SeatOrArea, Secret, Selection};
+use marquee_ledger::command::{AreaRequest, BuyerChange, CancellingParty, SeatOrArea, Secret, Selection};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageRefusal, RENEWALS_PER_STEP, RenewalStatus, Subscriber,
@@ -52,6 +52,33 @@ fn a_link_renews_only_its_own_seats_and_a_void_keeps_them_again() {
         cancel(&mut shop.0, order, &[], CancellingParty::Seller).unwrap();
     }
     assert_eq!([3, 4, 5].map(|index| shop.seat_letters(index)), ["kk..."; 3]);
+}
+
+#[test]
+fn a_renewal_follows_a_late_subscription_its_buyer_and_its_cancellation() {
+    let mut shop = Shop::with_seasons();
+    shop.renew_until(DEADLINE_MS);
+    let placed = shop.buy_set(SERIES, request(&[0], &[1]));
+    let old = shop.renewals().remove(0);
+    shop.change_package(NEXT, PackageAction::Notified { renewals: vec![old.id], notices: 1 }).unwrap();
+    let change = BuyerChange {
+        order: placed.first_order,
+        buyer: fixture::guest_buyer("bob"),
+        secret: Secret(8),
+        reason: String::new(),
+        by: None,
+    };
+    shop.apply(Command::ChangeBuyer(change)).unwrap();
+    let new = shop.renewals().remove(0);
+    assert_eq!((new.buyer.name.as_str(), new.notices), ("bob", 0));
+    assert_eq!(shop.hold_set(NEXT, renewal_request(&old, &[1])), Err(PackageRefusal::UnknownRenewal.into()));
+
+    for order in placed.orders {
+        assert_eq!(shop.seat_letters(3), ".k...");
+        cancel(&mut shop.0, order, &[], CancellingParty::Seller).unwrap();
+    }
+    assert_eq!(shop.seat_letters(3), ".....");
+    assert!(shop.renewals().is_empty());
 }
 
 #[test]

@@ -33,7 +33,10 @@ fn shares_survive_price_changes_and_a_late_joiner_pays_for_the_rest() {
     shop.wait(30 * DAY_MS);
     let offer =
         shop.0.read(|reader| reader.package_offer(reader.package(SERIES)?.unwrap(), shop.0.now_ms)).unwrap();
-    assert_eq!((offer.prices[0].amount, offer.prices[0].singles, offer.subscriptions), (4_167, 5_000, 1));
+    assert_eq!(
+        (offer.prices[0].amount, offer.prices[0].singles, offer.package.subscriptions),
+        (4_167, 5_000, 1)
+    );
     assert_eq!(shop.buy_set(SERIES, request(&[1], &[1])).total.amount, 4_167);
 }
 

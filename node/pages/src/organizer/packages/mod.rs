@@ -95,7 +95,7 @@ fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer
         prices: texts.price_range(definition.prices.iter().map(|price| price.amount), offer.package.currency),
         saving: describe_saving(texts, offer),
         sale_notice: sale_notice(&organizer.page_context, offer),
-        sold: texts.number(offer.subscriptions.into()),
+        sold: texts.number(offer.package.subscriptions.into()),
         has_renewals: definition.renewal.is_some(),
     }
 }
