@@ -27,10 +27,11 @@ use crate::cluster::gateway::CARD_OK;
 pub(super) const STAFF: u8 = 3;
 
 /// The cases with their names in a run's statistics.
-const CASES: [(&str, Case); 24] = [
+const CASES: [(&str, Case); 26] = [
     ("partial chargebacks", Case::Dispute(DisputeCase::Partial)),
     ("contested gift cards", Case::Card(CardCase::Contested)),
     ("chosen refunds", Case::ChosenRefund),
+    ("renewals at the deadline", Case::Renewal),
     ("partial transfers", Case::Transfer(TransferCase::Open)),
     ("declined till exchanges", Case::Till(TillCase::DeclinedExchange)),
     ("chargebacks of used tickets", Case::Dispute(DisputeCase::Used)),
@@ -47,6 +48,7 @@ const CASES: [(&str, Case); 24] = [
     ("wins after a resale", Case::Dispute(DisputeCase::WonAfterResale)),
     ("returned visits", Case::Card(CardCase::Pass)),
     ("confirmed card sales", Case::Till(TillCase::ConfirmedSale)),
+    ("returned series dates", Case::Series),
     ("withdrawn transfers", Case::Transfer(TransferCase::Withdrawn)),
     ("declined card sales", Case::Till(TillCase::DeclinedSale)),
     ("late transfers", Case::Transfer(TransferCase::Late)),
@@ -64,6 +66,8 @@ pub(super) enum Case {
     Import(ImportCase),
     Basket(BasketCase),
     Card(CardCase),
+    Series,
+    Renewal,
 }
 
 /// Every dispute is lost at first.
@@ -113,6 +117,8 @@ impl Shopper {
                 Case::Import(case) => self.import_pair(seat, case).await,
                 Case::Basket(case) => self.buy_basket(seat, case).await,
                 Case::Card(case) => self.spend_card(seat, case).await,
+                Case::Series => self.buy_series(seat).await,
+                Case::Renewal => self.renew_series(seat).await,
                 Case::Till(case) => self.run_till_session(till, seat, case).await,
             };
             if let Some((order, state)) = result {

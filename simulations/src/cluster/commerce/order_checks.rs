@@ -163,6 +163,10 @@ fn check_extras(id: OrderId, purchase: &[(&Order, OrderAccount)], journal: &Venu
     {
         return Some("only a part of the basket was booked".to_owned());
     }
+    // Every package of the simulator is a series of two performances, and is never exchanged.
+    if purchase.iter().filter(|(order, _account)| order.is_package()).count() == 1 {
+        return Some("a package price was given for a part of a series".to_owned());
+    }
     let lines = purchase.iter().flat_map(|(_order, account)| &account.lines);
     let sold: Vec<Line> = lines.filter(|line| line.is_sold).copied().collect();
     if !sold.iter().any(|line| line.item == Item::Ticket) {

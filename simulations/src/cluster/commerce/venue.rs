@@ -70,11 +70,11 @@ impl Venue {
             admin.open_with_terms(&show, terms).await?;
             admin.visitor.public.auditor.record_on_sale(show);
         }
-        // The general auditor knows only gateway money, so it does not watch these.
+        // The general auditor knows only gateway money, so it does not watch these. A series needs them in one hall.
         for (counter, price, tax) in [(4, 1_999, added), (5, 4_500, included)] {
             let show =
                 PerformanceSpec { performance: performance(counter), seats: GUEST_SEATS, area: 0, price };
-            let mut terms = sale_terms(HallId::from_parts(START_MS, number, counter), 1, &show);
+            let mut terms = sale_terms(HallId::from_parts(START_MS, number, 4), 1, &show);
             let pay_later =
                 PayLater { days: 7, max_tickets: GUEST_SEATS, instructions: "Account 12345".to_owned() };
             let mut rules = SalesRules { pay_later: Some(pay_later), ..sales_rules(tax) };
