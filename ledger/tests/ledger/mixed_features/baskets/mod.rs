@@ -68,7 +68,9 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
     ];
     let actions: Vec<Action> =
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();
-    let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
+    // The audits make a sequence slow, so by default only as many run as the goals need.
+    let selected = if std::env::var_os("MIXED_SEQUENCES").is_some() { selected_seeds() } else { 0..0 };
+    let seeds = Seeds { selected, known: &[], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let mut model = Model::new(seed);
         for _step in 0..STEPS {
