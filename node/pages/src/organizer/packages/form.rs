@@ -119,8 +119,9 @@ impl PackageForm {
             .map(|date| date.venue)
             .or_else(|| played_venues(&organizer).into_iter().find(is_requested))
             .ok_or_else(|| Problem::not_found("venue"))?;
-        let can_delete =
-            stored.as_ref().is_some_and(|offer| offer.subscriptions == 0 && offer.package.renewal_count == 0);
+        let can_delete = stored
+            .as_ref()
+            .is_some_and(|offer| offer.package.subscriptions == 0 && offer.package.renewal_count == 0);
         let stored = stored.map(|offer| offer.package);
         let seller = stored.as_ref().map_or(organizer.grant.organization, |package| package.seller);
         let others = packages::managed_packages(&context, venue.id.partition()).await?;
