@@ -26,15 +26,19 @@ pub(super) enum TillBasketForm {
 
 /// Up to 20 performances and cards of one seller. Each performance may occur once.
 #[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(deny_unknown_fields)]
 pub(super) struct TillBasketSaleForm {
     /// Tickets at their usual prices. Their `name` and `email` are ignored. A promo code must apply to at least one.
+    #[serde(default)]
     tickets: Vec<SaleForm>,
     /// Complete sets of packages.
+    #[serde(default)]
     packages: Vec<TillPackageForm>,
     /// Gift cards and passes to sell.
+    #[serde(default)]
     cards: Vec<TillCardSaleForm>,
     /// The codes of up to five gift cards and passes that pay. The `tender` pays the rest.
+    #[serde(default)]
     gift_cards: Vec<String>,
     /// Name printed on the tickets.
     name: Option<String>,
