@@ -342,9 +342,12 @@ impl Outbox {
             let ledger = state.ledger()?;
             let Some(order) = ledger.order(order)? else { return Ok(None) };
             let hold = ledger.hold(order.hold)?;
-            Ok(Some((order, hold)))
+            // Paying for a basket that has lost an order could only end in a refund.
+            let basket = if order.is_in_basket() { ledger.checkout_orders(&order)? } else { Vec::new() };
+            let has_lapsed = basket.iter().chain([&order]).any(|order| order.status == OrderStatus::Lapsed);
+            Ok(Some((order, hold, has_lapsed)))
         });
-        let (order, hold) = match read {
+        let (order, hold, has_lapsed) = match read {
             Ok(Some(read)) => read,
             Ok(None) => return Some(ChargeState::Decided),
             Err(error) => {
@@ -358,7 +361,7 @@ impl Outbox {
         let is_old = now_ms > order.placed_at_ms.saturating_add(IDEMPOTENCY_KEY_TTL_MS);
         Some(if order.charge_task.is_none() {
             ChargeState::Decided
-        } else if order.status == OrderStatus::Lapsed || is_over || is_old {
+        } else if has_lapsed || is_over || is_old {
             ChargeState::Lapsed
         } else {
             ChargeState::Wanted
