@@ -7,7 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
-use crate::commerce::read_other_orders;
+use crate::commerce::{Purchase, Tender, read_other_orders, read_purchase};
 use crate::error::FatalError;
 use crate::exchange::{Replacement, Successor};
 use crate::ids::OrderId;
@@ -58,7 +58,7 @@ pub struct PurchaseRecord {
 pub struct PurchasePayment {
     /// The order that the payment belongs to.
     pub order: OrderId,
-    /// The name of the gateway, or the means of payment at a till: `cash`, `card` or `invoice`.
+    /// The name of the gateway, `gift_card`, or the means of payment at a till: `cash`, `card` or `invoice`.
     pub method: String,
     /// Amount in minor units. Negative for a refund or chargeback.
     pub amount: i64,
@@ -165,7 +165,8 @@ impl Order {
         }
     }
 
-    fn payments(&self) -> Vec<PurchasePayment> {
+    fn payments(&self, stored: Option<&Purchase>) -> Vec<PurchasePayment> {
+        let mut cards = stored.map(|purchase| purchase.card_amounts(self.id)).unwrap_or_default();
         let payment =
             |method: &str, amount| PurchasePayment { order: self.id, method: method.to_owned(), amount };
         if let Some(part) = self.purchase.as_ref().filter(|part| !part.till_payments.is_empty()) {
@@ -173,7 +174,10 @@ impl Order {
                 TillMethod::Cash => "cash",
                 TillMethod::Card => "card",
             };
-            return part.till_payments.iter().map(|paid| payment(name(paid.method), paid.amount)).collect();
+            let at_tills = part.till_payments.iter().map(|paid| payment(name(paid.method), paid.amount));
+            return at_tills
+                .chain(cards.into_iter().map(|amount| payment(Tender::StoredValue.name(), amount)))
+                .collect();
         }
         let method = if self.is_paid_at_counter() { &self.choice.method } else { &self.choice.gateway };
         let lines = self.postings.iter().flat_map(|posting| &posting.lines);
@@ -181,6 +185,14 @@ impl Order {
         let is_transfer = |account| account == PostingAccount::Bank && !self.is_on_invoice();
         moved
             .map(|line| {
+                // One bank line sums the next card payments or refunds.
+                if line.0 == PostingAccount::Bank
+                    && let Some(count) =
+                        (1..=cards.len()).find(|count| cards[..*count].iter().sum::<i64>() == line.1)
+                {
+                    cards.drain(..count);
+                    return payment(Tender::StoredValue.name(), line.1);
+                }
                 payment(if is_transfer(line.0) { BANK_TRANSFER_GATEWAY } else { method.as_str() }, line.1)
             })
             .collect()
@@ -198,17 +210,24 @@ impl Reader<'_> {
         let load = |other| self.order(other)?.ok_or_else(|| missing(other));
         let mut orders = read_other_orders(self.open_office_table()?, &order, load)?;
         let id = order.purchase_id();
+        let stored = self.open_office_table()?.map(|rows| read_purchase(rows, &order)).transpose()?.flatten();
         orders.push(order);
-        Ok(Some(PurchaseRecord::from_orders(id, orders)))
+        Ok(Some(PurchaseRecord::with_cards(id, orders, stored.as_ref())))
     }
 }
 
 impl PurchaseRecord {
     /// Assembles the record of the purchase `id` from all of its orders.
     #[must_use]
-    pub fn from_orders(id: OrderId, mut orders: Vec<Order>) -> Self {
+    pub fn from_orders(id: OrderId, orders: Vec<Order>) -> Self {
+        Self::with_cards(id, orders, None)
+    }
+
+    /// Like [`from_orders`](Self::from_orders), but tells gift cards from bank transfers, which needs the stored purchase.
+    #[must_use]
+    pub fn with_cards(id: OrderId, mut orders: Vec<Order>, stored: Option<&Purchase>) -> Self {
         orders.sort_by_key(|order| order.id);
-        let payments = orders.iter().flat_map(Order::payments).collect();
+        let payments = orders.iter().flat_map(|order| order.payments(stored)).collect();
         Self { id, orders, payments }
     }
 }

@@ -111,6 +111,13 @@ impl Purchase {
         (self.paid_by_cards(payer) > 0).then_some(if has_rest { Method::Split } else { Method::StoredValue })
     }
 
+    /// Returns the card payments of `order`, followed by its refunds to cards as negative amounts.
+    pub(crate) fn card_amounts(&self, order: OrderId) -> Vec<i64> {
+        let paid = self.card_payments.iter().filter(|payment| payment.order == order);
+        let refunded = self.card_refunds.iter().filter(|refund| refund.order == order);
+        paid.map(|payment| payment.amount).chain(refunded.map(|refund| -refund.amount)).collect()
+    }
+
     /// Returns the details of a refund, if it went to a card.
     #[must_use]
     pub fn card_refund(&self, order: OrderId, refund: RefundId) -> Option<&CardRefund> {

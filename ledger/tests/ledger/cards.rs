@@ -155,6 +155,9 @@ fn credit_replaces_only_the_money_and_freezes_with_its_payment() {
     shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
     let cards = [card, shop.funded_by(order)[0]];
     assert_eq!((cards.map(|card| shop.card(card).available), shop.gateway_refunds(order)), ([500, 1_500], 0));
+    let payments = shop.0.read(|reader| reader.purchase(order)).unwrap().unwrap().payments;
+    let listed: Vec<_> = payments.iter().map(|payment| (payment.method.as_str(), payment.amount)).collect();
+    assert_eq!(listed, [("sandbox", 1_500), ("gift_card", 500), ("gift_card", -2_000)]);
     let again = Command::RefundOrder { order, amount: None, reason: String::new(), by: None };
     assert_eq!(shop.apply(again), Err(Refusal::RefundTooHigh { max: 0 }));
     shop.report(order, 1_500, GatewayRefundState::Disputed);

@@ -446,7 +446,11 @@ impl<'a> OrderRenderer<'a> {
     fn render_purchase(&self, purchase: &PurchaseView<'_>) -> Result<Option<PurchaseBody>, Problem> {
         let (order, state) = (purchase.order(), purchase.state());
         let record = match state.filter(|state| state.is_stored) {
-            Some(state) => Some(PurchaseRecord::from_orders(order.purchase_id(), state.orders.clone())),
+            Some(state) => Some(PurchaseRecord::with_cards(
+                order.purchase_id(),
+                state.orders.clone(),
+                Some(&state.purchase),
+            )),
             None => self.records.purchase(&self.app.selling, order)?,
         };
         Ok(record.map(|record| PurchaseBody::new(record, state.map(|state| &state.purchase), order.currency)))

@@ -66,6 +66,7 @@ struct PurchasePaymentBody {
     #[schema(value_type = String)]
     booking_id: OrderId,
     /// The name of the gateway, `bank_transfer`, or the means of payment at a till: `cash`, `card` or `invoice`.
+    /// Gift cards, credit and passes have `gift_card`.
     method: String,
     /// The amount. It is negative for a refund or chargeback.
     amount: MoneyBody,
