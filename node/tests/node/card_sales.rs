@@ -112,11 +112,14 @@ async fn a_seller_offers_a_card_and_a_guest_buys_it_without_javascript() {
         assert_eq!(guest.get(&format!("{path}/{file}")).await.status, 404, "{file}");
     }
     let staff_path = path.replace("/bookings", "/organizer/orders");
+    let order = seller.get(&staff_path).await;
+    let card = body_text(&order).split('"').find(|href| href.starts_with("/organizer/gift-cards/")).unwrap();
     let pages = [
         checkout,
         booking,
         guest.get("/bookings").await,
-        seller.get(&staff_path).await,
+        seller.get(card).await,
+        order,
         seller.get(&format!("{staff_path}/refund")).await,
         seller.get("/organizer/orders").await,
         seller.get("/organizer/orders.csv").await,
@@ -155,6 +158,7 @@ async fn released_routes_and_webhooks_leave_card_sales_out() {
     for path in [
         format!("/v1/performances/{product}"),
         format!("/v1/performances/{product}/seats"),
+        format!("/v1/performances/{product}/door"),
         format!("/v1/performances/{product}/terms"),
         format!("/v1/events/{}", card["event_id"].as_str().unwrap()),
         format!("/v1/tickets/{}", card["tickets"][0]["id"].as_str().unwrap()),

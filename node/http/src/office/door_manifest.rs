@@ -228,6 +228,12 @@ async fn read_door_manifest(
     run_blocking_read(move || build_manifest(&app, id, &gate, &query, texts)).await
 }
 
+/// Looks up a performance. A gift card or pass has no door.
+fn resolve_dated(app: &App, id: PerformanceId) -> Result<SeatResolver, Problem> {
+    let shop = SeatResolver::for_published_or_draft(app, id)?;
+    if shop.performance.is_undated() { Err(Refusal::UnknownPerformance.into()) } else { Ok(shop) }
+}
+
 fn build_manifest(
     app: &App,
     id: PerformanceId,
@@ -235,7 +241,7 @@ fn build_manifest(
     query: &ManifestQuery,
     texts: Texts,
 ) -> Result<DoorManifest, Problem> {
-    let (shop, now_ms) = (SeatResolver::for_published_or_draft(app, id)?, app.replica.now_ms());
+    let (shop, now_ms) = (resolve_dated(app, id)?, app.replica.now_ms());
     let (rules, revoked, series, old_barcodes, lost, mut scanned) = read_ledger(&app.replica, |ledger| {
         let orders = summarize_orders(ledger, id, office_level(&app.replica, id.office()))?;
         let read_barcodes = || DoorBarcodes::read(ledger, &shop, query.barcodes_version.as_deref(), texts);
@@ -378,7 +384,7 @@ async fn list_encrypted_holders(
 ) -> Result<axum::Json<PagedList<EncryptedTicketHolder>>, Problem> {
     who.authorize(&app, id.office(), StaffPermission::Scanning)?;
     run_blocking_read(move || {
-        let (shop, after) = (SeatResolver::for_published_or_draft(&app, id)?, page.decode_cursor()?);
+        let (shop, after) = (resolve_dated(&app, id)?, page.decode_cursor()?);
         let orders = read_ledger(&app.replica, |ledger| ledger.performance_orders(id, after, page.limit))?;
         let starts = [Some(shop.performance.schedule.starts_at_ms), shop.performance.moved_from_ms];
         let mut items = Vec::new();

@@ -219,7 +219,9 @@ fn payment_lines(
 /// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.
 fn item_lines(traded: &ReceiptLinesBody, sign: i64, currency: Currency, texts: Texts) -> Vec<PrintoutLine> {
     let pair = |label: String, amount: i64| PrintoutLine::Pair(label, texts.money(sign * amount, currency));
-    let seat_label = |seat: &OfficeSeat| format!("{} ({})", seat.place, seat.kind);
+    let seat_label = |seat: &OfficeSeat| {
+        if seat.kind.is_empty() { seat.place.clone() } else { format!("{} ({})", seat.place, seat.kind) }
+    };
     if traded.items.is_empty() {
         return traded.places.iter().map(|seat| pair(seat_label(seat), seat.price)).collect();
     }

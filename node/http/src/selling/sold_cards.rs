@@ -42,9 +42,6 @@ pub fn describe_cards(
         for (index, (state, ticket)) in cards.iter().zip(&order.tickets).enumerate() {
             let mut card = describe_card(app, texts, &details, &state.card, ticket.place.price);
             card.message.clone_from(message);
-            if let Some(notice) = test_sale_notice(app, texts, order) {
-                card.issuer = format!("{notice} · {}", card.issuer);
-            }
             if matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Pending)
                 && is_buyer
                 && app.selling.may_see_ticket_code(order, index, caller)
@@ -73,6 +70,9 @@ pub fn wording(key: &str, is_card_sale: bool) -> &str {
         "letter-cancelled" | "letter-unfulfilled" => "card-sale-canceled",
         "letter-unpaid-words" => "card-sale-unpaid-words",
         "letter-charged-back-words" => "card-sale-charged-back-words",
+        "org-refund-all-words" | "org-refund-tickets-words" => "card-sale-refund-words",
+        "org-refund-tickets" => "card-sale-refund-selected",
+        "org-refund-review-tickets" => "card-sale-refund-review",
         _ => key,
     }
 }
@@ -108,6 +108,11 @@ pub async fn render_sold_cards(
     cards.retain(|card| !card.code.is_empty());
     if cards.is_empty() {
         return Ok(None);
+    }
+    if let Some(notice) = test_sale_notice(app, texts, order) {
+        for card in &mut cards {
+            card.issuer = format!("{notice} · {}", card.issuer);
+        }
     }
     let seller = printable_seller(app, order, texts).await?;
     run_render_job(move || render_cards_pdf(&cards, &seller, texts.language().tag())).await.map(Some)
@@ -147,7 +152,7 @@ fn describe_card(
     printed.name.clone_from(&details.event.facts.title);
     printed.color = brand.dark_color();
     printed.terms = vec![
-        texts.with("card-sale-how-to-pay", "url", url(&shop.path("/"))),
+        texts.t("card-sale-how-to-pay").into_owned(),
         texts.with2("card-sale-only-at", "venue", &venue.name, "address", format_street_address(venue)),
     ];
     if let Some(pass) = card.pass {
@@ -164,7 +169,9 @@ fn describe_card(
         }
         None => texts.t("card-sale-no-expiry").into_owned(),
     });
-    let balance_url = url(&format!("/venues/{}/balance", details.venue.id));
-    printed.terms.push(format!("{}: {balance_url}", texts.t("cards-check")));
+    printed.links = vec![
+        (texts.t("cards-choose-tickets").into_owned(), url(&shop.path("/"))),
+        (texts.t("cards-check").into_owned(), url(&format!("/venues/{}/balance", details.venue.id))),
+    ];
     printed
 }

@@ -11,6 +11,7 @@ use marquee_http::{Problem, hashed_text, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::gateway_calls::GatewayCall;
+use marquee_ledger::ids::CardId;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus};
 use marquee_ledger::rules::{Action, DisputeState, Party};
@@ -53,6 +54,7 @@ struct OrderPage {
     number: String,
     title: String,
     when: FormattedTime,
+    is_card_sale: bool,
     place: String,
     status: Badge,
     placed: FormattedTime,
@@ -105,6 +107,8 @@ struct TicketRow {
     status: Badge,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     whose: Option<String>,
+    /// The gift card or pass that was sold as this ticket.
+    card: Option<CardId>,
 }
 
 struct RefundRow {
@@ -201,6 +205,13 @@ pub(super) async fn show_order(
         TicketRow {
             place: words.place,
             kind: words.kind,
+            card: u8::try_from(index)
+                .ok()
+                .filter(|_index| {
+                    order.is_card_sale()
+                        && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled)
+                })
+                .map(|index| CardId::sold_as(order.id.ticket(index))),
             price: localizer.format_money(ticket.place.price, order.currency),
             status: ticket_badge(localizer, status, attendance[index].is_used()),
             whose: describe_recipient(
@@ -259,6 +270,7 @@ pub(super) async fn show_order(
         here: organizer.order_path(id),
         number: BookingNumber::from(id).to_string(),
         title: details.event.facts.title.clone(),
+        is_card_sale: order.is_card_sale(),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         status: order_badge(localizer, order),
         placed: at(order.placed_at_ms),

@@ -8,6 +8,7 @@ use marquee_formats::forms::amount::parse_amount;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::card_text::describe_card_refunds;
+use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview};
 use marquee_ledger::quote::Payout;
@@ -34,6 +35,8 @@ struct RefundPage {
     problem: Option<ProblemView>,
     buyer: String,
     has_valid: bool,
+    /// Cards are refunded only in full.
+    is_card_sale: bool,
     what: String,
     tickets: Vec<ItemCheckbox>,
     /// The chosen refund of a cancellation, as entered.
@@ -297,7 +300,7 @@ fn build_review(
     let money = |amount: i64| localizer.format_money(amount, order.currency);
     let RefundSelection { cancels, tickets: chosen, preview, .. } = selection;
     let words = if *cancels {
-        localizer.count("org-refund-review-tickets", chosen.len() as u64)
+        localizer.count(wording("org-refund-review-tickets", order.is_card_sale()), chosen.len() as u64)
     } else {
         localizer.t("org-refund-review-amount")
     };
@@ -374,7 +377,11 @@ fn build_page(
         ItemCheckbox {
             is_chosen: fields.get_all(field).contains(&id),
             is_used: used.contains(&index),
-            place: format!("{} ({})", words.place, words.kind),
+            place: if order.is_card_sale() {
+                format!("{} {}/{}", words.place, index + 1, order.tickets.len())
+            } else {
+                format!("{} ({})", words.place, words.kind)
+            },
             price: localizer.format_money(price, order.currency),
             id,
         }
@@ -421,10 +428,11 @@ fn build_page(
         problem: filled.problem_view(),
         buyer: order.buyer.name.clone(),
         has_valid: !tickets.is_empty(),
+        is_card_sale: order.is_card_sale(),
         what: fields.get("what"),
         tickets,
         refund_amount: fields.get("refund_amount"),
-        allows_choices: purchase.allows_choices(),
+        allows_choices: purchase.allows_choices() && !order.is_card_sale(),
         allows_credit: office_level(&organizer.page_context.app.replica, order.performance.office())
             >= levels::CARDS
             && !order.is_card_sale(),
@@ -442,6 +450,10 @@ fn build_page(
 }
 
 impl RefundPage {
+    fn text_key(&self, key: &'static str) -> &'static str {
+        wording(key, self.is_card_sale)
+    }
+
     /// Returns the validation error of a field.
     fn field_error(&self, name: &str) -> Option<&str> {
         self.faults.iter().find(|(known, _)| *known == name).map(|(_, fault)| fault.as_str())

@@ -1,4 +1,4 @@
-//! The gift cards and passes on the booking pages of the purchase that bought them.
+//! The gift cards and passes on the page of their own booking. A page with tickets has none, because it is shown to others.
 
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::card_sales::CardSalesQuery;
@@ -20,10 +20,13 @@ pub(super) struct BookingCards {
 
 impl BookingCards {
     pub(super) fn load(page_context: &PageContext, order: &Order) -> Result<Self, Problem> {
-        let Some(query) = CardSalesQuery::for_order(order) else { return Ok(Self::default()) };
+        let Some(query) = CardSalesQuery::for_order(order).filter(|_query| order.is_card_sale()) else {
+            return Ok(Self::default());
+        };
         let app = &page_context.app;
         let texts = page_context.texts();
-        let sales = query.read(&app.replica, &app.replica.snapshot()?)?;
+        let mut sales = query.read(&app.replica, &app.replica.snapshot()?)?;
+        sales.retain(|sale| sale.order.id == order.id);
         let mut cards = Self::default();
         for (card, status) in describe_cards(app, &sales, &page_context.credentials(), texts) {
             let note = if matches!(status, CardStatus::Active | CardStatus::Empty) {

@@ -31,7 +31,7 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Gültig bis { $when }.
 card-sale-no-expiry = Unbegrenzt gültig.
-card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein: { $url }
+card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein.
 card-sale-only-at = Nur gültig bei { $venue }, { $address }.
 card-sale-refund-terms = Um einen unbenutzten Gutschein oder eine unbenutzte Mehrfachkarte zurückzugeben, wenden Sie sich an den Verkäufer.
 card-sale-download = PDF herunterladen
@@ -65,6 +65,12 @@ card-sale-covers = Gilt für Tickets bis
 card-sale-covers-hint = Über diesem Preis wird die Differenz fällig. Leer lassen, damit die Karte für jedes Ticket gilt.
 card-sale-delete = Dieses Angebot löschen
 card-sale-delete-hint = Das geht nur bis zur ersten Bestellung. Nehmen Sie es danach aus dem Verkauf; verkaufte Karten bleiben gültig.
+card-sale-refund-words = Nur unbenutzte Karten lassen sich erstatten. Ihre Codes werden ungültig.
+card-sale-refund-selected = Ausgewählte Karten
+card-sale-refund-review = { $count ->
+    [one] Eine Karte stornieren?
+   *[other] { $count } Karten stornieren?
+}
 card-sale-fault-bounds = Muss mindestens dem Mindestbetrag entsprechen, der über null liegen muss.
 card-sale-fault-suggested = Geben Sie höchstens { $most } ein, jeweils zwischen Mindest- und Höchstbetrag.
 card-sale-fault-covers = Muss mindestens dem Preis je Besuch entsprechen.

@@ -31,7 +31,7 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Valid until { $when }.
 card-sale-no-expiry = Does not expire.
-card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout: { $url }
+card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout.
 card-sale-only-at = Valid only at { $venue }, { $address }.
 card-sale-refund-terms = To return an unused gift card or pass, contact the seller.
 card-sale-download = Download the PDF
@@ -65,6 +65,12 @@ card-sale-covers = Covers tickets up to
 card-sale-covers-hint = Above this price, the holder pays the difference. Leave empty to cover any ticket.
 card-sale-delete = Delete this offer
 card-sale-delete-hint = This is possible only until the first order. After that, take it off sale; sold cards stay valid.
+card-sale-refund-words = Only unspent cards can be refunded. Their codes stop working.
+card-sale-refund-selected = Selected cards
+card-sale-refund-review = { $count ->
+    [one] Cancel one card?
+   *[other] Cancel { $count } cards?
+}
 card-sale-fault-bounds = Must be at least the lowest amount, which must be above zero.
 card-sale-fault-suggested = Enter at most { $most }, each between the lowest and the highest amount.
 card-sale-fault-covers = Must be at least the price per visit.

@@ -31,7 +31,7 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Caduca el { $when }.
 card-sale-no-expiry = No caduca.
-card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea: { $url }
+card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea.
 card-sale-only-at = Solo para { $venue }, { $address }.
 card-sale-refund-terms = Para devolver una tarjeta regalo o un bono sin usar, contacte con el vendedor.
 card-sale-download = Descargar el PDF
@@ -65,6 +65,12 @@ card-sale-covers = Cubre entradas de hasta
 card-sale-covers-hint = Por encima de este precio se paga la diferencia. Déjelo vacío para cubrir cualquier entrada.
 card-sale-delete = Eliminar esta oferta
 card-sale-delete-hint = Solo es posible antes del primer pedido. Después, retírela de la venta; las tarjetas vendidas siguen siendo válidas.
+card-sale-refund-words = Solo se reembolsan tarjetas sin usar. Sus códigos dejan de funcionar.
+card-sale-refund-selected = Tarjetas seleccionadas
+card-sale-refund-review = { $count ->
+    [one] ¿Cancelar una tarjeta?
+   *[other] ¿Cancelar { $count } tarjetas?
+}
 card-sale-fault-bounds = No puede ser inferior al importe mínimo, que debe ser mayor que cero.
 card-sale-fault-suggested = Introduzca como máximo { $most }, entre el importe mínimo y el máximo.
 card-sale-fault-covers = No puede ser inferior al precio por visita.

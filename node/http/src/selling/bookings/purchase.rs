@@ -1,6 +1,7 @@
 //! JSON representation of the purchase that an order belongs to.
 
-use marquee_ledger::commerce::{OrderAccount, Purchase};
+use marquee_ledger::commerce::{Item, OrderAccount, Purchase};
+use marquee_ledger::ids::CardId;
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TicketId};
 use serde::Serialize;
@@ -91,6 +92,9 @@ struct PurchaseTenderBody {
 struct PurchaseLineBody {
     /// `ticket`, `ticket_fee`, `order_fee`, `add_on` or `donation`.
     kind: &'static str,
+    /// Id of the gift card or pass that a `ticket` line sells. Omitted for an admission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gift_card_id: Option<String>,
     /// The name of the fee, add-on, cause or discount; may be empty.
     name: String,
     /// The ticket that the line belongs to.
@@ -167,7 +171,12 @@ impl ChargebackBalanceBody {
 
 fn render_lines(order: &Order, account: &OrderAccount) -> Vec<PurchaseLineBody> {
     let lines = account.lines.iter().enumerate().map(|(index, line)| PurchaseLineBody {
-        kind: line.item.name(),
+        // Released clients know no other kinds.
+        kind: if line.item == Item::StoredValue { "ticket" } else { line.item.name() },
+        gift_card_id: line
+            .ticket
+            .filter(|_ticket| order.is_card_sale())
+            .map(|ticket| CardId::sold_as(order.id.ticket(ticket)).to_string()),
         name: order.lines().get(index).map_or_else(String::new, |ordered| ordered.name.clone()),
         ticket_id: line.ticket.map(|ticket| order.id.ticket(ticket)),
         active: line.is_sold,
