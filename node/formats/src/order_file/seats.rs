@@ -110,11 +110,11 @@ fn insert(labels: &mut Labels, parts: &[&str], target: SeatOrArea) {
     labels.entry(key(parts)).or_insert(Some(target)).take_if(|known| *known != target);
 }
 
-/// Ignores case, accents, punctuation and leading zeros.
+/// Ignores case, accents, punctuation, leading zeros and the `.0` of an exported number.
 fn key(parts: &[&str]) -> String {
     let mut key = String::new();
     for part in parts {
-        let folded = fold(part);
+        let folded = fold(part.strip_suffix(".0").unwrap_or(part));
         let label = LABEL_PREFIXES.iter().find_map(|prefix| folded.strip_prefix(*prefix)).unwrap_or(&folded);
         let short = label.trim_start_matches('0');
         key.push_str(if short.is_empty() { label } else { short });

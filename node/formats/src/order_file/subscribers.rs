@@ -80,7 +80,9 @@ fn read_buyer(row: &Row<'_>) -> Result<Buyer, CellError> {
         let detail = "the row is longer than the header: put quotes around values that contain the separator";
         return Err((Field::Name, detail.to_owned()));
     }
-    let buyer = row.buyer()?;
+    let mut buyer = row.buyer()?;
+    // A doubled or non-breaking space must not split a subscriber in two.
+    buyer.name = buyer.name.split_whitespace().collect::<Vec<_>>().join(" ");
     if buyer.name.is_empty() && buyer.email.is_empty() {
         return Err((Field::Name, "every row needs a name or an e-mail address".to_owned()));
     }

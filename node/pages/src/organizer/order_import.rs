@@ -10,6 +10,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::access::OrganizerContext;
 use super::form::FieldOption;
+use super::view_models::Breadcrumb;
 
 /// The number of upcoming performances that the form offers. It also has a field for any other one's id.
 const OFFERED_PERFORMANCES: usize = 1_000;
@@ -33,6 +34,7 @@ pub(super) struct SheetImportPage {
     pub(super) subject: Option<String>,
     /// The initial value of the `currency` parameter, if the import takes one.
     pub(super) currency: Option<String>,
+    pub(super) trail: Vec<Breadcrumb>,
     fields: &'static [&'static str],
     limits: String,
     bytes_max: usize,
@@ -55,6 +57,7 @@ impl SheetImportPage {
             performances: None,
             subject: None,
             currency: None,
+            trail: Vec::new(),
             fields,
             limits: organizer.localizer.with2(&format!("{prefix}-limits"), "max", &rows, "size", &size),
             bytes_max: TEXT_BYTES_MAX,

@@ -227,6 +227,7 @@ pub(super) fn show_package_seats(
         event_href: seats.back.clone(),
         action: seats.action.clone(),
         limit: seats.limit,
+        order_fees: seats.order_fees.clone(),
         has_fixed_quantity: seats.has_fixed_quantity,
         continue_key: if seats.is_last { "continue-to-checkout" } else { "season-next" },
         closed: None,

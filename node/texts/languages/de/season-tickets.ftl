@@ -25,7 +25,7 @@ season-step = Vorstellung { $nth } von { $max }. Ihre Plätze werden reserviert,
 season-same-types = Wählen Sie wie zuvor { $types }.
 season-queue = Betreten Sie den Warteraum in einem neuen Tab. Wenn Sie an der Reihe sind, wählen Sie hier Ihre Plätze.
 season-next = Nächste Vorstellung
-season-terms = Abonnements werden nicht erstattet. Bis zur Frist einer Vorstellung können Sie deren Tickets gegen einen anderen Termin derselben Veranstaltung tauschen. Wird eine Vorstellung abgesagt, erhalten Sie deren Anteil am Preis zurück.
+season-terms = Abonnements werden nicht erstattet. Vom Start des Einzelverkaufs bis zur Frist einer Vorstellung können Sie deren Tickets gegen einen anderen Termin derselben Veranstaltung tauschen. Wird eine Vorstellung abgesagt, erhalten Sie deren Anteil am Preis zurück.
 season-exchange-until = Die Tickets für diese Vorstellung können Sie bis { $until } tauschen.
 season-exchange-note = Ihr Abo-Preis bleibt. Für einen teureren Platz oder Termin zahlen Sie die Differenz, für einen günstigeren wird nichts erstattet. Zeigen Sie am Einlass die neuen Tickets.
 season-code = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe.
@@ -34,6 +34,7 @@ season-code-terms = Wenn Sie ein Ticket übertragen oder tauschen, gilt dieser C
 season-email = Ihr Abonnement: { $name }
 
 season-new = Neues Abonnement
+season-new-venue = Spielstätte wählen
 season-empty = Noch keine Abonnements
 season-empty-words = Planen Sie Ihre Vorstellungen und verkaufen Sie sie dann zusammen als feste Reihe oder als Wahl-Abo.
 season-unavailable = Diese Spielstätten antworten nicht, daher fehlen ihre Abonnements: { $names }

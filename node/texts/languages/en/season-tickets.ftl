@@ -25,7 +25,7 @@ season-step = Performance { $nth } of { $max }. Your seats are held once you hav
 season-same-types = Choose { $types }, as before.
 season-queue = Join the waiting room in a new tab. When it is your turn, return here and choose your seats.
 season-next = Next performance
-season-terms = Season tickets are non-refundable. Until a performance’s deadline, you can exchange its tickets for another date of the same event. If a performance is canceled, you get its share of the price back.
+season-terms = Season tickets are non-refundable. Once single tickets are on sale and until a performance’s deadline, you can exchange its tickets for another date of the same event. If a performance is canceled, you get its share of the price back.
 season-exchange-until = You can exchange the tickets for this performance until { $until }.
 season-exchange-note = You keep your season price. A more expensive seat or date costs the difference, and a cheaper one is not refunded. At the door, show the new tickets.
 season-code = This code admits once to each performance of your series.
@@ -34,6 +34,7 @@ season-code-terms = If you transfer or exchange one ticket, this code stops work
 season-email = Your season ticket: { $name }
 
 season-new = New season ticket
+season-new-venue = Choose a venue
 season-empty = No season tickets yet
 season-empty-words = Schedule your performances, then sell them together as a fixed series or a choose-your-own package.
 season-unavailable = These venues did not respond, so their season tickets are missing: { $names }

@@ -25,7 +25,7 @@ season-step = Función { $nth } de { $max }. Sus butacas se reservan cuando las 
 season-same-types = Elija { $types }, como antes.
 season-queue = Entre en la sala de espera en otra pestaña. Cuando sea su turno, vuelva aquí y elija sus butacas.
 season-next = Siguiente función
-season-terms = Los abonos no son reembolsables. Dentro del plazo de cada función, puede cambiar sus entradas por otra fecha del mismo evento. Si se cancela una función, recibirá su parte del precio.
+season-terms = Los abonos no son reembolsables. Desde que se venden entradas sueltas y dentro del plazo de cada función, puede cambiar sus entradas por otra fecha del mismo evento. Si se cancela una función, recibirá su parte del precio.
 season-exchange-until = Puede cambiar las entradas de esta función hasta el { $until }.
 season-exchange-note = Conserva el precio del abono. Si la butaca o la fecha es más cara, paga la diferencia; si es más barata, no hay reembolso. En la puerta, muestre las entradas nuevas.
 season-code = Este código permite entrar una vez a cada función de su serie.
@@ -34,6 +34,7 @@ season-code-terms = Si transfiere o cambia una entrada, este código deja de val
 season-email = Su abono: { $name }
 
 season-new = Nuevo abono
+season-new-venue = Elija un recinto
 season-empty = Aún no hay abonos
 season-empty-words = Programe sus funciones y véndalas juntas como serie fija o como abono a la carta.
 season-unavailable = Estos recintos no responden, por lo que faltan sus abonos: { $names }

@@ -354,6 +354,7 @@ impl PackageForm {
                 Some(field) => field.options.push(option),
                 None => fields.push(Field {
                     options: vec![option],
+                    is_alternative: true,
                     ..Field::with_kind("checks", &name, date.event.facts.title.clone())
                 }),
             }

@@ -163,13 +163,11 @@ pub(crate) async fn show_import(
     let organizer = OrganizerContext::authorize(page_context)?;
     packages::managed_package(&organizer.page_context.context(), id).await?;
     let api = format!("/v1/packages/{id}/subscriber-imports");
-    organizer.page_context.render(&SheetImportPage::new(
-        &organizer,
-        "subscriber-import",
-        api,
-        subscribers::FIELD_NAMES,
-        ROWS_MAX,
-    ))
+    let mut page =
+        SheetImportPage::new(&organizer, "subscriber-import", api, subscribers::FIELD_NAMES, ROWS_MAX);
+    page.trail
+        .push(Breadcrumb::new(format!("{LIST_PATH}/{id}/renewals"), organizer.localizer.t("renewals-title")));
+    organizer.page_context.render(&page)
 }
 
 fn matches_filter(renewal: &Renewal, filter: &str) -> bool {

@@ -4,9 +4,11 @@ pub(crate) mod overview;
 pub(crate) mod renewal;
 pub(crate) mod seats;
 
+use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::{App, Problem};
 use marquee_ledger::PackageId;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
+use marquee_ledger::pricing::{FeeScope, SaleKind};
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_texts::Texts;
 
@@ -62,6 +64,19 @@ pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer) -> String {
         Some(count) => texts.count("season-choice-summary", count),
         None => texts.count("season-series-summary", offer.dates.len()),
     }
+}
+
+/// States the order fees of the performance with the highest ones, since a purchase pays only those.
+fn highest_order_fees<'d>(
+    texts: Texts,
+    dates: impl IntoIterator<Item = &'d PerformanceDetails>,
+) -> Option<String> {
+    let notices = dates.into_iter().filter_map(|date| {
+        let list = date.performance.price_list();
+        let fixed: i64 = list.fees(FeeScope::Order, SaleKind::Online).map(|fee| fee.fixed).sum();
+        Some((fixed, order_fee_notice(texts, &date.performance)?))
+    });
+    notices.max().map(|(_fixed, notice)| notice)
 }
 
 /// States the largest saving over single tickets, rounded down to a whole percent.

@@ -8,7 +8,6 @@ use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
-use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Id;
 use marquee_ledger::packages::OfferPrice;
@@ -18,7 +17,7 @@ use marquee_services::selling::packages;
 use marquee_texts::Texts;
 
 use super::seats::query_values;
-use super::{ShopPackage, describe_kind, describe_saving, min_events, sale_notice};
+use super::{ShopPackage, describe_kind, describe_saving, highest_order_fees, min_events, sale_notice};
 use crate::catalog::images::ImageView;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout};
@@ -35,6 +34,7 @@ pub(crate) struct PackageCard {
     pub(crate) summary: String,
     pub(crate) venue: String,
     pub(crate) prices: String,
+    pub(crate) order_fees: Option<String>,
     pub(crate) saving: Option<String>,
     pub(crate) sale_notice: Option<String>,
 }
@@ -50,7 +50,6 @@ struct PackagePage {
     events: Vec<EventDates>,
     prices: Vec<PriceRow>,
     price_note: String,
-    order_fees: Option<String>,
 }
 
 struct EventDates {
@@ -108,6 +107,7 @@ impl PackageCard {
             summary: describe_kind(texts, offer),
             venue: format_venue(&package.dates[0]),
             prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
+            order_fees: highest_order_fees(texts, &package.dates),
             saving: describe_saving(texts, offer),
             sale_notice: sale_notice(page_context, offer),
         }
@@ -148,7 +148,6 @@ pub(super) fn render(
             }
             None => texts.t("season-price-series").into_owned(),
         },
-        order_fees: package.dates.iter().find_map(|date| order_fee_notice(texts, &date.performance)),
     })
 }
 

@@ -12,14 +12,15 @@ use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::basket::MAX_TICKETS;
 use marquee_ledger::command::Selection;
-use marquee_ledger::packages::MAX_SERIES_DATES;
+use marquee_ledger::packages::{MAX_SERIES_DATES, OfferPrice};
+use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::Price;
 use marquee_ledger::{HoldId, PackageId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::packages::{self, PackageHoldInput};
 use marquee_state::catalog::prices::PriceTable;
 
-use super::{ShopPackage, describe_kind, min_events, overview, sale_notice};
+use super::{ShopPackage, describe_kind, highest_order_fees, min_events, overview, sale_notice};
 use crate::selling::basket::checkout_path;
 use crate::selling::exchange::{FormPairs, find_field};
 use crate::selling::seat_selection::{parse_selection, show_package_seats};
@@ -36,6 +37,7 @@ pub(crate) struct PackageSeats {
     /// The URL of the package's page.
     pub(crate) back: String,
     pub(crate) instructions: String,
+    pub(crate) order_fees: Option<String>,
     /// Replaces the start time for a series.
     pub(crate) summary: Option<String>,
     /// The ids of a series' later performances, separated by spaces.
@@ -176,6 +178,7 @@ impl<'p> Progress<'p> {
             action: self.url("/seats", &self.selections),
             back: self.url("", &[]),
             instructions: texts.with2("season-step", "nth", step, "max", self.steps.len()),
+            order_fees: highest_order_fees(texts, dates.iter().copied()),
             summary: None,
             other_dates: String::new(),
             limit: limits.fold((MAX_TICKETS / dates.len()) as u32, u32::min),
@@ -202,13 +205,12 @@ impl<'p> Progress<'p> {
         show_package_seats(page_context, self.current(), &self.price_table(), seats, problem)
     }
 
-    /// Returns the prices of the whole series, or the current performance's share of a choice, rounded up.
+    /// Returns the prices of the whole series, or the current performance's share of a choice.
     fn price_table(&self) -> PriceTable {
         let offer = &self.package.offer;
         let date = self.current();
         let categories = date.hall.categories(date.performance.seat_map_version);
         let required = self.required_types();
-        let shares = min_events(offer).unwrap_or(1).max(1) as i64;
         let mut concessions = date.performance.sale.concessions.clone();
         concessions.retain(|key| {
             offer.prices.iter().any(|price| price.ticket_type == *key)
@@ -220,11 +222,24 @@ impl<'p> Progress<'p> {
                     .ok()?,
                 concession: u8::try_from(concessions.iter().position(|key| *key == price.ticket_type)?)
                     .ok()?,
-                amount: (price.amount + shares - 1) / shares,
+                amount: if offer.package.is_series() { price.amount } else { self.current_share(price)? },
             })
         });
         let prices = prices.collect();
         PriceTable { currency: offer.package.currency, concessions, prices }
+    }
+
+    /// Returns the current step's share of a choice's price, with its performance's tax and ticket fees.
+    fn current_share(&self, price: &OfferPrice) -> Option<i64> {
+        let package = &self.package.offer.package;
+        let index = package
+            .definition
+            .prices
+            .iter()
+            .position(|own| own.category == price.category && own.ticket_type == price.ticket_type)?;
+        let share = package.shares.get(index)?.iter().cycle().nth(self.selections.len())?;
+        let performance = self.current().performance.without_tiers(&|_tier| true);
+        Some(performance.price_list().ticket_price(*share, 0, SaleKind::Online))
     }
 
     fn read_selection(
