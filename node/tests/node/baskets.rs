@@ -237,7 +237,7 @@ async fn a_basket_takes_neither_a_strangers_hold_nor_too_many_tickets() {
 async fn free_seats_count_toward_their_quota_beside_paid_ones() {
     let mut settings = Settings::default();
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
-    settings.cluster.visitor_quotas.free_seats_per_network = Some(1);
+    settings.cluster.visitor_quotas.free_seats_per_network = Some(2);
     let show =
         Box::pin(SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings)).await;
     let prices = json!({"prices": [{"category": "best", "amount": 0}, {"category": "floor", "amount": 0}]});
@@ -245,13 +245,10 @@ async fn free_seats_count_toward_their_quota_beside_paid_ones() {
     let free = [hold(&show, &talk).await, hold(&show, &talk).await];
     let paid = hold(&show, &format!("/performances/{}", show.performance)).await;
     let headers = [("x-forwarded-for", "203.0.113.9")];
-    let rejected =
-        show.post("/v1/purchases", &headers, &purchase(&[&paid, &free[0], &free[1]], "card_ok")).await;
-    assert_eq!(rejected.json()["code"], "free-seat-limit");
-    assert_eq!(
-        show.post("/v1/purchases", &headers, &purchase(&[&paid, &free[0]], "card_ok")).await.status,
-        201
-    );
+    let body = purchase(&[&paid, &free[0], &free[1]], "card_ok");
+    assert_eq!(show.post("/v1/purchases", &headers, &body).await.status, 201);
+    let body = purchase(&[&hold(&show, &talk).await], "card_ok");
+    assert_eq!(show.post("/v1/purchases", &headers, &body).await.json()["code"], "free-seat-limit");
     show.close().await;
 }
 
