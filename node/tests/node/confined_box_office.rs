@@ -28,6 +28,7 @@ use marquee_replication::trust::{NodeIdentity, Validity};
 use marquee_replication::{GroupId, NodeId};
 use serde_json::{Value, json};
 
+use crate::card_sales::gift_card;
 use crate::cluster::PASSWORD;
 use crate::images::write_backup;
 use crate::sales_fixture;
@@ -444,6 +445,9 @@ async fn venue_of_an_office_sells_and_moves_after_a_restore() {
     let mut fair = BoxOfficeCluster::open_confined().await;
     let order = fair.buy(1, 0).await;
     let code = fair.ticket_code(&order).await;
+    let products = format!("/v1/venues/{}/card-products", fair.on_sale.venue);
+    let product = fair.send_as_operator(1, "POST", &products, &gift_card()).await;
+    assert_eq!(product.status, 201, "{product:?}");
     let [safe, data] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let key = write_backup(fair.app(1), safe.path()).await;
     let town = &mut fair.trio.town;
@@ -471,5 +475,8 @@ async fn venue_of_an_office_sells_and_moves_after_a_restore() {
     fair.trio.move_venue(&fair.on_sale, 1).await;
     fair.buy(1, 2).await;
     assert_eq!(fair.trio.count_matches(1, "Guest").await, 3);
+    let holds = format!("/v1/card-products/{}/holds", product.json()["id"].as_str().unwrap());
+    let held = fair.trio.town.send(1, "POST", &holds, &json!({"amount": 3000})).await;
+    assert_eq!(held.status, 201, "{held:?}");
     fair.trio.close().await;
 }
