@@ -4,12 +4,14 @@ use marquee_config::Settings;
 use marquee_ledger::HoldId;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, CreatedEntity};
+use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::email_delivery::emails_for_order;
 use marquee_state::messages::MessageStatus;
 use serde_json::{Value, json};
 
 use crate::catalog::CatalogClient;
 use crate::checkout_page::{add_performance, assert_shows, submit};
+use crate::email_verification::{sign_in_browser, verify_email};
 use crate::pages::{Browser, body_text, field_value};
 use crate::promo_codes::manage;
 use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, create_in_catalog, event_facts};
@@ -266,5 +268,37 @@ async fn joined_holds_count_as_one_toward_an_accounts_limit() {
     assert_eq!(show.post(&path, &ann, &seat).await.json()["code"], "too-many-holds");
     assert_eq!(show.post("/v1/baskets", &ann, &json!({"holds": holds})).await.status, 204);
     assert_eq!(show.post(&path, &ann, &seat).await.status, 201);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn one_bank_transfer_is_requested_for_the_whole_basket() {
+    let (show, catcher) = start_with_mail().await;
+    let app = &show.house.app;
+    let bearer = show.sign_up("ada@example.com", "Ada").await;
+    let account = show.get("/v1/accounts/me", &[("authorization", &bearer)]).await.json();
+    let id = account["id"].as_str().unwrap().parse().unwrap();
+    let link =
+        AccountLink::new(id, LinkAction::ProveAddress, &"ada@example.com".parse().unwrap(), app.now_ms());
+    let mut browser = Box::pin(sign_in_browser(&show, "ada@example.com")).await;
+    let proof = format!("/account/address/proof?token={}", link.token(&app.request_secret));
+    assert_eq!(Box::pin(verify_email(&mut browser, &proof)).await.status, 303);
+
+    let rules = json!({"pay_later": {"days": 7, "max_tickets": 4, "instructions": "IBAN DE00"}});
+    add(&mut browser, &add_play(&show, "Hamlet", 1, rules.clone()).await, ONE_SEAT).await;
+    let (medea, page) = add(&mut browser, &add_play(&show, "Medea", 2, rules).await, ONE_SEAT).await;
+    assert_eq!(count(&page, "pay-later"), 1);
+    let holds = field_value(&page, "holds");
+    let ordered = submit(
+        &mut browser,
+        &page,
+        &format!("/checkout/{medea}"),
+        &[("holds", &holds), ("pay_later", "yes")],
+    )
+    .await;
+    assert_shows(&browser.follow(&ordered).await, 200, &["IBAN DE00", "Medea", "$90.00"]);
+    let email =
+        wait_for_email(&catcher, "ada@example.com", "Please pay by bank transfer: Hamlet and 1 more").await;
+    assert!(email.contains("$90.00") && email.contains("Medea"), "{email}");
     show.close().await;
 }

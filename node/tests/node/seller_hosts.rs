@@ -156,6 +156,23 @@ async fn every_route_is_refused_or_limited_to_the_seller() {
 }
 
 #[tokio::test]
+async fn a_guest_pays_for_a_basket() {
+    let fixture = open_fixture().await;
+    let mut shop = Browser::on_host(&fixture.house.address, OWN_HOST);
+    for performance in [fixture.performance, fixture.other_performance] {
+        let checkout = hold(&mut shop, performance).await;
+        assert_eq!(shop.get(&checkout).await.status, 200);
+    }
+    let basket = shop.get("/basket").await;
+    let page = shop.follow(&basket).await;
+    let holds = field_value(&page, "holds");
+    let paid =
+        crate::checkout_page::submit(&mut shop, &page, basket.header("location"), &[("holds", &holds)]).await;
+    assert_eq!(body_text(&shop.follow(&paid).await).matches("data-testid=\"purchase-date\"").count(), 2);
+    fixture.close().await;
+}
+
+#[tokio::test]
 async fn cookies_and_tokens_work_only_on_the_host_that_issued_them() {
     let fixture = open_fixture().await;
     let address = &fixture.house.address;

@@ -172,6 +172,14 @@ impl OrderHistory<'_> {
         let text = match remark.deed {
             // The first entry already names the seller.
             OrderAction::Sold => return None,
+            // Another order's payment refunded these tickets, which has its own entry.
+            OrderAction::Cancelled { .. }
+                if self.order.remarks().any(|(other_ms, other)| {
+                    other_ms == at_ms && matches!(other.deed, OrderAction::RefundedThrough { .. })
+                }) =>
+            {
+                return None;
+            }
             OrderAction::Cancelled { tickets } => localizer.count("org-history-given-back", tickets.into()),
             OrderAction::BuyerChanged { .. } => localizer.t("org-history-buyer"),
             OrderAction::Printed => localizer.t("org-history-printed"),
