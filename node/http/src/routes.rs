@@ -900,7 +900,7 @@ routes! {
     GET    "/packages/{id}/seats"                                 Id       Anyone                      Usual Small Page 1 Never  Guests  Off    +SellerHost => PAGE_PACKAGE_SEATS;
     POST   "/packages/{id}/seats"                                 Id       Anyone                      Usual Small Page 4 Hold   NoStore Off    +GuestForm +SellerHost => PAGE_PACKAGE_SEATS_POST;
     GET    "/packages/{id}/renewal"                               Id       Holder                      Usual Small Page 4 Never  NoStore Off    +SellerHost => PAGE_RENEWAL;
-    POST   "/packages/{id}/renewal"                               Id       Holder                      Usual Small Page 4 Hold   NoStore Off    +SellerHost => PAGE_RENEWAL_POST;
+    POST   "/packages/{id}/renewal"                               Id       Holder                      Usual Small Page 4 Never  NoStore Off    +SellerHost => PAGE_RENEWAL_POST;
     POST   "/language"                                            Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    +GuestForm +SellerHost => PAGE_LANGUAGE;
     GET    "/till"                                                Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_TILL;
     GET    "/preview/{id}"                                        Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    +Moderated => PAGE_PREVIEW;

@@ -29,6 +29,8 @@ pub(super) struct ApiFixture {
     hold: Value,
     order: Value,
     card_product: String,
+    /// A second performance in the hall of `show.performance`.
+    later_performance: String,
     /// Serves the webhook routes. Enabling webhooks in `show` would also let it download images from example URLs.
     webhook_node: SalesFixture,
     webhook_bearer: String,
@@ -64,6 +66,7 @@ impl ApiFixture {
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
         let card_product = crate::card_sales::offer(&show, &gift_card_product()).await;
+        let later = crate::checkout_page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;
@@ -78,6 +81,7 @@ impl ApiFixture {
             hold,
             order,
             card_product,
+            later_performance: later.replace("/performances/", ""),
             show,
             webhook_node,
             webhook_bearer,
@@ -185,6 +189,12 @@ impl ApiFixture {
             "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
             "CompForm" => json!({"seats": [seats[5]["id"]], "email": "ada@example.com", "reason": "Press"}),
             "CardProductForm" => gift_card_product(),
+            "Basket" => json!({"holds": [self.nth_value("BasketHold", 0)], "payment": {"method": "card_ok"}}),
+            "PackageForm" => json!({
+                "name": "Fridays", "performance_ids": [self.show.performance, self.later_performance],
+                "prices": [{"category": "best", "concession": "adult", "amount": 6_000}],
+            }),
+            "TillBasketSaleForm" => json!({"tickets": [self.schema_value("SaleForm")]}),
             "CardHoldForm" => json!({"amount": 1000}),
             "PromoCodeForm" => json!({"code": "SPRING", "percent_off": "20"}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
@@ -230,6 +240,7 @@ impl ApiFixture {
             "ConcessionForm" | "PartialTermsForm/concessions[]" | "UntaxedTermsForm/concessions[]" => {
                 json!(format!("k{nth}"))
             }
+            "BasketHold" => json!({"hold_id": format!("hld_01kc{nth:022}")}),
             "AddOnRuleForm" => json!({"key": format!("a{nth}"), "name": "Parking", "amount": 500}),
             "QuestionRuleForm" => json!({"key": format!("q{nth}"), "label": "Any allergies?"}),
             "AreaForm" => json!({
@@ -247,6 +258,8 @@ impl ApiFixture {
         let alternatives: &[&str] = match of {
             "Selection" | "HoldForm" | "Purchase" | "CompForm" => &["seats", "best_available", "areas"],
             "SaleForm" => &["selection", "reservation_id"],
+            "TradeForm" => &["sale", "basket"],
+            "TillBasketSaleForm" => &["tickets", "packages", "cards"],
             "AllotmentForm" => &["seats", "share"],
             "BlockForm" => &["seats", "seats_by_row", "wedge"],
             _others => &[],

@@ -1,6 +1,6 @@
 //! Constraints on box office request bodies.
 
-use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::ids::{PackageId, RenewalId, TICKETS_PER_ORDER_MAX};
 use marquee_ledger::office::member::ClerkPermission;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::phone_orders::LINK_MINUTES_MAX;
@@ -58,6 +58,11 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("TillAddOnForm", json!({"key": optional_line(MAX_TEXT_CHARS), "quantity": at_most(u16::MAX)})),
         ("TillBasketSaleForm", json!({"name": name_or_none, "email": email_constraint()})),
         ("TillBasketVoidForm", json!({"reason": text})),
+        (
+            "TillPackageForm",
+            json!({"package_id": prefixed_id(PackageId::PREFIX), "renewal_id": prefixed_id(RenewalId::PREFIX)}),
+        ),
+        ("TillCardSaleForm", json!({"code": matching_pattern("([ -]?[A-Za-z0-9]){4,64}", "7731-0042")})),
         ("TillCardSaleForm", json!({"product_id": performance, "amount": cash})),
         ("SaleForm", options),
         ("SaleForm", json!({"performance_id": performance, "reservation_id": prefixed_id(HoldId::PREFIX)})),

@@ -66,6 +66,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "from" | "to" if is_orders => json!({"format": "date"}),
         "list" => non_blank_line(LIST_NAME_CHARS_MAX),
         "gate" => optional_line(NAME_CHARS_MAX),
+        "package_id" => prefixed_id(PackageId::PREFIX),
         "event" => prefixed_id(EventId::PREFIX),
         "organizer" => prefixed_id(AccountId::PREFIX),
         "radius_km" if is_search => {
