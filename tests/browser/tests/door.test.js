@@ -141,6 +141,32 @@ test("a handheld scanner works with any keyboard layout and with Caps Lock, in t
   assert.equal(await scan(codes.pop(), "german"), "admitted, alone");
 });
 
+test("a series barcode admits once offline, unless that date's ticket was offered to a friend", async (t) => {
+  const venue = await newVenue();
+  const { hall } = await organizer("GET", `/v1/performances/${venue.tonight}`);
+  const prices = [{ category: "front", concession: "adult", amount: 9000 }];
+  const later = await organizer("POST", "/v1/performances", { event_id: venue.event, hall_id: hall.id, currency: "USD", starts_at: "2098-01-01T19:30", prices });
+  const series = await organizer("POST", "/v1/packages", { name: "Fridays", performance_ids: [venue.tonight, later.id], prices });
+  const guest = api(node.url);
+  const performances = [{ performance_id: later.id, selection: { best_available: { quantity: 2 } } }];
+  const { holds } = await guest("POST", `/v1/packages/${series.id}/holds`, { performances }, { "idempotency-key": randomUUID() });
+  const { bookings: [{ tickets: [own, offered] }] } = await guest("POST", "/v1/purchases", {
+    holds: holds.map(({ id, token }) => ({ hold_id: id, hold_token: token })), email: "ada@example.org", payment: { method: "card_ok" },
+  }, { "idempotency-key": randomUUID(), prefer: "wait=30" });
+  await guest("POST", `/v1/tickets/${offered.id}/transfer`, { email: "ben@example.org", name: "Ben" }, { "x-order-token": holds[0].token });
+
+  const phone = await scannerAt(t, venue, "North");
+  phone.wifi.cut();
+  assert.equal(await phone.verdict(() => scannerTypes(phone, `${own.series_barcode}\n`, "french")), "admitted, alone");
+  for (const code of [own.series_barcode, own.code]) assert.equal(await phone.scan(code), "used, alone");
+  assert.equal(await phone.scan(offered.series_barcode), "given_away, alone");
+  await phone.page.keyboard.press("Escape");
+  await phone.reconnect();
+  await phone.is("online");
+  assert.equal(await phone.scan(own.code), "used");
+  assert.equal(await phone.scan(offered.series_barcode), "given_away");
+});
+
 test("a pause within a code is bridged, and unreadable input gets a neutral hint", async (t) => {
   const venue = await newVenue();
   const { codes, tickets } = await venue.sell(2);
