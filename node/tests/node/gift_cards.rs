@@ -180,19 +180,22 @@ async fn the_checkout_charges_only_the_rest_that_it_showed() {
 #[tokio::test]
 async fn only_the_buyer_gets_the_code_of_credit() {
     let (show, catcher) = Box::pin(start_with_mail()).await;
-    let booking = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
-    let id = text(&booking, "id");
+    let card = issue(&show, 2_000).await;
+    let paid = purchase(&show, &show.hold(&[0, 1]).await, text(&card, "code"), Some("card_ok")).await.json();
+    let booking = &paid["bookings"][0];
+    let id = text(booking, "id");
     let body = json!({"tickets": [booking["tickets"][0]["id"]], "as_credit": true});
     let canceled = manage(&show, &format!("/v1/bookings/{id}/cancellation"), &body).await;
     assert_eq!(canceled.status, 200, "{canceled:?}");
     let email = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
     let code = &email.split_once("Use the code ").unwrap().1[..19];
-    assert_eq!(look_up(&show, code).await.json()["balance"], 4_500);
+    assert_eq!(look_up(&show, code).await.json()["balance"], 2_500);
+    assert_eq!(look_up(&show, text(&card, "code")).await.json()["balance"], 2_000);
     let mut buyer = Browser::new(&show.house);
     let opened = buyer.get(&first_link(&email)).await;
     assert_shows(&buyer.follow(&opened).await, 200, &[code]);
     let page = organizer_browser(&show.house).get(&format!("/bookings/{id}")).await;
-    assert_shows(&page, 200, &["$45.00 in credit"]);
+    assert_shows(&page, 200, &["$25.00 in credit"]);
     assert!(!body_text(&page).contains(code) && !body_text(&canceled).contains(code));
     show.close().await;
 }

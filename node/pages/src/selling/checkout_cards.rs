@@ -162,7 +162,11 @@ impl CardRow {
             None => texts.money(state.available - amount, card.currency),
         };
         Self {
-            label: card_label(texts, card.suffix(), visits),
+            label: if card.pass.is_some() && visits == 0 {
+                texts.with("cards-pass", "suffix", card.suffix())
+            } else {
+                card_label(texts, card.suffix(), visits)
+            },
             amount: texts.money(-amount, card.currency),
             left: texts.with("cards-left-after", "left", left),
         }
