@@ -24,8 +24,6 @@ pub struct PrintableCard {
     pub code: String,
     /// The instructions and conditions, one paragraph each.
     pub terms: Vec<String>,
-    /// Pages for the holder, as label and URL.
-    pub links: Vec<(String, String)>,
 }
 
 const MARGIN: f32 = mm_to_points(22.0);
@@ -108,10 +106,6 @@ fn draw_details(
     terms.push_text(FontWeight::Bold, 19.0, &card.code, 2);
     for paragraph in &card.terms {
         terms.push(LayoutBlock::Gap(5.0)).push_text(FontWeight::Regular, 9.5, paragraph, 4);
-    }
-    for (label, url) in &card.links {
-        terms.push(LayoutBlock::Gap(8.0)).push_text(FontWeight::Bold, 9.5, label, 1);
-        terms.push_text(FontWeight::Regular, 8.5, url, 3);
     }
     let small = TextStyle::new(FontWeight::Regular, 7.0, MUTED_TEXT_COLOR);
     terms.push(LayoutBlock::Gap(12.0)).push_styled_text(small, &seller.legal_details, 4);

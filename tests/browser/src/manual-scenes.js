@@ -166,7 +166,7 @@ export const SCENES = [
     crop: ["[data-testid=renewals]"],
   },
   {
-    name: "card-shop",
+    name: "card-shop", as: "customer",
     async open(page, { cinema }) {
       await page.goto(`/venues/${cinema}/gift-cards`);
       await page.getByLabel("Message").first().fill("Happy birthday, Tom! The popcorn is on me.");

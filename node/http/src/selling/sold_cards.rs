@@ -146,13 +146,14 @@ fn describe_card(
     let venue = &details.venue.facts;
     let brand = Branding::for_event(&app.selling, &details.event);
     let shop = Shop::of_seller(&app.replica, OrganizationId::from_owner(details.event.stamp.owner));
-    let url = |path: &str| shop.canonical_url(&app.replica, &app.shop_url(), path);
+    let url = shop.canonical_url(&app.replica, &app.shop_url(), &shop.path("/"));
     let mut printed = PrintableCard::default();
     printed.issuer.clone_from(&venue.name);
     printed.name.clone_from(&details.event.facts.title);
     printed.color = brand.dark_color();
     printed.terms = vec![
-        texts.t("card-sale-how-to-pay").into_owned(),
+        texts.with("card-sale-how-to-pay", "url", url),
+        texts.with("card-sale-how-to-check", "link", texts.t("card-sale-link").into_owned()),
         texts.with2("card-sale-only-at", "venue", &venue.name, "address", format_street_address(venue)),
     ];
     if let Some(pass) = card.pass {
@@ -169,9 +170,5 @@ fn describe_card(
         }
         None => texts.t("card-sale-no-expiry").into_owned(),
     });
-    printed.links = vec![
-        (texts.t("cards-choose-tickets").into_owned(), url(&shop.path("/"))),
-        (texts.t("cards-check").into_owned(), url(&format!("/venues/{}/balance", details.venue.id))),
-    ];
     printed
 }

@@ -31,7 +31,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Gültig bis { $when }.
 card-sale-no-expiry = Unbegrenzt gültig.
-card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein.
+card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein: { $url }
+card-sale-how-to-check = Das Guthaben fragen Sie dort unter „{ $link }“ ab.
 card-sale-only-at = Nur gültig bei { $venue }, { $address }.
 card-sale-refund-terms = Um einen unbenutzten Gutschein oder eine unbenutzte Mehrfachkarte zurückzugeben, wenden Sie sich an den Verkäufer.
 card-sale-download = PDF herunterladen

@@ -31,7 +31,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Valid until { $when }.
 card-sale-no-expiry = Does not expire.
-card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout.
+card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout: { $url }
+card-sale-how-to-check = To check the balance, choose “{ $link }” there.
 card-sale-only-at = Valid only at { $venue }, { $address }.
 card-sale-refund-terms = To return an unused gift card or pass, contact the seller.
 card-sale-download = Download the PDF

@@ -31,7 +31,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-valid-until = Caduca el { $when }.
 card-sale-no-expiry = No caduca.
-card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea.
+card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea: { $url }
+card-sale-how-to-check = Para consultar el saldo, elija allí «{ $link }».
 card-sale-only-at = Solo para { $venue }, { $address }.
 card-sale-refund-terms = Para devolver una tarjeta regalo o un bono sin usar, contacte con el vendedor.
 card-sale-download = Descargar el PDF

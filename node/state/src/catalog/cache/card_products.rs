@@ -62,11 +62,10 @@ impl CatalogIndex {
             .map(|known| (known.performance.id, &known.product))
     }
 
-    /// Returns the venues at which a seller has a product on sale.
+    /// Returns the venues at which a seller has a product. One that is off sale counts, because its cards stay valid.
     #[must_use]
     pub fn card_venues(&self, seller: OrganizationId) -> BTreeSet<VenueId> {
-        let on_sale = self.card_products.of_seller(seller.owner()).filter(|known| known.product.is_on_sale);
-        on_sale.map(|known| known.performance.venue).collect()
+        self.card_products.of_seller(seller.owner()).map(|known| known.performance.venue).collect()
     }
 
     /// Returns a performance's hall. That of an undated performance has no name.
