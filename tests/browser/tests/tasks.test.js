@@ -195,7 +195,7 @@ async function enterCard({ id }, code) {
   await chooseSeat(buyer.page);
   await buyer.page.waitForURL("**/checkout/**");
   await buyer.page.locator("#card-box summary").click();
-  await buyer.page.getByLabel("Card code").fill(code);
+  await buyer.page.getByLabel("Gift card or pass code").fill(code);
   await buyer.page.getByTestId("apply-card").click();
   await buyer.page.getByTestId("applied-card").waitFor();
   return buyer;
@@ -471,7 +471,7 @@ test("a cinema with its films and price lists", async (t) => {
   const saturday = (await onSale("Sunrise")).find((show) => start(show) === `${day(6)}T20:00`);
   const remaining = async (code) => {
     await page.goto(`/venues/${venue}/balance`);
-    await fill(page, { "Card code": code });
+    await fill(page, { "Gift card or pass code": code });
     await follow(page, "Check balance");
     return page.getByTestId("card-left").innerText();
   };
