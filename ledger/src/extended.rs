@@ -229,7 +229,7 @@ pub enum ExtendedCommand {
     /// Refunds into a new card instead of money. Parts that cards paid return to those cards.
     #[stored(since = 20, fields = 2)]
     RefundToCredit {
-        /// The cancellation, refund or debt.
+        /// The cancellation or refund.
         source: Box<CreditSource>,
         /// Generates the new card's code.
         secret: Secret,

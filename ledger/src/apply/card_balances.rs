@@ -9,7 +9,6 @@ use crate::cards::{
 };
 use crate::command::Secret;
 use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
-use crate::debts::{DebtAction, DebtSettlement};
 use crate::error::FatalError;
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
@@ -99,12 +98,6 @@ impl LedgerEntry<'_> {
         self.with_credit(source.order().partition(), secret, |entry| match source {
             CreditSource::Cancellation(cancellation) => entry.cancel_tickets(cancellation, true, None),
             CreditSource::Refund(command) => entry.apply_refund_command(command),
-            CreditSource::Debt(order, refund, by) => entry.settle_debt(&DebtSettlement {
-                order: *order,
-                action: DebtAction::PaidOtherwise(*refund),
-                reason: String::new(),
-                by: *by,
-            }),
         })
     }
 

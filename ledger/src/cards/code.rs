@@ -26,7 +26,7 @@ pub struct CardCode(String);
 /// The hash of a code, under which a venue finds the card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20)]
-pub struct CardKey(pub(crate) Secret);
+pub(crate) struct CardKey(pub(crate) Secret);
 
 /// A code and its PIN, as they are stored and compared.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -89,8 +89,7 @@ impl CardCode {
 
 impl CardCredential {
     /// Returns the hash of the code alone.
-    #[must_use]
-    pub const fn key(&self) -> CardKey {
+    pub(crate) const fn key(&self) -> CardKey {
         self.key
     }
 

@@ -8,7 +8,6 @@ use crate::command::{Cancellation, Secret};
 use crate::commerce::RefundCommand;
 use crate::ids::{AccountId, CardId, OrderId, OrganizationId};
 use crate::money::Currency;
-use crate::order::RefundId;
 use crate::terms::PRICE_MAX;
 
 /// Arguments of [`ExtendedCommand::Card`](crate::ExtendedCommand::Card).
@@ -85,9 +84,6 @@ pub enum CreditSource {
     /// Like [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund).
     #[stored(since = 20)]
     Refund(RefundCommand),
-    /// A [debt](crate::debts::Debt), with the account that settles it.
-    #[stored(since = 20, fields = 3)]
-    Debt(OrderId, RefundId, AccountId),
 }
 
 /// The reason why a card was refused.
@@ -178,7 +174,6 @@ impl CreditSource {
         match self {
             Self::Cancellation(cancellation) => cancellation.order,
             Self::Refund(command) => command.order(),
-            Self::Debt(order, _refund, _by) => *order,
         }
     }
 }

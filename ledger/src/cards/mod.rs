@@ -17,7 +17,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 pub(crate) use self::code::secret_of_sale;
-pub use self::code::{CardCode, CardCredential, CardKey};
+pub use self::code::{CardCode, CardCredential};
 pub use self::command::{CardAction, CardCommand, CardRefusal, CardTerms, CreditSource, ImportedCard};
 pub(crate) use self::payment::ReservedCards;
 pub use self::payment::{CardPayment, CardRefund, Visit};
@@ -37,7 +37,7 @@ pub const MAX_CARDS_PER_IMPORT: usize = 500;
 /// Maximum number of visits on an issued or imported pass.
 pub const MAX_VISITS: i64 = 1_000;
 /// Maximum length of the reason for a change to a card.
-pub const MAX_REASON_CHARS: usize = 500;
+pub(crate) const MAX_REASON_CHARS: usize = 500;
 /// Time for which a refund renews an expired card: 90 days.
 pub const RENEWAL_MS: u64 = 90 * 86_400_000;
 

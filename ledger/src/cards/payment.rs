@@ -89,8 +89,7 @@ impl CardPayment {
 
 impl Purchase {
     /// Returns whether the purchase sold, spent or refunded to a card.
-    #[must_use]
-    pub fn has_cards(&self) -> bool {
+    pub(crate) fn has_cards(&self) -> bool {
         self.payments.iter().any(|payment| payment.tender == Tender::StoredValue)
             || self
                 .accounts

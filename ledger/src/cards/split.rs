@@ -186,8 +186,7 @@ impl SaleItem<'_> {
 
 impl CardSplit {
     /// Returns the sum that cards pay for one item.
-    #[must_use]
-    pub fn paid_for(&self, item: usize) -> i64 {
+    pub(crate) fn paid_for(&self, item: usize) -> i64 {
         self.parts_of(item).map(|part| part.amount).sum()
     }
 

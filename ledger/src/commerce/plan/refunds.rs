@@ -370,10 +370,7 @@ impl Draft<'_> {
 
     pub(super) fn pay_otherwise(&mut self, payer: usize, id: RefundId) -> Result<(), Refusal> {
         let amount = self.mark_paid_otherwise(payer, id)?;
-        match self.context.credit {
-            Some(card) => self.pay_as_credit(payer, id, card, amount),
-            None => self.move_money(payer, Movement::new(Tender::Bank, -amount)),
-        }
+        self.move_money(payer, Movement::new(Tender::Bank, -amount));
         Ok(())
     }
 
