@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::baskets::add_play;
 use crate::checkout_page::{assert_shows, submit};
+use crate::host_fixture::give_host;
 use crate::organizer::organizer_browser;
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
@@ -95,9 +96,11 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
     assert_shows(&rejected, 422, &["fault-price.best.adult", "Enter a time in the future", "Fridays"]);
     let package = season.create(&[]).await;
 
-    let mut guest = Browser::new(&show.house);
-    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
-    assert_shows(&guest.get(&format!("/venues/{venue}")).await, 200, &[package.as_str(), "Save up to 20%"]);
+    give_host(&show.house.app, OrganizationId::from_owner(ORGANIZER), "own.test").await;
+    give_host(&show.house.app, OrganizationId::from_owner(STRANGER), "other.test").await;
+    assert_eq!(Browser::on_host(&show.house.address, "other.test").get(&package).await.status, 404);
+    let mut guest = Browser::on_host(&show.house.address, "own.test");
+    assert_shows(&guest.get("/").await, 200, &[package.as_str(), "Save up to 20%"]);
     let overview = guest.get(&package).await;
     assert_shows(&overview, 200, &["Hamlet", "Medea", "Save $18.00"]);
     assert!(overview.header("cache-control").starts_with("public"));
