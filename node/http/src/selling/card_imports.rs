@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use marquee_formats::amount::format_decimal;
 use marquee_formats::card_file;
+use marquee_formats::order_file::OrderFile;
 use marquee_ledger::VenueId;
 use marquee_services::RequestContext;
 use marquee_services::selling::gift_cards::VenueCards;
@@ -39,18 +40,18 @@ struct CardImportQuery {
     dry_run: bool,
 }
 
-/// The result of previewing or importing a file of cards.
+/// The result of previewing or importing a file of cards or subscribers.
 #[derive(Debug, Serialize, ToSchema)]
-struct CardImportResult {
-    /// Whether no card remains to be imported.
+pub(super) struct SheetImportResult {
+    /// Whether nothing remains to be imported.
     complete: bool,
     /// The file's column names.
     header: Vec<String>,
     /// The column of each field; empty if it has none.
     columns: BTreeMap<String, String>,
-    /// The number of rows that are `new`, already `imported`, or `skipped` because the card is used up or void.
+    /// The number of cards or subscribers that are `new` or `imported`, and of void or used-up rows that are `skipped`.
     counts: BTreeMap<String, usize>,
-    /// The sum of the valid rows' balances.
+    /// The sum of the valid cards' balances. Empty for subscribers.
     amounts: Vec<OrderImportAmount>,
     /// The number of rows with an error.
     error_count: usize,
@@ -68,7 +69,7 @@ struct CardImportResult {
     post, operation_id = "import_gift_cards", path = routes::GIFT_CARD_IMPORTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The venue"), CardImportQuery),
     request_body(description = "The file", content(("application/octet-stream"))),
-    responses((status = 200, description = "The totals and errors", body = CardImportResult)),
+    responses((status = 200, description = "The totals and errors", body = SheetImportResult)),
 )]
 async fn import_cards(
     context: RequestContext,
@@ -77,7 +78,7 @@ async fn import_cards(
     _key: IdempotencyKey,
     Query(query): Query<CardImportQuery>,
     RawBody(bytes): RawBody,
-) -> Result<axum::Json<CardImportResult>, Problem> {
+) -> Result<axum::Json<SheetImportResult>, Problem> {
     let deadline = (!query.dry_run).then(|| work_deadline(&context));
     let target = VenueCards::new(&context, grant.organization, id)?;
     let currency = parse_currency(&query.currency.to_uppercase())?;
@@ -85,7 +86,7 @@ async fn import_cards(
         .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
     let zone = context.replica().catalog_cache().read().time_zone(id);
     let country = context.replica().catalog_cache().read().venue(id).map(|venue| venue.facts.country.clone());
-    let (cards, file) = run_blocking(move || {
+    let (cards, mut file) = run_blocking(move || {
         card_file::read(&bytes, &columns, currency, &zone, &country.unwrap_or_default())
             .map_err(|detail| Problem::invalid("", &detail))
     })
@@ -94,19 +95,27 @@ async fn import_cards(
         return Err(file.report.into_problem());
     }
     let new = target.import(&context, &cards, deadline).await?;
-    let counts = [("new", new), ("imported", cards.len() - new), ("skipped", file.report.tickets.skipped)];
+    file.report.tickets.new = new;
+    file.report.tickets.imported = cards.len() - new;
     let total = cards.iter().fold(0, |sum: i64, card| sum.saturating_add(card.terms.amount));
-    Ok(axum::Json(CardImportResult {
-        complete: new == 0,
-        header: file.header,
-        columns: file.columns,
-        counts: counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect(),
-        amounts: vec![OrderImportAmount {
-            currency: currency.to_string(),
-            decimal: format_decimal(total, currency),
-        }],
-        error_count: file.report.error_count,
-        errors: file.report.errors(),
-        notes: file.notes,
-    }))
+    let amount =
+        OrderImportAmount { currency: currency.to_string(), decimal: format_decimal(total, currency) };
+    Ok(axum::Json(SheetImportResult::new(file, vec![amount])))
+}
+
+impl SheetImportResult {
+    pub(super) fn new(file: OrderFile, amounts: Vec<OrderImportAmount>) -> Self {
+        let rows = file.report.tickets;
+        let counts = [("new", rows.new), ("imported", rows.imported), ("skipped", rows.skipped)];
+        Self {
+            complete: rows.new == 0,
+            header: file.header,
+            columns: file.columns,
+            counts: counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect(),
+            amounts,
+            error_count: file.report.error_count,
+            errors: file.report.errors(),
+            notes: file.notes,
+        }
+    }
 }

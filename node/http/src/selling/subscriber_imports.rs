@@ -7,13 +7,13 @@ use marquee_ledger::PackageId;
 use marquee_services::RequestContext;
 use marquee_services::selling::order_imports::{ImportOptions, import_subscriber_file};
 use marquee_services::selling::packages;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use serde::Deserialize;
 
+use super::card_imports::SheetImportResult;
 use crate::catalog::halls::run_blocking;
 use crate::catalog::imports::invalid_parameter;
 use crate::extract::{Id, IdempotencyKey, Query, RawBody};
-use crate::problem::{FieldError, Problem};
+use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, kinds, routes};
@@ -35,25 +35,6 @@ struct SubscriberImportQuery {
     dry_run: bool,
 }
 
-/// The result of previewing or importing a file of subscribers.
-#[derive(Debug, Serialize, ToSchema)]
-struct SubscriberImportResult {
-    /// Whether no subscriber remains to be imported.
-    complete: bool,
-    /// The file's column names.
-    header: Vec<String>,
-    /// The column of each field; empty if it has none.
-    columns: BTreeMap<String, String>,
-    /// The number of subscribers that are `new` or `imported`, and of canceled rows that are `skipped`.
-    counts: BTreeMap<String, usize>,
-    /// The number of rows with an error.
-    error_count: usize,
-    /// The first errors.
-    errors: Vec<FieldError>,
-    /// Guesses that were applied.
-    notes: Vec<FieldError>,
-}
-
 /// Import subscribers
 ///
 /// Takes a CSV or `.xlsx` file with one row per seat, and keeps those seats until the series' renewal deadline.
@@ -62,7 +43,7 @@ struct SubscriberImportResult {
     post, operation_id = "import_subscribers", path = routes::SUBSCRIBER_IMPORTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The series"), SubscriberImportQuery),
     request_body(description = "The file", content(("application/octet-stream"))),
-    responses((status = 200, description = "The totals and errors", body = SubscriberImportResult)),
+    responses((status = 200, description = "The totals and errors", body = SheetImportResult)),
 )]
 async fn import_subscribers(
     context: RequestContext,
@@ -70,14 +51,14 @@ async fn import_subscribers(
     _key: IdempotencyKey,
     Query(query): Query<SubscriberImportQuery>,
     RawBody(bytes): RawBody,
-) -> Result<axum::Json<SubscriberImportResult>, Problem> {
+) -> Result<axum::Json<SheetImportResult>, Problem> {
     let offer = packages::managed_package(&context, id).await?;
     let first = offer.dates.first().and_then(|date| context.selling().performance_or_draft(*date));
     let first = first.ok_or_else(|| Problem::new(kinds::RENEWAL_CLOSED))?;
     let hall = context.selling().seat_map(&first)?;
     let columns: BTreeMap<String, String> = serde_json::from_str(query.columns.as_deref().unwrap_or("{}"))
         .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
-    let (found, file) = run_blocking(move || {
+    let (found, mut file) = run_blocking(move || {
         subscribers::read(&bytes, &columns, &hall.map, &offer.package.definition.prices)
             .map_err(|detail| Problem::invalid("", &detail))
     })
@@ -85,19 +66,6 @@ async fn import_subscribers(
     let mut options = ImportOptions::default();
     options.is_dry_run = query.dry_run;
     options.skips_errors = query.skip_errors;
-    let report = import_subscriber_file(&context, id, found, file.report, options).await?;
-    let counts = [
-        ("new", report.tickets.new),
-        ("imported", report.tickets.imported),
-        ("skipped", report.tickets.skipped),
-    ];
-    Ok(axum::Json(SubscriberImportResult {
-        complete: report.tickets.new == 0,
-        header: file.header,
-        columns: file.columns,
-        counts: counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect(),
-        error_count: report.error_count,
-        errors: report.errors(),
-        notes: file.notes,
-    }))
+    file.report = import_subscriber_file(&context, id, found, file.report, options).await?;
+    Ok(axum::Json(SheetImportResult::new(file, Vec::new())))
 }
