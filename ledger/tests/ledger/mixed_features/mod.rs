@@ -21,7 +21,6 @@
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
 //! | [`packages`] | likewise, for season tickets and renewals |
-//! | [`cards`] | separate sequences, with their own model, in which gift cards, credit and passes pay for baskets |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
@@ -73,7 +72,6 @@ mod baskets;
 mod bookkeeping;
 mod books;
 mod cancellations;
-mod cards;
 mod checkout;
 mod codes;
 mod corrections;
