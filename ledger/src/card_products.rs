@@ -2,7 +2,7 @@
 //!
 //! An order needs a performance, so each product is an *undated performance* with the product's id, and each card is
 //! one of its standing tickets. Checkout, tills, payments and refunds then need no second path. The performance has no
-//! ticket prices, so only [`CardProduct::price_cards`] can price a sale of it.
+//! ticket prices, so only `CardProduct::price_cards` can price a sale of it.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -166,7 +166,7 @@ impl CardProduct {
     ///
     /// # Errors
     /// If the product is not on sale, or the amount or quantity is out of range.
-    pub fn price_cards(
+    pub(crate) fn price_cards(
         &self,
         amount: Option<i64>,
         quantity: u16,

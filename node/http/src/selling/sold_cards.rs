@@ -158,7 +158,7 @@ fn describe_card(
     ];
     if let Some(pass) = card.pass {
         printed.value =
-            texts.count("card-sale-visits", price.checked_div(pass.visit_value).unwrap_or(0).unsigned_abs());
+            texts.count("cards-visits", price.checked_div(pass.visit_value).unwrap_or(0).unsigned_abs());
         printed.terms.extend(pass_terms(texts, pass.per_performance, pass.covers_up_to.map(money)));
     } else {
         printed.value = money(price);
@@ -166,9 +166,9 @@ fn describe_card(
     }
     printed.terms.push(match card.expires_at_ms {
         Some(at_ms) => {
-            texts.with("card-sale-valid-until", "when", texts.format_time(at_ms, &details.zone, 0).text)
+            texts.with("cards-valid-until", "date", texts.format_time(at_ms, &details.zone, 0).text)
         }
-        None => texts.t("card-sale-no-expiry").into_owned(),
+        None => texts.t("cards-no-expiry").into_owned(),
     });
     printed
 }

@@ -187,7 +187,7 @@ fn build_page(
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/venues/{}", venue.id), venue.facts.name.clone()),
         ],
-        heading: localizer.t("card-sale-title"),
+        heading: localizer.t("cards-title"),
         problem: form.problem_view(),
         venue: venue.id,
         products: products

@@ -81,13 +81,13 @@ impl ProductView {
                 .collect();
         } else if let CardProductKind::Pass { visits, per_performance, covers_up_to, .. } = product.kind {
             let price = money(product.price(None).unwrap_or_default());
-            view.price = format!("{} · {price}", texts.count("card-sale-visits", u64::from(visits)));
+            view.price = format!("{} · {price}", texts.count("cards-visits", u64::from(visits)));
             view.terms = pass_terms(texts, per_performance, covers_up_to.map(money));
             view.is_pass = true;
         }
         view.terms.push(match product.valid_days {
             Some(days) => texts.count("card-sale-valid-for", u64::from(days)),
-            None => texts.t("card-sale-no-expiry").into_owned(),
+            None => texts.t("cards-no-expiry").into_owned(),
         });
         view.entered.amount = view.amounts.first().map(|first| first.0.clone()).unwrap_or_default();
         view.entered.quantity = "1".to_owned();
@@ -175,7 +175,7 @@ fn build_page(page_context: &PageContext, id: VenueId) -> Result<CardShopPage, P
         .collect();
     Ok(CardShopPage {
         frame: page_context.seller_layout(NavItem::Elsewhere, seller),
-        heading: texts.t(if has_passes { "card-sale-title" } else { "card-sale-link" }).into_owned(),
+        heading: texts.t(if has_passes { "cards-title" } else { "card-sale-link" }).into_owned(),
         venue: id,
         venue_name: venue.facts.name.clone(),
         other_venues,

@@ -17,7 +17,7 @@ use crate::selling::use_cases::validate_line;
 use crate::{Problem, RequestContext, kinds};
 
 /// Maximum number of products per venue, including those that are not on sale.
-pub const PRODUCTS_PER_VENUE_MAX: usize = 20;
+const PRODUCTS_PER_VENUE_MAX: usize = 20;
 
 /// Returns a product and its venue.
 ///

@@ -1,5 +1,4 @@
 # Offering and buying gift cards and passes.
-card-sale-title = Gutscheine und Mehrfachkarten
 card-sale-link = Gutscheine
 card-sale-gift-card = Gutschein
 card-sale-pass = Mehrfachkarte
@@ -15,10 +14,6 @@ card-sale-quantity = Anzahl
 card-sale-wrong-amount = Geben Sie einen Betrag in diesem Bereich ein: { $range }.
 card-sale-wrong-quantity = Geben Sie eine Anzahl von 1 bis { $most } ein.
 card-sale-wrong-message = Der Gruß ist zu lang. Höchstzahl der Zeichen: { $most }.
-card-sale-visits = { $count ->
-    [one] { $count } Besuch
-   *[other] { $count } Besuche
-}
 card-sale-in-parts = In Teilbeträgen einlösbar.
 card-sale-pass-limit = { $count ->
     [one] Gilt für { $count } Ticket je Vorstellung.
@@ -29,8 +24,6 @@ card-sale-valid-for = { $count ->
     [one] Ab Kauf { $count } Tag gültig.
    *[other] Ab Kauf { $count } Tage gültig.
 }
-card-sale-valid-until = Gültig bis { $when }.
-card-sale-no-expiry = Unbegrenzt gültig.
 card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein: { $url }
 card-sale-how-to-check = Das Guthaben fragen Sie dort unter „{ $link }“ ab.
 card-sale-only-at = Nur gültig bei { $venue }, { $address }.

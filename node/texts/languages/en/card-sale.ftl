@@ -1,5 +1,4 @@
 # Offering and buying gift cards and passes.
-card-sale-title = Gift cards and passes
 card-sale-link = Gift cards
 card-sale-gift-card = Gift card
 card-sale-pass = Pass
@@ -15,10 +14,6 @@ card-sale-quantity = Quantity
 card-sale-wrong-amount = Enter an amount in this range: { $range }.
 card-sale-wrong-quantity = Enter a quantity from 1 to { $most }.
 card-sale-wrong-message = The message is too long. Maximum number of characters: { $most }.
-card-sale-visits = { $count ->
-    [one] { $count } visit
-   *[other] { $count } visits
-}
 card-sale-in-parts = Can be spent in parts.
 card-sale-pass-limit = { $count ->
     [one] Pays for { $count } ticket per performance.
@@ -29,8 +24,6 @@ card-sale-valid-for = { $count ->
     [one] Valid for { $count } day from purchase.
    *[other] Valid for { $count } days from purchase.
 }
-card-sale-valid-until = Valid until { $when }.
-card-sale-no-expiry = Does not expire.
 card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout: { $url }
 card-sale-how-to-check = To check the balance, choose “{ $link }” there.
 card-sale-only-at = Valid only at { $venue }, { $address }.

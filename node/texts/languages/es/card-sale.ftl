@@ -1,5 +1,4 @@
 # Offering and buying gift cards and passes.
-card-sale-title = Tarjetas regalo y bonos
 card-sale-link = Tarjetas regalo
 card-sale-gift-card = Tarjeta regalo
 card-sale-pass = Bono
@@ -15,10 +14,6 @@ card-sale-quantity = Cantidad
 card-sale-wrong-amount = Introduzca un importe en este intervalo: { $range }.
 card-sale-wrong-quantity = Introduzca una cantidad de 1 a { $most }.
 card-sale-wrong-message = El mensaje es demasiado largo. Número máximo de caracteres: { $most }.
-card-sale-visits = { $count ->
-    [one] { $count } visita
-   *[other] { $count } visitas
-}
 card-sale-in-parts = Se puede gastar en varias compras.
 card-sale-pass-limit = { $count ->
     [one] Cubre { $count } entrada por función.
@@ -29,8 +24,6 @@ card-sale-valid-for = { $count ->
     [one] Caduca { $count } día después de la compra.
    *[other] Caduca { $count } días después de la compra.
 }
-card-sale-valid-until = Caduca el { $when }.
-card-sale-no-expiry = No caduca.
 card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea: { $url }
 card-sale-how-to-check = Para consultar el saldo, elija allí «{ $link }».
 card-sale-only-at = Solo para { $venue }, { $address }.
