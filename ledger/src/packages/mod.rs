@@ -34,7 +34,7 @@ pub const MAX_CHOICE_DATES: usize = 200;
 /// Maximum number of prices per package.
 pub const MAX_PRICES: usize = 100;
 /// Maximum number of packages per venue, including past ones.
-pub const MAX_PACKAGES: usize = 500;
+pub(crate) const MAX_PACKAGES: usize = 500;
 /// Maximum length of a package's name.
 pub const MAX_NAME_CHARS: usize = 100;
 /// Maximum length of a package's description.
@@ -42,7 +42,7 @@ pub const MAX_DESCRIPTION_CHARS: usize = 2_000;
 /// Maximum number of renewals that one command changes.
 pub const RENEWALS_PER_STEP: usize = 100;
 /// Maximum number of seats of an imported subscriber.
-pub const MAX_RENEWAL_SEATS: usize = 10;
+pub(crate) const MAX_RENEWAL_SEATS: usize = 10;
 /// Number of renewals in a package beyond which no subscriber is imported.
 pub const MAX_RENEWALS: usize = 20_000;
 

@@ -98,7 +98,7 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
     ];
     let actions: Vec<Action> =
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();
-    let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
+    let seeds = Seeds { selected: selected_seeds(), known: &[43], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let mut model = Model {
             shop: Shop::with_seasons(),
