@@ -9,6 +9,7 @@ use marquee_node::accounts::Role;
 use marquee_services::selling::retention::{ReceiptCursors, apply_retention};
 use serde_json::{Value, json};
 
+use crate::host_fixture::give_host;
 use crate::organizer::{expect_redirect, organizer_browser};
 use crate::pages::{Browser, assert_page, body_text};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
@@ -128,6 +129,25 @@ async fn a_seller_offers_a_card_and_a_guest_buys_it_without_javascript() {
         assert!(page.status == 200 && body_text(page).contains("37.50"), "{page:?}");
         assert_no_show(body_text(page), product);
     }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_sellers_own_host_sells_cards_and_is_printed_on_them() {
+    let show = SalesFixture::open().await;
+    let product = offer(&show, &gift_card()).await;
+    give_host(&show.house.app, OrganizationId::from_owner(ORGANIZER), "own.test").await;
+    let mut guest = Browser::on_host(&show.house.address, "own.test");
+    let path = format!("/venues/{}/gift-cards", venue_of(&show));
+    assert!(body_text(&guest.get("/").await).contains(&path));
+    let shop = guest.get(&path).await;
+    let choice = [("product", product.as_str()), ("other_amount", "20"), ("quantity", "1")];
+    let held = guest.submit_once(&shop, &path, &choice).await;
+    let checkout = guest.follow(&held).await;
+    let buyer = [("email", "eve@example.com"), ("name", "Eve"), ("method", "card_ok")];
+    let paid = guest.submit_once(&checkout, held.header("location"), &buyer).await;
+    let booking = paid.header("location").split('?').next().unwrap();
+    assert!(pdf_text(&guest.get(&format!("{booking}/gift-cards.pdf")).await).contains("own.test"));
     show.close().await;
 }
 
