@@ -444,7 +444,6 @@ routes! {
     POST   "/v1/gift-cards"                                       Anywhere Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("gift-cards.create") => GIFT_CARDS_POST;
     GET    "/v1/gift-cards/{id}"                                  Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("gift-cards.view") => GIFT_CARD;
     POST   "/v1/gift-cards/{id}/changes"                          Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.update") needs Refund => GIFT_CARD_CHANGES;
-    GET    "/v1/venues/{id}/gift-cards"                           Anywhere Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Off    +OwnData => VENUE_GIFT_CARDS;
     POST   "/v1/venues/{id}/gift-card-imports"                    Anywhere Organizer(SettleBalances)   Usual Large Api  1 Never  NoStore Import("gift-cards.import") +OwnData => GIFT_CARD_IMPORTS;
     POST   "/v1/venues/{id}/gift-card-lookups"                    Id       Anyone                      Usual Small Api  1 Browse NoStore Off    => GIFT_CARD_LOOKUPS;
     POST   "/v1/venues/{id}/gift-card-searches"                   Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Change("gift-cards.search") +OwnData +DryRun needs Administer => GIFT_CARD_SEARCHES;

@@ -22,7 +22,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::GIFT_CARDS_POST, routes!(issue_card))
         .api_route(&routes::GIFT_CARD, routes!(get_card))
         .api_route(&routes::GIFT_CARD_CHANGES, routes!(change_card))
-        .api_route(&routes::VENUE_GIFT_CARDS, routes!(list_cards))
         .api_route(&routes::GIFT_CARD_SEARCHES, routes!(search_cards))
         .api_route(&routes::GIFT_CARD_LOOKUPS, routes!(look_up_card))
 }
@@ -171,26 +170,9 @@ async fn change_card(
     }))
 }
 
-/// List a venue's gift cards and passes
-#[utoipa::path(
-    get, operation_id = "list_gift_cards", path = routes::VENUE_GIFT_CARDS.path, tag = "organizing",
-    params(("id" = String, Path, description = "The venue"), Pagination),
-    responses((status = 200, description = "A page of cards, newest first", body = PagedList<GiftCard>)),
-)]
-async fn list_cards(
-    context: RequestContext,
-    Access(grant): Access,
-    Id(venue): Id<VenueId>,
-    page: Pagination,
-) -> Result<axum::Json<PagedList<GiftCard>>, Problem> {
-    let cards = VenueCards::new(&context, grant.organization, venue)?;
-    let (found, next) = cards.find(&context, "", page.decode_cursor::<CardId>()?, page.limit).await?;
-    Ok(axum::Json(PagedList::new(found.iter().map(GiftCard::new).collect(), next)))
-}
-
 /// Find a gift card or pass
 ///
-/// For staff, who need no PIN. Changes nothing.
+/// For staff, who need no PIN. An empty `code` lists all cards, newest first. Changes nothing.
 #[utoipa::path(
     post, operation_id = "search_gift_cards", path = routes::GIFT_CARD_SEARCHES.path, tag = "organizing",
     params(("id" = String, Path, description = "The venue"), Pagination),

@@ -7,7 +7,6 @@ use marquee_ledger::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order, OrderId, Refusal, RequestKey, levels,
 };
 
-use super::gift_cards::card_problem;
 use super::orders::{OrderWithReceipt, needs_invoice};
 use super::permissions::CallerCredentials;
 use super::{SalesError, SalesService};
@@ -120,7 +119,7 @@ pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
         ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(hold)) => {
             about_hold(Problem::new(kinds::PAID_SEPARATELY), hold)
         }
-        ExtendedRefusal::Card { index, reason } => card_problem(index, reason),
+        ExtendedRefusal::Card { index, reason } => Problem::from(reason).with_extension("index", index),
         other => Problem::unexpected(&other),
     }
 }

@@ -25,12 +25,6 @@ pub fn parse_code(text: &str) -> Result<CardCode, Problem> {
     CardCode::parse(text).ok_or_else(|| Problem::new(kinds::GIFT_CARD_UNKNOWN))
 }
 
-/// Returns the problem for the card at `index` among those that were entered.
-#[must_use]
-pub fn card_problem(index: u16, reason: CardRefusal) -> Problem {
-    Problem::from(reason).with_extension("index", index)
-}
-
 /// Reads cards from their venue's leader, without any authorization.
 ///
 /// # Errors
