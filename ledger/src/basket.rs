@@ -146,13 +146,20 @@ impl Order {
         if self.is_basket_member() { self.purchase_id() } else { self.id }
     }
 
+    /// Returns `false` if the order was certainly placed alone, so that looking for its basket needs no read.
+    #[must_use]
+    pub fn may_be_in_basket(&self) -> bool {
+        self.purchase.is_some() && self.replacement().is_none()
+    }
+
     /// Returns whether the order's checkout stored its purchase, as that of a basket does.
     ///
-    /// The result needs no read, but is `false` for a first order that paid only for itself and has exchanges or till
-    /// payments. [`Reader::checkout_orders`] is exact.
+    /// The result is exact until the sale, and wherever orders share money. Later it is `false` for a first order that
+    /// paid only for itself and has exchanges or till payments, so list orders with [`Reader::checkout_orders`].
     #[must_use]
     pub fn is_in_basket(&self) -> bool {
         self.purchase.as_ref().is_some_and(|part| {
+            // Below feature level 20, only an exchange or a till payment creates the part, and neither is ever removed.
             let has_no_other_use = part.till_payments.is_empty() && part.successors.is_empty();
             part.replaces.is_none()
                 && (has_no_other_use || self.is_basket_member() || self.paid_for_members() > 0)
@@ -193,7 +200,7 @@ impl Reader<'_> {
     /// Fails on a storage error or a corrupt record.
     pub fn checkout_orders(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
         let mut orders = Vec::new();
-        if order.purchase.is_some() && order.replacement().is_none() {
+        if order.may_be_in_basket() {
             orders = read_other_orders(self.open_office_table()?, order, |id| self.linked_order(id))?;
             orders.retain(|other| other.replacement().is_none());
         }

@@ -168,7 +168,7 @@ impl LedgerEntry<'_> {
 
     /// Loads the other orders that were placed together with `order`. A plain order needs no read.
     pub(super) fn basket_members(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
-        if order.purchase.is_none() || order.replacement().is_some() {
+        if !order.may_be_in_basket() {
             return Ok(Vec::new());
         }
         let mut others = self.other_orders(order)?;

@@ -52,11 +52,14 @@ impl MessageComposer {
         let is_refund = matches!(notice, Refunded { .. } | RefundFailed { .. } | RefundSent { .. });
         let is_shared = matches!(notice, Booked | Declined | Expired | PaymentDue | Unfulfilled)
             || (is_refund && !order.is_basket_member());
-        if !order.is_in_basket() || !is_shared || !has_email(&order.buyer, &draft.to) {
+        if !order.may_be_in_basket() || !is_shared || !has_email(&order.buyer, &draft.to) {
             return Ok(Vec::new());
         }
-        let mut orders =
-            self.fetch_purchase(order.id).await?.ok_or_else(|| Problem::not_found("order"))?.orders;
+        let mut orders = match self.fetch_purchase(order.id).await? {
+            Some(state) if state.orders.iter().any(Order::is_basket_member) => state.orders,
+            None if order.is_in_basket() => return Err(Problem::not_found("order")),
+            Some(_) | None => return Ok(Vec::new()),
+        };
         orders.retain(|other| other.replacement().is_none() && has_email(&other.buyer, &draft.to));
         self.0.selling.sort_by_start(&mut orders);
         Ok(orders)

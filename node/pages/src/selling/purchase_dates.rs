@@ -29,7 +29,7 @@ pub(super) struct PurchaseDate {
 impl PurchaseDate {
     /// Lists those of a purchase's `orders` that the visitor may open. Empty unless `viewed` was bought with others.
     pub(super) fn list(page_context: &PageContext, viewed: &Order, orders: &[Order]) -> Vec<Self> {
-        if !viewed.is_in_basket() || !orders.iter().any(Order::is_basket_member) {
+        if !viewed.may_be_in_basket() || !orders.iter().any(Order::is_basket_member) {
             return Vec::new();
         }
         let texts = page_context.texts();
@@ -87,7 +87,7 @@ pub(crate) fn merge_terms(terms: Vec<(String, String)>) -> Vec<String> {
 
 /// Returns the orders that were placed together with `order`, starting with the one that carries the payment.
 pub(super) fn checkout_orders(page_context: &PageContext, order: &Order) -> Result<Vec<Order>, Problem> {
-    if !order.is_in_basket() {
+    if !order.may_be_in_basket() {
         return Ok(vec![order.clone()]);
     }
     Ok(read_ledger(&page_context.app.replica, |ledger| ledger.checkout_orders(order))?)

@@ -32,11 +32,11 @@ impl SalesService {
     /// # Errors
     /// If storage fails.
     pub fn dated_orders(&self, order: &Order, caller: &CallerCredentials) -> Result<Vec<Order>, Failure> {
-        let mut orders = if order.is_in_basket() {
-            self.purchase_view(order)?.orders().to_vec()
-        } else {
-            vec![order.clone()]
-        };
+        let mut orders =
+            if order.may_be_in_basket() { self.purchase_view(order)?.orders().to_vec() } else { Vec::new() };
+        if !orders.iter().any(Order::is_basket_member) {
+            orders = vec![order.clone()];
+        }
         orders.retain(|other| {
             !other.is_card_sale() && (other.id == order.id || self.order_role(other, caller).is_some())
         });
