@@ -508,7 +508,7 @@ test("a series and a gift card share a sale, and the card pays for a part of two
   const pdf = await saved(ada, () => press(ada, "Reprint"));
   assert.match(execFileSync("pdftotext", ["-l", "1", pdf, "-"]).toString(), /Spring series.*May 1.*Jun/s);
   const code = decoded(execFileSync("pdftoppm", ["-r", "150", "-png", "-singlefile", pdf]));
-  assert.equal((await organizer("POST", "/v1/checkins", { code, performance_ids: [laterDate.id] })).reason, "too_early");
+  assert.equal((await organizer("POST", "/v1/checkins", { code, performance_ids: [laterDate.id] })).result, "admitted");
   assert.equal(sale.card_due, 8500);
 
   await live(ada);
