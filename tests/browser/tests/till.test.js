@@ -494,6 +494,8 @@ test("a series and a gift card share a sale, and the card pays for a part of two
     await press(ada, "Gift card or pass");
     await ada.keyboard.type("6035710000123456\n");
   };
+  await type(ada, "dMay\n");
+  await live(ada);
   await add("Spring series");
   await ada.locator(".hall-map:not(:has(.map-live))").waitFor();
   await press(ada, "1");
@@ -520,6 +522,7 @@ test("a series and a gift card share a sale, and the card pays for a part of two
   await scanCard();
   await total("$10.00");
   assert.equal((await ring(ada, "c\n")).basket.gift_cards, 4000);
+  await shows(ada.locator(".till-date"), "May 1");
   await scanCard();
   await shows(top(ada), "The card is used up.");
   await ada.keyboard.press("Escape");

@@ -20,9 +20,10 @@ export class HallMap {
   #reopening = 0;
   #unfollow = () => {};
 
-  /** @param {?string} performance null for a series, which has no live updates @param {any} seats the answer of `GET …/seats` @param {Listeners} on */
+  /** @param {?string} performance null for a series, which has no live updates and its own prices @param {any} seats the answer of `GET …/seats` @param {Listeners} on */
   constructor(performance, seats, on) {
     this.on = on;
+    this.stream = performance && `/v1/performances/${performance}/seats/stream`;
     /** @type {any} */
     this.hall = new Hall(seats);
     /** @type {Map<string, number>} */
@@ -38,7 +39,6 @@ export class HallMap {
     this.areas = this.hall.areas.map((area) => button("", () => on.pick(this.#inArea(area))));
     this.free = make("p", { class: "small strong", "data-testid": "free" });
     this.element = make("div", { class: "hall-map" }, frame, row(this.free, this.#legend(), ...this.areas), this.spoken);
-    this.stream = performance && `/v1/performances/${performance}/seats/stream`;
   }
 
   /** To be called once the element is in the page, whose colours the chart reads. */
@@ -142,7 +142,7 @@ export class HallMap {
   /** @param {number} category */
   #priceWords(category) {
     const [{ name }, price] = [this.hall.categories[category], this.hall.usualPrice(category)];
-    return price === undefined ? name : `${name} ${money(price, this.hall.currency)}`;
+    return price === undefined || !this.stream ? name : `${name} ${money(price, this.hall.currency)}`;
   }
 
   /** @param {string[]} ids */

@@ -99,8 +99,8 @@ export class BasketPanel {
       make("p", { class: "strong" }, receiptTitle(receipt)),
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
       aside(money(amount, currency), tenderLabel(receipt), sold?.booking_number, usedWords(receipt), receipt.note),
-      ...receiptLines(receipt),
-      row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null)));
+      row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null),
+      ...receiptLines(receipt)));
   }
 
   /** @param {import("./basket.js").Line} line */

@@ -10,6 +10,8 @@ import { t } from "../texts.js";
 export class Basket {
   /** @type {Performance | undefined} */
   date;
+  /** The performance to return to after a sale that added others. @type {Performance | undefined} */
+  homeDate;
   /** @type {Line[]} */
   lines = [];
   /** Where the lines are the best places of; null if somebody picked them. @type {?string} */
@@ -178,15 +180,21 @@ export class Basket {
 
   clear() {
     this.back = null;
+    this.date = this.homeDate ?? this.date;
+    this.homeDate = undefined;
     this.items = [];
     this.package = null;
     this.choose([], null);
   }
 
+  /** Whether a seat is kept for the subscriber who is renewing. @param {string} id */
+  isKept(id) {
+    return this.package?.renewal?.seats.some((seat) => seat.id === id) ?? false;
+  }
+
   /** The lines that cannot be sold any more. @param {(id: string) => number} left */
   gone(left) {
-    const isKept = (/** @type {string} */ id) => this.package?.renewal?.seats.some((seat) => seat.id === id);
-    return this.lines.filter(({ id }, nth) => !isKept(id) && this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id));
+    return this.lines.filter(({ id }, nth) => !this.isKept(id) && this.lines.slice(0, nth).filter((line) => line.id === id).length >= left(id));
   }
 
   /** The lines as the API takes them. */

@@ -146,7 +146,7 @@ function bookingEntry(counter, booking) {
   const owed = booking.owed + (booking.owed_at_till ?? 0);
   const details = [
     booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)), valid[0]?.place,
-    ...(valid.length > 0 ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
+    ...(valid.length > 0 || !booking.tickets.some((ticket) => ticket.is_exchanged) ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
     booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && !booking.awaits_transfer && invoiceWords(booking),
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
   ];

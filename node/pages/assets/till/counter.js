@@ -57,8 +57,7 @@ export class Counter {
     till.onChange = () => this.#showTill();
     basket.onChange = () => {
       this.panel.show();
-      if (this.seating.package === basket.package) this.seating.mark();
-      else this.seating.open(basket.date);
+      this.seating.mark();
     };
     basket.date = dates.find(({ id }) => id === kept(`date.${state.id}`)) ?? nextDate(office, dates);
     await attempt(this.desk, () => this.#carryOut(till.connection.resume(state.id), false));

@@ -110,7 +110,7 @@ export function pay(counter, tender) {
     due.follow(counter.panel.quoting.then((quote) => quote && cardPart ? { ...quote, rounding: 0 } : quote));
   }
   const note = { invoice: t("till-invoice-to"), free: t("till-free-why") }[tender];
-  const customer = make("details", { class: "disclosure" }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
+  const customer = make("details", { class: "disclosure", open: [basket, ...basket.items].some((item) => item.package && !item.package.renewal) }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
     field(t("office-name"), "name", { value: basket.back?.booking.name }),
     field(t("till-email"), "email", { type: "email", maxlength: 254 })));
   const asking = dialog(basket.sells ? payLabel(basket, tender) : t("till-kind-return"), [

@@ -39,6 +39,7 @@ async function startItem({ basket, dates, seating, till }, offer) {
   const date = find(basket.performanceId);
   closeDialogs();
   basket.keepSelection(date ? dateWords(till.office, date) : "");
+  basket.homeDate ??= basket.date;
   basket.package = offer;
   await seating.open(find(offer?.performance_ids[0]) ?? basket.date);
 }

@@ -19,8 +19,8 @@ const DATES_SHOWN = 30;
 export class Seating {
   /** @type {HallMap | Stock | undefined} */
   source;
-  /** The package that the seat map was opened for. @type {?Package} */
-  package = null;
+  /** The performance and package that the seat map was opened for. @type {{id?: string, offer: ?Package} | undefined} */
+  #opened;
   #openings = 0;
 
   /** @param {import("./counter.js").Counter} counter */
@@ -44,7 +44,7 @@ export class Seating {
     const { basket, till } = this.counter;
     const opening = ++this.#openings;
     this.stop();
-    this.package = basket.package;
+    this.#opened = { id: date?.id, offer: basket.package };
     const series = basket.package?.min_events ? null : basket.package;
     basket.date = date;
     basket.choose([], null);
@@ -53,7 +53,7 @@ export class Seating {
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
     const on = {
-      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => showSeatOwner(this.counter, place),
+      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.isKept(place.id) ? this.#pick(place) : showSeatOwner(this.counter, place)),
       change: () => this.dropGone(), reset: () => this.open(date),
     };
     try {
@@ -77,9 +77,10 @@ export class Seating {
     this.source = undefined;
   }
 
-  /** Shows the basket's places as chosen. */
+  /** Shows the basket's places as chosen, on the seat map of its performance or package. */
   mark() {
-    const { date, lines, reservation } = this.counter.basket;
+    const { date, lines, reservation, package: offer } = this.counter.basket;
+    if (this.#opened && (this.#opened.id !== date?.id || this.#opened.offer !== offer)) return void this.open(date);
     const reserved = reservation?.performance_id === date?.id ? reservation?.places : null;
     this.source?.choose(reserved?.map((place) => place.place_id) ?? lines.map(({ id }) => id));
   }
@@ -115,7 +116,7 @@ export class Seating {
     counter.notices.replaceChildren();
     if (same.length > 0 && place.pool !== "areas") basket.remove(same);
     else if (basket.lines.some(({ pool }) => pool !== place.pool)) counter.tell("warn", t("till-other-pool"));
-    else if (basket.prices(place).length === 0 || same.length >= (this.source?.left(place.id) ?? 0)) counter.tell("warn", t("not-for-sale", { place: place.words }));
+    else if (basket.prices(place).length === 0 || (!basket.isKept(place.id) && same.length >= (this.source?.left(place.id) ?? 0))) counter.tell("warn", t("not-for-sale", { place: place.words }));
     else basket.choose([...basket.lines, place], null);
   }
 
@@ -126,7 +127,7 @@ export class Seating {
     const choice = counter.basket.package?.min_events ? counter.basket.package : null;
     const choose = (/** @type {Performance} */ date) => {
       asking.close();
-      keep(`date.${state.id}`, date.id);
+      if (!counter.basket.homeDate) keep(`date.${state.id}`, date.id);
       if (!choice) counter.basket.package = null;
       this.open(date);
     };
