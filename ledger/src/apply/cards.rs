@@ -68,7 +68,7 @@ impl<'a> LedgerEntry<'a> {
         Ok(self.tables.offices.one::<CardOfCode>(OfficeId::for_venue(venue).0, credential.key.0.0)?.is_some())
     }
 
-    /// Gives a card that was just sold a preprinted code, which must not be [taken](Self::is_code_taken).
+    /// Gives a card that was just sold a preprinted code, which must be new or that of a canceled card.
     pub(super) fn assign_printed_code(
         &mut self,
         id: CardId,

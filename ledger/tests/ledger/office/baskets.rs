@@ -112,6 +112,8 @@ fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
     till.void(&visits).unwrap();
     till.void(&cards).unwrap();
     assert_eq!((till.approve_all(), till.card("GIFT").status), (vec![-10_500], CardStatus::Canceled));
+    till.sell_cards(CASH).unwrap();
+    assert_eq!(till.card("GIFT").available, 2_500);
 }
 
 #[test]

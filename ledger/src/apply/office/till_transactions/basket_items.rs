@@ -9,7 +9,7 @@ use crate::apply::pricing::PriceRequest;
 use crate::apply::promo_codes::code_use;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::basket::{BasketRefusal, MAX_HOLDS, MAX_TICKETS};
-use crate::cards::{CardCredential, CardRefusal};
+use crate::cards::{CardCredential, CardRefusal, CardStatus};
 use crate::checkout::HoldOptions;
 use crate::command::PricedSeat;
 use crate::extended::ExtendedRefusal;
@@ -68,7 +68,7 @@ impl LedgerEntry<'_> {
                 BasketItem::Card(product, amount, code) => {
                     check_same_venue(office, product.partition(), Refusal::UnknownPerformance)?;
                     if let Some(code) = code
-                        && (self.is_code_taken(office.venue(), code)?
+                        && (!self.may_activate(office.venue(), code)?
                             || drafts
                                 .iter()
                                 .flat_map(|draft| &draft.printed_code)
@@ -88,6 +88,15 @@ impl LedgerEntry<'_> {
             return Err(refusal.into());
         }
         if drafts.is_empty() { Err(Refusal::EmptySelection.into()) } else { Ok((drafts, sets)) }
+    }
+
+    /// A preprinted card can be sold again once its sale is voided, as after a declined payment.
+    fn may_activate(&self, venue: u32, code: &CardCredential) -> Result<bool, ApplyError> {
+        let found = self.card_rows().find(venue, code, false)?;
+        Ok(match found {
+            Ok(state) => state.status == CardStatus::Canceled && !state.card.is_blocked,
+            Err(refusal) => matches!(refusal, CardRefusal::Unknown),
+        })
     }
 
     /// Runs the checks of a single sale, and counts the promo code's uses by the `earlier` orders.
