@@ -189,8 +189,7 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         for (id, hold) in self.performance_holds(performance)? {
             // An earlier hold of the same basket may have ended this one.
-            let has_ended =
-                hold.order.is_some() && crate::tables::read_hold(&*self.tables.holds, id.0)?.is_none();
+            let has_ended = hold.order.is_some() && tables::read_hold(&*self.tables.holds, id.0)?.is_none();
             if !has_ended && !self.outlasts_cancellation(&hold) {
                 self.free_hold(id, &hold)?;
             }
