@@ -114,6 +114,7 @@ async fn a_seller_offers_a_card_and_a_guest_buys_it_without_javascript() {
     }
     let staff_path = path.replace("/bookings", "/organizer/orders");
     let order = seller.get(&staff_path).await;
+    assert!(!body_text(&order).contains("?key="));
     let card = body_text(&order).split('"').find(|href| href.starts_with("/organizer/gift-cards/")).unwrap();
     let pages = [
         checkout,

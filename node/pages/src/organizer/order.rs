@@ -316,8 +316,12 @@ pub(super) async fn show_order(
             Some(organizer.order_path(other))
         }),
         letters: letters.collect(),
-        // A guest's link shows the ticket codes and can cancel the order.
-        link: if can_edit { booking_url(&organizer, order, &storefront) } else { String::new() },
+        // A guest's link shows the ticket codes and can cancel the order. Card codes are for the buyer alone.
+        link: if can_edit && !purchase.orders().iter().any(Order::is_card_sale) {
+            booking_url(&organizer, order, &storefront)
+        } else {
+            String::new()
+        },
         when,
     };
     organizer.page_context.render(&page)
