@@ -18,7 +18,7 @@ use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 const NEW: &str = "/organizer/packages/new";
 const SERIES: [(&str, &str); 3] = [("name", "Fridays"), ("kind", "series"), ("price.best.adult", "72")];
 const IMPORTING: [(&str, &str); 2] = [("renewal", "import"), ("renew_until", "2099-11-01T12:00")];
-const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example.com;A;1\nBo;bo@example.com;B;1\nAda\u{a0}King;ada@example.com;A;2.0\nCy;;B;2\n";
+const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example.com;A;1\nAda\u{a0}King;;A;2.0\nBo;bo@example.com;B;1\nCy;;B;2\n";
 
 /// Two plays at $45 a seat, as the ids of each event and its performance.
 struct Season<'s> {

@@ -1,6 +1,6 @@
 //! Reads the subscribers of a series from a file with one row per seat.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::order::Buyer;
@@ -29,6 +29,8 @@ pub const FIELD_NAMES: &[&str] = &[
     "status",
 ];
 
+const NOTED_STATUSES_MAX: usize = 20;
+
 struct SeatReader<'a> {
     map: &'a SeatMap,
     prices: &'a [PackagePrice],
@@ -53,12 +55,28 @@ pub fn read(
     file.columns.retain(|field, _column| FIELD_NAMES.contains(&field.as_str()));
     let mut reader = SeatReader { map, prices, finder: SeatFinder::new(map), lines: BTreeMap::new() };
     let mut people: BTreeMap<(String, String), (usize, Subscriber, bool)> = BTreeMap::new();
+    let mut previous = Buyer::default();
+    let mut statuses = BTreeSet::new();
     for row in table.rows() {
         if row.is_blocked() || matches!(row.stated_status(), Ok(Status::Void)) {
             file.report.tickets.skipped += 1;
             continue;
         }
-        let added = read_buyer(&row).and_then(|buyer| {
+        let status = row.value(&[Field::Status, Field::OrderStatus]);
+        if row.stated_status().is_err()
+            && statuses.len() < NOTED_STATUSES_MAX
+            && statuses.insert(status.clone())
+        {
+            let detail =
+                format!("rows with the status \"{status}\" are imported: delete those of former subscribers");
+            file.add_note(row.line, Field::Status.name(), detail);
+        }
+        let added = read_buyer(&row).and_then(|mut buyer| {
+            // Lists often have the e-mail address only beside a person's first seat.
+            if buyer.email.is_empty() && buyer.name == previous.name {
+                buyer.email.clone_from(&previous.email);
+            }
+            previous.clone_from(&buyer);
             let key = (buyer.email.to_lowercase(), buyer.name.to_lowercase());
             let (_line, subscriber, is_valid) =
                 people.entry(key).or_insert_with(|| (row.line, Subscriber::new(buyer, Vec::new()), true));

@@ -412,7 +412,10 @@ fn build_page(
             .filter(|_token| is_guest)
             .map(|token| format!("{here}?key={}", guest_tokens::encode(token))),
         has_valid: tickets.iter().any(|ticket| ticket.qr.is_some()),
-        keep_until_ms: if tickets.iter().any(|ticket| ticket.qr.is_some()) {
+        keep_until_ms: if tickets.iter().any(|ticket| ticket.is_series) {
+            let season = own.iter().filter_map(|other| selling.performance_or_draft(other.performance));
+            season.map(|date| date.schedule.ticket_expiry_ms()).max().unwrap_or(0)
+        } else if tickets.iter().any(|ticket| ticket.qr.is_some()) {
             details.performance.schedule.ticket_expiry_ms()
         } else {
             0

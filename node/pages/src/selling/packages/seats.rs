@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use axum::http::{HeaderMap, Uri, header};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
@@ -111,8 +111,9 @@ pub(crate) async fn submit_seats(
         progress.queue =
             redirect.headers().get(header::LOCATION).and_then(|path| path.to_str().ok()).map(str::to_owned);
     }
-    // The seats of any step may have been sold meanwhile.
-    progress.selections.clear();
+    // Unless the buyer only has to wait, the seats of any step may have been sold meanwhile.
+    let must_wait = progress.queue.is_some() || problem.status() == StatusCode::TOO_MANY_REQUESTS;
+    progress.selections.truncate(if must_wait { progress.steps.len() - 1 } else { 0 });
     progress.show(&page_context, Some(&problem))
 }
 
