@@ -264,8 +264,12 @@ impl LedgerEntry<'_> {
         self.check_orderable(performance)?;
         let same: Vec<&Hold> =
             earlier.iter().filter(|other| other.performance == performance).chain([hold]).collect();
-        let more_customers =
-            self.check_buyer_limit(performance, &request.buyer, &hold.customers, hold.places.len())?;
+        // A subscriber keeps all their seats, even if that is more than the ticket limit.
+        let more_customers = if self.is_renewal_hold(entry.hold, hold)? {
+            Vec::new()
+        } else {
+            self.check_buyer_limit(performance, &request.buyer, &hold.customers, hold.places.len())?
+        };
         let limit = self.inventory(performance)?.offer.terms.ticket_limit;
         for customer in more_customers.iter().filter(|_customer| same.len() > 1) {
             let uncounted = same.iter().filter(|other| !other.customers.contains(customer));

@@ -154,6 +154,10 @@ impl LedgerEntry<'_> {
         self.tables.offices.delete_record::<PackageHold>(hold.performance.0, id.0)
     }
 
+    pub(in crate::apply) fn is_renewal_hold(&self, id: HoldId, hold: &Hold) -> Result<bool, FatalError> {
+        Ok(hold.is_package() && self.load_package_hold(id, hold)?.is_some_and(|set| set.renewal.is_some()))
+    }
+
     fn load_package_hold(&self, id: HoldId, hold: &Hold) -> Result<Option<PackageHold>, FatalError> {
         self.tables.offices.one(hold.performance.0, id.0)
     }

@@ -82,6 +82,16 @@ fn a_renewal_follows_a_late_subscription_its_buyer_and_its_cancellation() {
 }
 
 #[test]
+fn only_a_renewal_may_exceed_the_ticket_limit() {
+    let mut shop = with_renewal();
+    shop.replace_terms(4, Terms { ticket_limit: 1, ..terms(4) });
+    assert!(shop.hold_set(NEXT, request(&[3], &[2, 3])).is_err());
+    let renewal = shop.renewals().remove(0);
+    shop.buy_set(NEXT, renewal_request(&renewal, &[0, 1]));
+    assert_eq!(shop.seat_letters(4), "bb...");
+}
+
+#[test]
 fn seats_are_found_by_name_in_a_new_seat_map() {
     let mut shop = Shop::with_seasons();
     let placed = shop.buy_set(SERIES, request(&[0], &[0, 2, 4]));
