@@ -10,6 +10,7 @@ use marquee_ledger::{
 use super::orders::{OrderWithReceipt, needs_invoice};
 use super::permissions::CallerCredentials;
 use super::{SalesError, SalesService};
+use crate::organizations::payment_blocks::seller_id;
 use crate::{Problem, kinds};
 
 impl SalesService {
@@ -59,6 +60,21 @@ impl SalesService {
         Ok(orders)
     }
 
+    /// Rejects holds of different sellers. The ledger can compare only the sellers that it has recorded.
+    fn check_one_seller(&self, basket: &BasketOrder) -> Result<(), Problem> {
+        let mut basket_seller = None;
+        for item in &basket.holds {
+            let Some(hold) = self.find_hold(item.hold)? else { continue };
+            let seller = seller_id(&self.0.replica.catalog_cache().read(), hold.performance);
+            if *basket_seller.get_or_insert(seller) != seller {
+                return Err(basket_problem(ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(
+                    item.hold,
+                ))));
+            }
+        }
+        Ok(())
+    }
+
     /// Places an order for each hold. The payment is in progress when this returns.
     pub(super) async fn submit_basket(
         &self,
@@ -66,7 +82,8 @@ impl SalesService {
         mut basket: BasketOrder,
     ) -> Result<PlacedBasket, Problem> {
         let holds: Vec<_> = basket.holds.iter().map(|item| (item.hold, item.secret)).collect();
-        // The ledger accepts only holds of one seller and currency, so the first one stands for all.
+        self.check_one_seller(&basket)?;
+        // The holds have one seller and currency, so the first one stands for all.
         let &(first, secret) = holds.first().ok_or_else(basket_limit)?;
         self.choose_account_for_hold(&mut basket.payment, first)?;
         self.check_hold_not_suspended(first)?;
