@@ -121,9 +121,18 @@ async fn the_api_books_all_holds_or_none_with_one_fee_and_one_email() {
     );
     let calendar = browser.get(&format!("{}/calendar.ics", opened.header("location"))).await;
     assert_eq!(body_text(&calendar).matches("BEGIN:VEVENT").count(), 2);
+    assert_eq!(count(&browser.get("/bookings").await, "booking-card"), 2);
+
+    // An exchanged date has a new token, but stays in the purchase's PDF.
+    let path = format!("/v1/bookings/{}/exchanges", bought["bookings"][1]["id"].as_str().unwrap());
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let form = json!({"selection": {"best_available": {"quantity": 1}}});
+    let held = show.post(&path, &[("authorization", &bearer)], &form).await.json();
+    let exchanged =
+        show.post("/v1/bookings", &[], &json!({"hold_id": held["id"], "hold_token": held["token"]})).await;
+    assert_eq!(exchanged.json()["status"], "booked", "{exchanged:?}");
     let pdf = browser.get(&format!("{}/tickets.pdf", opened.header("location"))).await;
     assert!(String::from_utf8_lossy(&pdf.body).contains("/Count 2"), "the PDF has a page for each play");
-    assert_eq!(count(&browser.get("/bookings").await, "booking-card"), 2);
     show.close().await;
 }
 

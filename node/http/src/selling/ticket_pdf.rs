@@ -123,7 +123,7 @@ pub async fn render_orders_pdf(
         }
     }
     for order in orders {
-        sheets.push(build_ticket_sheet(app, order, only, asker, texts)?);
+        sheets.push(build_ticket_sheet(app, order, only, &asker.within_purchase(orders, order), texts)?);
     }
     sheets.retain(|sheet| !sheet.tickets.is_empty());
     let Some(order) = orders.first().filter(|_order| !sheets.is_empty()) else { return Ok(None) };

@@ -11,12 +11,13 @@ use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::permissions::is_same_guest;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
 use crate::selling::booking::{StatusBadge, order_status_badge};
-use crate::selling::exchange_review::{guest_path, is_same_guest};
+use crate::selling::exchange_review::guest_path;
 use crate::selling::ticket::ticket_status_badge;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 

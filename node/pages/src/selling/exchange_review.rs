@@ -8,7 +8,7 @@ use marquee_http::api::display_text::{LineItem, format_line_item};
 use marquee_http::api::start_text::format_start;
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, PricedSeat, Secret};
-use marquee_ledger::history::{Actor, OrderAction};
+use marquee_ledger::history::Actor;
 use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_texts::FormattedTime;
@@ -221,17 +221,7 @@ pub(super) fn open_checkout(page_context: &PageContext, hold: HoldId, secret: Se
     response
 }
 
-/// Returns whether the token of `order` also entitles its guest to a `newer` order of the purchase.
-pub(super) fn is_same_guest(order: &Order, newer: &Order) -> bool {
-    newer.buyer.account.is_none() && newer.buyer.email == order.buyer.email && !has_changed_buyer(newer)
-}
-
 /// Returns the path of a booking with its guest's token.
 pub(super) fn guest_path(order: &Order) -> String {
     format!("/bookings/{}?key={}", order.id, guest_tokens::encode(order.secret))
-}
-
-/// A buyer change revokes an order's token, so an older booking must not reveal the next one.
-fn has_changed_buyer(order: &Order) -> bool {
-    order.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::BuyerChanged { .. }))
 }

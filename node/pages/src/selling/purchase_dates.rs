@@ -9,10 +9,11 @@ use marquee_ledger::order::OrderStatus;
 use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::permissions::is_same_guest;
 use marquee_texts::Texts;
 
 use super::booking::{StatusBadge, order_status_badge};
-use super::exchange_review::{guest_path, is_same_guest};
+use super::exchange_review::guest_path;
 use crate::web::visit::PageContext;
 
 /// One row of `purchase_dates.html`.

@@ -39,7 +39,8 @@ impl SalesService {
             orders = vec![order.clone()];
         }
         orders.retain(|other| {
-            !other.is_card_sale() && (other.id == order.id || self.order_role(other, caller).is_some())
+            let caller = caller.within_purchase(std::slice::from_ref(order), other);
+            !other.is_card_sale() && (other.id == order.id || self.order_role(other, &caller).is_some())
         });
         self.sort_by_start(&mut orders);
         Ok(orders)

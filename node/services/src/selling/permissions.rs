@@ -1,6 +1,7 @@
 //! Authorization for viewing and changing orders and tickets.
 
 use marquee_ledger::command::{CancellingParty, Secret};
+use marquee_ledger::history::OrderAction;
 use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{AccountId, Order};
@@ -93,6 +94,15 @@ impl CallerCredentials {
     #[must_use]
     pub const fn from_claims(claims: &Claims) -> Self {
         Self { account: Some((claims.account, claims.roles)), token: None, ticket_token: None }
+    }
+
+    /// Returns the credentials for one order of a `purchase`. An exchange gives its order a new token, to which the
+    /// guest of an earlier order is entitled.
+    #[must_use]
+    pub fn within_purchase(self, purchase: &[Order], order: &Order) -> Self {
+        let entitles =
+            |own: &Order| self.token == Some(own.secret) && own.id < order.id && is_same_guest(own, order);
+        if purchase.iter().any(entitles) { Self { token: Some(order.secret), ..self } } else { self }
     }
 
     fn is_account(&self, account: Option<AccountId>) -> bool {
@@ -210,6 +220,17 @@ impl SalesService {
             None => self.is_buyer(order, asker),
         }
     }
+}
+
+/// Returns whether the token of `order` also entitles its guest to a `newer` order of the purchase.
+#[must_use]
+pub fn is_same_guest(order: &Order, newer: &Order) -> bool {
+    newer.buyer.account.is_none() && newer.buyer.email == order.buyer.email && !has_changed_buyer(newer)
+}
+
+/// A buyer change revokes an order's token, so an older booking must not reveal the next one.
+fn has_changed_buyer(order: &Order) -> bool {
+    order.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::BuyerChanged { .. }))
 }
 
 /// Returns the token for accepting a pending transfer, or `None` if there is none. It is derived from the
