@@ -4,8 +4,8 @@ use super::cards::{CardCause, missing};
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::card_products::CardProductKind;
 use crate::cards::{
-    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardStatus, CreditSource, PassTerms, RENEWAL_MS,
-    ReservedCards, Visit, secret_of_sale,
+    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardStatus, CreditSource, PassTerms, ReservedCards,
+    Visit, secret_of_sale,
 };
 use crate::command::Secret;
 use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
@@ -189,10 +189,8 @@ impl LedgerEntry<'_> {
             if event == CardEvent::Spent {
                 card.reservations.retain(|payment| payment.order != order.id);
                 self.tables.offices.delete_record::<ReservedCards>(office, order.id.0)?;
-            } else if event == CardEvent::Refunded
-                && card.expires_at_ms.is_some_and(|at_ms| at_ms <= self.at.now_ms)
-            {
-                card.expires_at_ms = Some(self.at.now_ms.saturating_add(RENEWAL_MS));
+            } else if event == CardEvent::Refunded {
+                card.renew(by, self.at.now_ms);
             } else if event == CardEvent::Issued && amount < 0 {
                 event = CardEvent::Withdrawn;
             }
@@ -206,13 +204,16 @@ impl LedgerEntry<'_> {
     }
 
     /// Derives new codes for an online order's cards from its new secret, because a stranger may have received the old ones.
+    /// Staff may be handing the order to another person, so its credit then keeps its code, which the order no longer shows.
     pub(super) fn rotate_card_codes(&mut self, order: &Order, by: Initiator) -> Result<(), FatalError> {
-        if !order.is_card_sale() || order.is_paid_at_counter() {
-            return Ok(());
-        }
-        for (index, _ticket) in order.valid_tickets() {
-            let id = CardId::sold_as(order.id.ticket(index as u8));
-            if let Some(card) = self.load_card(id)?.filter(|card| !card.is_replaced) {
+        let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
+        let funded =
+            purchase.card_totals().into_keys().filter(|key| key.0 == CardEvent::Issued && key.2 == order.id);
+        for (_event, id, _order) in funded {
+            let Some(card) = self.load_card(id)?.filter(|card| !card.is_replaced) else { continue };
+            if card.origin == CardOrigin::Credit && by != Initiator::Buyer {
+                self.save_card(&Card { is_replaced: true, ..card })?;
+            } else if !order.is_paid_at_counter() {
                 let cause = CardCause { order: Some(order.id), by, reason: "" };
                 self.replace_card_code(card, secret_of_sale(order.secret, id), cause)?;
             }

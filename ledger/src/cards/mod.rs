@@ -64,7 +64,7 @@ pub struct Card {
     pub expires_at_ms: Option<u64>,
     /// Whether staff have blocked the card.
     pub is_blocked: bool,
-    /// Whether staff have replaced the first code.
+    /// Whether the order's buyer may no longer see the code, because staff replaced it or the buyer of a credit's order.
     pub is_replaced: bool,
     pub(crate) credential: CardCredential,
     /// Generates the current code, unless that was imported or preprinted.
@@ -230,6 +230,17 @@ impl Card {
     #[must_use]
     pub fn suffix(&self) -> &str {
         &self.credential.suffix
+    }
+
+    /// Gives the holder time to spend a refund. One that Marquee grants, as for a canceled performance, also extends a card
+    /// that is about to expire. A buyer cannot revive a pass by canceling a visit.
+    pub(crate) fn renew(&mut self, by: Initiator, now_ms: u64) {
+        let may_revive = self.pass.is_none() || by != Initiator::Buyer;
+        if let Some(at_ms) = self.expires_at_ms
+            && (by == Initiator::System || (at_ms <= now_ms && may_revive))
+        {
+            self.expires_at_ms = Some(at_ms.max(now_ms.saturating_add(RENEWAL_MS)));
+        }
     }
 
     /// Returns the visits that count toward the limit per performance.

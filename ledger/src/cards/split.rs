@@ -1,7 +1,7 @@
 //! Dividing a sale among cards and one other payment. Quotes and orders use the same rule, online and at a till.
 //!
-//! 1. Passes pay first, for the most expensive tickets. Each such ticket is repriced to the visit's value plus its
-//!    surcharge. Fees stay.
+//! 1. Passes pay first, item by item, starting with an item's most expensive ticket. Each such ticket is repriced to the
+//!    visit's value plus its surcharge. Fees stay.
 //! 2. Gift cards pay in the order in which they were entered, for anything but cards.
 //! 3. Gift cards pay less if the rest would be below the gateway's minimum.
 

@@ -281,6 +281,47 @@ fn a_corrected_email_address_voids_the_code_that_a_stranger_received() {
     assert_eq!(shop.find(&resent.credential(""), true).unwrap().available, 5_000);
 }
 
+#[test]
+fn a_canceled_performance_extends_a_pass_but_its_holder_cannot_revive_it() {
+    let mut shop = Shop::new();
+    let passes = [1_000, 2_000].map(|valid_ms: u64| {
+        let mut terms = worth(2_000);
+        terms.pass = Some(PassTerms::new(1_000, 1));
+        terms.expires_at_ms = Some(fixture::START_MS + valid_ms);
+        shop.issue(terms)
+    });
+    let order = shop.buy(&[0], &passes[..1]).unwrap();
+    shop.buy(&[1], &passes[1..]).unwrap();
+    shop.0.now_ms += 1_000;
+    shop.cancel(order, CancellingParty::Buyer).unwrap();
+    shop.apply(Command::CancelPerformance { performance: PERFORMANCE, reason: String::new() }).unwrap();
+    shop.apply(Command::CancelOrders { performance: PERFORMANCE, limit: 9 }).unwrap();
+    assert_eq!(shop.card(passes[0]).status, CardStatus::Expired);
+    assert_eq!(shop.card(passes[1]).card.expires_at_ms, Some(shop.0.now_ms + RENEWAL_MS));
+}
+
+#[test]
+fn the_new_buyer_of_an_order_does_not_get_its_credit() {
+    let mut shop = Shop::new();
+    let order = shop.buy(&[0, 1], &[]).unwrap();
+    shop.capture(order, 2_000);
+    let request =
+        Cancellation { tickets: vec![order.ticket(0)], ..cancellation(order, CancellingParty::Seller) };
+    let source = Box::new(CreditSource::Cancellation(request));
+    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    let sent = shop.credential(shop.funded_by(order)[0]);
+    let change = BuyerChange {
+        order,
+        buyer: fixture::guest_buyer("bob"),
+        secret: Secret(8),
+        reason: String::new(),
+        by: Some(AccountId(5)),
+    };
+    shop.apply(Command::ChangeBuyer(change)).unwrap();
+    let state = shop.find(&sent, true).unwrap();
+    assert_eq!((state.available, state.card.code_for_buyer()), (1_000, None));
+}
+
 struct Shop(TestLedger);
 
 impl Shop {

@@ -3,7 +3,7 @@
 use super::draft::{Draft, LineId};
 use crate::cards::{CardPayment, CardRefund};
 use crate::change::OrderNotice;
-use crate::commerce::{Item, Movement, Tender};
+use crate::commerce::{Item, Movement};
 use crate::history::OrderAction;
 use crate::ids::CardId;
 use crate::order::{RefundId, RefundStatus};
