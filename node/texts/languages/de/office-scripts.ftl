@@ -156,6 +156,7 @@ office-refused-too-many-gift-cards = Pro Verkauf gelten höchstens fünf Gutsche
 office-refused-basket-limit = Ein Verkauf umfasst höchstens 20 Vorstellungen oder Karten und 200 Tickets.
 office-refused-package-incomplete = Das Abo ist unvollständig. Fügen Sie die übrigen Vorstellungen mit gleicher Anzahl und Art von Tickets hinzu.
 office-refused-renewal-closed = Diese Plätze wurden bereits verlängert oder freigegeben.
+office-refused-exchange-not-allowed = Mit einer Mehrfachkarte bezahlte Tickets lassen sich nicht umtauschen. Erstatten Sie sie zuerst und verkaufen Sie dann die neuen.
 office-refused-other-office = Das kann nur die Kasse der Spielstätte selbst.
 office-refused-drawer-short = So viel ist nicht in der Schublade. Legen Sie erst Geld ein.
 office-refused-cards-open = Es sind noch Kartenzahlungen offen. Bestätigen oder stornieren Sie erst jede davon.

@@ -158,6 +158,7 @@ office-refused-too-many-gift-cards = One sale can use up to five gift cards or p
 office-refused-basket-limit = One sale can have up to 20 performances or cards, and 200 tickets.
 office-refused-package-incomplete = The package is incomplete. Add its other performances, each with the same number and types of tickets.
 office-refused-renewal-closed = These seats were already renewed or released.
+office-refused-exchange-not-allowed = Tickets that a pass paid for cannot be exchanged. Refund them first, and then sell the new ones.
 office-refused-other-office = Only the venue’s own box office can do this.
 office-refused-drawer-short = There is not enough cash in the drawer. Add cash first.
 office-refused-cards-open = Card payments are still open. Confirm or void each of them first.

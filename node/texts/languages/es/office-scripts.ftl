@@ -156,6 +156,7 @@ office-refused-too-many-gift-cards = Una venta admite hasta cinco tarjetas regal
 office-refused-basket-limit = Una venta admite hasta 20 funciones o tarjetas y 200 entradas.
 office-refused-package-incomplete = El abono está incompleto. Añada las demás funciones, con el mismo número y tipo de entradas.
 office-refused-renewal-closed = Estos asientos ya se renovaron o se liberaron.
+office-refused-exchange-not-allowed = Las entradas pagadas con un bono no se pueden cambiar. Reembólselas primero y venda después las nuevas.
 office-refused-other-office = Esto solo puede hacerlo la taquilla del recinto.
 office-refused-drawer-short = No hay tanto en el cajón. Ingrese efectivo primero.
 office-refused-cards-open = Hay pagos con tarjeta pendientes. Confírmelos o anúlelos primero.
