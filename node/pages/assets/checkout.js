@@ -6,6 +6,7 @@ import { t } from "./texts.js";
 import { clock } from "./words.js";
 
 const TIMEOUT_MS = 15_000;
+const DETAILS_KEY = "marquee.buyer";
 
 let ticking = 0;
 const timer = document.querySelector("[data-testid=countdown]");
@@ -15,6 +16,26 @@ const extend = document.querySelector("[data-testid=extend]");
 if (extend instanceof HTMLButtonElement) {
   extend.type = "button";
   extend.addEventListener("click", () => extendHold(extend));
+}
+
+try {
+  if (document.querySelector("[data-testid=add-more]")) carryDetails();
+} catch {
+  // Without storage, the buyer types the details again.
+}
+
+/** Keeps the typed details while the buyer adds or removes a line. The tab's next checkout takes and deletes them. */
+function carryDetails() {
+  const fields = /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("#checkout-form :is([name=email], [name=name], [name=billing_address])")]);
+  const kept = new URLSearchParams(sessionStorage.getItem(DETAILS_KEY) ?? "");
+  sessionStorage.removeItem(DETAILS_KEY);
+  for (const field of fields) {
+    field.value ||= kept.get(field.name) ?? "";
+    if (field.value) field.closest("details")?.setAttribute("open", "");
+  }
+  const keep = () => sessionStorage.setItem(DETAILS_KEY, String(new URLSearchParams(fields.map(({ name, value }) => [name, value]))));
+  document.querySelector("#release-form")?.addEventListener("submit", keep);
+  document.querySelector("[data-testid=add-more]")?.addEventListener("click", keep);
 }
 
 /**

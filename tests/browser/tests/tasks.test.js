@@ -329,6 +329,8 @@ test("a theater with a hall publishes six performances with two ticket types and
     await chooseSeat(buyer.page);
     for (const [index, title] of ["The Seagull", "Ivanov"].entries()) {
       await buyer.page.waitForURL("**/checkout/**");
+      assert.equal(await buyer.page.getByLabel("Name").inputValue(), index === 0 ? "" : "Nina Novak");
+      await buyer.page.getByLabel("Name").fill("Nina Novak");
       await follow(buyer.page, "Add another performance");
       await buyer.page.getByTestId("held-reminder").getByRole("timer").waitFor();
       assert.equal(await buyer.page.getByTestId("basket-count").textContent(), String(index + 1));

@@ -11,6 +11,7 @@ use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::history::Actor;
 use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
+use marquee_services::selling::permissions::is_same_guest;
 use marquee_texts::FormattedTime;
 
 use super::order_summary::SummaryRow;
