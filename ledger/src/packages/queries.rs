@@ -73,6 +73,12 @@ impl Reader<'_> {
         self.read_office_record(performance.0, id.0)
     }
 
+    /// Returns whether a renewal was ordered, and its payment is outstanding.
+    pub fn renewal_awaits_payment(&self, renewal: &Renewal) -> Result<bool, FatalError> {
+        let Some(id) = renewal.holds.last() else { return Ok(false) };
+        Ok(self.hold(*id)?.is_some_and(|hold| hold.order.is_some()))
+    }
+
     /// Returns a renewal.
     pub fn renewal(&self, package: PackageId, id: RenewalId) -> Result<Option<Renewal>, FatalError> {
         self.read_office_record(package.0, id.0)

@@ -67,8 +67,11 @@ impl<'s> Season<'s> {
 }
 
 fn link_starting(page: &TestResponse, start: &str) -> String {
-    let mut links = body_text(page).split("href=\"").filter_map(|rest| rest.split('"').next());
-    links.find(|link| link.starts_with(start)).unwrap_or_else(|| panic!("{}", body_text(page))).to_owned()
+    let mut links = body_text(page).split('"');
+    links
+        .find(|link| link.starts_with(start))
+        .unwrap_or_else(|| panic!("{}", body_text(page)))
+        .replace("&#38;", "&")
 }
 
 /// Opens a page, and submits its form to the same URL.
@@ -130,13 +133,23 @@ async fn a_choice_is_held_only_after_its_last_step() {
     let mut guest = Browser::new(&show.house);
     let one_date = format!("{package}/seats?date={}", season.plays[1].1);
     assert_shows(&guest.get(&one_date).await, 200, &["Choose a date for 2 to 20 events", " selected>"]);
-    let first =
-        post(&mut guest, &format!("{one_date}&date={}", season.plays[0].1), &[("quantity", "2")]).await;
+    let seats = json!({"seats": [show.seat_id(0).await, show.seat_id(1).await]});
+    let picked = seats.to_string();
+    let first = post(
+        &mut guest,
+        &format!("{one_date}&date={}", season.plays[0].1),
+        &[("selection", picked.as_str())],
+    )
+    .await;
     let second = first.header("location");
     let uneven = post(&mut guest, second, &[("quantity", "1")]).await;
     assert!(body_text(&uneven).contains("package-incomplete") && body_text(&uneven).contains("2 × Adult"));
     assert_eq!(season.seats().await, "ffffffffff");
-    let held = post(&mut guest, second, &[("quantity", "2")]).await;
+    show.post(&format!("/v1/performances/{}/holds", season.plays[1].1), &[], &seats).await;
+    let lost = post(&mut guest, second, &[("quantity", "2")]).await;
+    assert_shows(&lost, 409, &["<h1>Medea</h1>", "Performance 2 of 2"]);
+    let again = link_starting(&lost, &format!("{package}/seats?"));
+    let held = post(&mut guest, &again, &[("quantity", "2")]).await;
     let booking = pay(&mut guest, &held, &["$144.00"]).await;
     assert_shows(&booking, 200, &["data-status=\"booked\""]);
     assert!(!body_text(&booking).contains("series-code"));

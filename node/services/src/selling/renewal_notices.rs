@@ -16,6 +16,7 @@ use marquee_state::organizations::{Capability, Permission};
 
 use super::use_cases::random_secret;
 use super::{SalesService, packages};
+use crate::office::read_ledger;
 use crate::quotas::Quotas;
 use crate::{Problem, RequestContext, kinds};
 
@@ -123,11 +124,7 @@ async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -
     let notices = if package.accepts_renewals(now_ms + REMINDER_MS + DAY_MS) { INVITED } else { REMINDED };
     let mut after = None;
     loop {
-        let mut batch = replica
-            .snapshot()?
-            .ledger()?
-            .renewals(package.id, after, RENEWALS_PER_STEP)
-            .map_err(Failure::from)?;
+        let mut batch = read_ledger(replica, |ledger| ledger.renewals(package.id, after, RENEWALS_PER_STEP))?;
         let Some(last) = batch.last() else { return Ok(()) };
         after = Some(last.id);
         batch.retain(|renewal| {
@@ -135,6 +132,9 @@ async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -
         });
         let mut emails = Vec::new();
         for renewal in &batch {
+            if read_ledger(replica, |ledger| ledger.renewal_awaits_payment(renewal))? {
+                continue;
+            }
             let about = match renewal.notices {
                 0 => ExtendedSubject::RenewalInvitation(package.id, renewal.id),
                 _invited => ExtendedSubject::RenewalReminder(package.id, renewal.id),

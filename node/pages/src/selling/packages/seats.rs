@@ -11,11 +11,13 @@ use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::basket::MAX_TICKETS;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::Selection;
 use marquee_ledger::packages::{MAX_SERIES_DATES, OfferPrice};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::Price;
 use marquee_ledger::{HoldId, PackageId};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::packages::{self, PackageHoldInput};
 use marquee_state::catalog::prices::PriceTable;
@@ -111,9 +113,15 @@ pub(crate) async fn submit_seats(
         progress.queue =
             redirect.headers().get(header::LOCATION).and_then(|path| path.to_str().ok()).map(str::to_owned);
     }
-    // Unless the buyer only has to wait, the seats of any step may have been sold meanwhile.
-    let must_wait = progress.queue.is_some() || problem.status() == StatusCode::TOO_MANY_REQUESTS;
-    progress.selections.truncate(if must_wait { progress.steps.len() - 1 } else { 0 });
+    if let Some(lost) = progress.find_lost_step(&page_context)? {
+        // That step becomes the last one, so the others stay complete.
+        progress.steps[lost..].rotate_left(1);
+        progress.selections.remove(lost);
+    } else if progress.queue.is_some() || problem.status() == StatusCode::TOO_MANY_REQUESTS {
+        progress.selections.pop();
+    } else {
+        progress.selections.clear();
+    }
     progress.show(&page_context, Some(&problem))
 }
 
@@ -160,6 +168,22 @@ impl<'p> Progress<'p> {
             selections.iter().map(|seats| ("seats", serde_json::to_string(seats).unwrap_or_default())),
         );
         format!("{path}?{}", query.finish())
+    }
+
+    /// Returns the first step with a chosen seat that is no longer free.
+    fn find_lost_step(&self, page_context: &PageContext) -> Result<Option<usize>, Problem> {
+        for (step, (date, selection)) in self.steps.iter().zip(&self.selections).enumerate() {
+            if let Selection::Seats(seats) = selection
+                && let Some(now) =
+                    read_ledger(&page_context.app.replica, |ledger| ledger.availability(date.performance.id))?
+                && seats
+                    .iter()
+                    .any(|(seat, _concession)| now.statuses.get(*seat as usize) != Some(&SeatStatus::Free))
+            {
+                return Ok(Some(step));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the ticket types of the first step, which all later ones must repeat.
