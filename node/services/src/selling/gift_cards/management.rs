@@ -72,7 +72,7 @@ impl VenueCards {
     /// Returns the card with the code `search`, or else the newest cards with that suffix and the next page's `before`.
     ///
     /// # Errors
-    /// If the caller may not view orders, or the venue does not respond.
+    /// If the caller may not refund, or the venue does not respond.
     #[compile_once]
     pub async fn find(
         &self,
@@ -81,7 +81,7 @@ impl VenueCards {
         before: Option<CardId>,
         limit: usize,
     ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
-        self.authorize(context, Permission::ViewOrders)?;
+        self.authorize(context, Permission::Refund)?;
         if let Some(code) = CardCode::parse(search) {
             let selection = CardSelection::Code { entered: code.credential(""), is_online: false };
             let mut cards = query_cards(context.replica(), self.venue, selection).await?.cards;
