@@ -348,7 +348,7 @@ fn build_review(
         tickets: ids.join(" "),
         confirm_label: match preview.payouts.as_slice() {
             _ if selection.is_credit => localizer.t("cards-refund-as-credit"),
-            [(Payout::Gateway, _)] if preview.cards.is_empty() => {
+            [(Payout::Gateway, _)] if preview.cards.is_empty() && !order.is_card_sale() => {
                 localizer.with("till-refund-card", "amount", &money(expected))
             }
             _ if expected > 0 => localizer.with("org-refund-confirm", "amount", &money(expected)),
