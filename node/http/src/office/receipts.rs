@@ -593,6 +593,7 @@ async fn export_session_csv(
     let session = load_receipt(&app, till, last)?.0.session;
     let written = tokio::task::spawn_blocking(move || {
         let mut lines = Vec::new();
+        let mut has_cards = false;
         let mut up_to = last;
         while let Some(number) =
             read_ledger(&app.replica, |ledger| ledger.receipt_numbers(till, up_to, 1))?.pop()
@@ -602,10 +603,17 @@ async fn export_session_csv(
             if body.session != session {
                 break;
             }
+            has_cards |= !body.cards.is_empty();
             lines.push(body.into_csv_row());
         }
         lines.push(TillReceiptBody::CSV_COLUMNS.map(str::to_owned));
-        Ok::<_, Problem>(format!("\u{feff}{}", csv_table::serialize_records(lines.into_iter().rev())))
+        let records = lines.into_iter().rev();
+        let table = if has_cards {
+            csv_table::serialize_records(records)
+        } else {
+            csv_table::serialize_records(records.map(|[columns @ .., _gift_cards]: [String; 23]| columns))
+        };
+        Ok::<_, Problem>(format!("\u{feff}{table}"))
     });
     let headers = [
         (header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),

@@ -55,5 +55,5 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
     assert_eq!(closing["sums"]["tickets_sold"], 2);
     assert_eq!(printed_code(&printout(&clerk, office, 3).await), None);
     let export = clerk.send("GET", &till_path(office, "/receipts/5/session.csv"), Value::Null).await;
-    assert!(export.status == 200 && !body_text(&export).contains(code));
+    assert!(body_text(&export).contains(",tax,gift_cards") && !body_text(&export).contains(code));
 }
