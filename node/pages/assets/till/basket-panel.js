@@ -5,10 +5,8 @@ import { aside, button, entry, explain, notice, row, select } from "../office/fo
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { reserve } from "./bookings.js";
-import { askGiftCard, refundToCredit } from "./gift-cards.js";
 import { dueLabel, pay, payLabel, voidSale } from "./payment.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
-import { askProduct } from "./products.js";
 import { returnLabel } from "./purchase.js";
 import { receiptTitle, tenderLabel } from "./receipts.js";
 import { usedWords } from "./returns.js";
@@ -38,9 +36,12 @@ export class BasketPanel {
     this.options = button(t("till-options"), () => askOptions(counter), { key: "E" });
     this.reserve = button(t("till-reserve"), () => reserve(counter), { key: "R" });
     this.reserve.hidden = counter.till.office.branch !== null;
-    this.add = button(t("till-add"), () => askProduct(counter), { key: "N" });
-    this.giftCard = button(t("till-gift-card"), () => askGiftCard(counter), { key: "G" });
-    this.credit = button(t("till-to-credit"), () => refundToCredit(counter));
+    // A plain sale does not wait for these. Loading them on first use would drop the start of a scanned code.
+    const products = import("./products.js");
+    const giftCards = import("./gift-cards.js");
+    this.add = button(t("till-add"), async () => (await products).askProduct(counter), { key: "N" });
+    this.giftCard = button(t("till-gift-card"), async () => (await giftCards).askGiftCard(counter), { key: "G" });
+    this.credit = button(t("till-to-credit"), async () => (await giftCards).refundToCredit(counter));
     this.clear = button(t("till-clear"), () => counter.basket.clear(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
       make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), row(this.add, this.clear)),
