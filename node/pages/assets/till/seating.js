@@ -9,9 +9,9 @@ import { t } from "../texts.js";
 import { list } from "../words.js";
 import { showSeatOwner } from "./bookings.js";
 import { keep } from "./connection.js";
-import { Stock } from "./stock.js";
 
 /** @import { Package, Performance, Place } from "../office/shapes.js" */
+/** @import { Stock } from "./stock.js" */
 
 /** More dates are found by typing. */
 const DATES_SHOWN = 30;
@@ -59,7 +59,7 @@ export class Seating {
     try {
       const source = till.office.branch === null
         ? new HallMap(series ? null : date.id, await till.connection.read(`/v1/performances/${date.id}/seats`), on)
-        : await Stock.read(till, date, on);
+        : await (await import("./stock.js")).Stock.read(till, date, on);
       const others = await Promise.all((series?.performance_ids.slice(1) ?? []).map((id) => till.connection.read(`/v1/performances/${id}/seats`)));
       if (opening !== this.#openings) return;
       this.source = source;
