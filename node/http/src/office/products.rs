@@ -22,7 +22,6 @@ use crate::catalog::halls::run_blocking;
 use crate::extract::{Json, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::bookings::validate_line;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
@@ -81,7 +80,7 @@ struct RenewalSearch {
     /// The package to renew.
     #[param(value_type = String)]
     package_id: PackageId,
-    /// Words from the subscriber's name or e-mail address.
+    /// Words from the subscriber's name or e-mail address. Only the first 100 characters count.
     q: Option<String>,
 }
 
@@ -207,7 +206,7 @@ async fn find_till_renewals(
     page: Pagination,
 ) -> Result<axum::Json<PagedList<TillRenewal>>, Problem> {
     let venue = own_venue(&at)?;
-    let words = validate_line(&q.unwrap_or_default(), "/q", NAME_CHARS_MAX)?;
+    let words: String = q.unwrap_or_default().chars().take(NAME_CHARS_MAX).collect();
     let package = read_ledger(&at.app.replica, |ledger| ledger.package(package_id))?;
     let performance = package
         .filter(|package| package.id.partition() == venue)
