@@ -166,8 +166,9 @@ async fn a_guest_pays_for_a_basket() {
     let basket = shop.get("/basket").await;
     let page = shop.follow(&basket).await;
     let holds = field_value(&page, "holds");
-    let paid =
-        crate::checkout_page::submit(&mut shop, &page, basket.header("location"), &[("holds", &holds)]).await;
+    let form =
+        [("holds", holds.as_str()), ("method", "card_ok"), ("email", "ada@example.com"), ("name", "Ada")];
+    let paid = shop.submit_once(&page, basket.header("location"), &form).await;
     assert_eq!(body_text(&shop.follow(&paid).await).matches("data-testid=\"purchase-date\"").count(), 2);
     fixture.close().await;
 }
