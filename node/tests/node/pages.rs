@@ -63,14 +63,7 @@ impl<'h> Browser<'h> {
             ["marquee_guest", "marquee_access"].iter().any(|name| unanswered.cookies.contains_key(*name));
         if has_identity && repeated_forms::must_replay(path, &first) {
             let second = unanswered.submit_once(page, path, fields).await;
-            if self.host == "localhost" {
-                repeated_forms::assert_same_outcome(path, &first, &second);
-            } else {
-                // A seller's host encrypts cookies, so their values differ in each response.
-                assert_eq!(second.status, first.status, "{path}");
-                assert_eq!(second.header("location"), first.header("location"), "{path}");
-                assert!(unanswered.cookies.keys().eq(self.cookies.keys()), "{path}");
-            }
+            repeated_forms::assert_same_outcome(path, &first, &second);
         }
         first
     }

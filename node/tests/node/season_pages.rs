@@ -7,7 +7,7 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::baskets::add_play;
-use crate::checkout_page::{assert_shows, submit};
+use crate::checkout_page::assert_shows;
 use crate::host_fixture::give_host;
 use crate::organizer::organizer_browser;
 use crate::pages::{Browser, body_text, field_value};
@@ -87,7 +87,15 @@ async fn pay(browser: &mut Browser<'_>, held: &TestResponse, parts: &[&str]) -> 
     assert_shows(&page, 200, parts);
     let checkout = held.header("location").split('?').next().unwrap();
     let holds = field_value(&page, "holds");
-    let paid = submit(browser, &page, checkout, &[("holds", holds.as_str())]).await;
+    let total = field_value(&page, "expected_total");
+    let form = [
+        ("holds", holds.as_str()),
+        ("expected_total", total.as_str()),
+        ("method", "card_ok"),
+        ("email", "ada@example.com"),
+        ("name", "Ada"),
+    ];
+    let paid = Box::pin(browser.submit_once(&page, checkout, &form)).await;
     Box::pin(browser.follow(&paid)).await
 }
 
