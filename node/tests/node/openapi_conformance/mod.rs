@@ -57,7 +57,6 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("PerformanceForm/on_sale_until", "the date must exist, and the sale must end after it starts"),
     ("PromoCodeForm", "discount, limits, venue and currency depend on each other and on the event"),
     ("CardProductForm/currency", "the currency must be in circulation"),
-    ("GiftCardForm", "the currency must exist and limits the amount, and the expiry must be in the future"),
     ("PackageForm", "the performances must exist, and determine the possible prices and minimum"),
     ("PackagePriceForm", "the performances must sell the category and concession"),
     ("RenewalForm", "the previous package must be a series of the same venue"),
