@@ -38,4 +38,4 @@ till-redeem = Redeem
 till-sum-gift-cards = Gift cards and passes
 till-refund-to-gift-card = Refund to the gift card or pass
 till-to-credit = Refund to credit
-till-to-credit-words = The till prints a new code for the credit. Any part that a gift card or pass paid goes back to it.
+till-to-credit-words = The till prints a new code for the credit. An amount paid with a gift card or pass is refunded to that card or pass.
