@@ -55,19 +55,20 @@ impl Recording {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/recorded")
     }
 
-    /// Unpacks the recording with this name for every data format. `prices` exists from format 13 on, and `money` and
-    /// `books` for the formats whose rules for money differ.
-    fn unpack_all(name: &'static str) -> impl Iterator<Item = Self> {
-        let formats = fs::read_dir(Self::directory()).unwrap().map(|format| format.unwrap().path());
-        let first = if name == "prices" { 13 } else { 1 };
-        let number = |format: &Path| format.file_name()?.to_str()?.parse::<u32>().ok();
-        let formats = formats.filter(|format| number(format).is_some_and(|number| number >= first));
-        let formats = formats.filter(|format| {
-            !matches!(name, "money" | "books") || format.join(format!("{name}.json")).exists()
-        });
-        let found: Vec<_> = formats.collect();
+    /// Unpacks the recordings of the selected stories for every data format, one at a time.
+    fn unpack_all(is_selected: fn(&str) -> bool) -> impl Iterator<Item = Self> {
+        let list = |folder: &Path| fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+        let mut found = BTreeSet::new();
+        for format in list(&Self::directory()).filter(|path| path.is_dir()) {
+            let story = |file: PathBuf| Some(file.file_name()?.to_str()?.split_once('.')?.0.to_owned());
+            let stories: BTreeSet<String> = list(&format).filter_map(story).collect();
+            let is_complete = stories.contains("lone") && stories.contains("cluster");
+            assert!(is_complete, "{} lacks a story that every release can record", format.display());
+            let selected = stories.into_iter().filter(|name| !name.is_empty() && is_selected(name));
+            found.extend(selected.map(|name| (format.clone(), name)));
+        }
         assert!(!found.is_empty(), "no recordings found");
-        found.into_iter().map(move |format| Self::unpack(&format, name))
+        found.into_iter().map(|(format, name)| Self::unpack(&format, &name))
     }
 
     fn unpack(format: &Path, name: &str) -> Self {
@@ -206,9 +207,7 @@ fn replay_log(of: &str, settings: &Settings, group: GroupId, log: &LogContents) 
 
 #[test]
 fn recorded_logs_replay_to_the_same_hashes() {
-    for recording in
-        ["lone", "cluster", "prices", "money", "books"].into_iter().flat_map(Recording::unpack_all)
-    {
+    for recording in Recording::unpack_all(|_story| true) {
         let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
         for node in recording.nodes() {
             let of = format!("{}, {node}", recording.name);
@@ -419,7 +418,7 @@ fn assert_json_contains(at: &str, was: &Value, is: &Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn standalone_node_recovers_data_of_earlier_releases() {
-    let unpack = || ["lone", "prices"].into_iter().flat_map(Recording::unpack_all);
+    let unpack = || Recording::unpack_all(|story| matches!(story, "lone" | "prices" | "season" | "cards"));
     for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
     }
@@ -430,7 +429,8 @@ async fn cluster_recovers_data_of_earlier_releases() {
     // The recorded nodes use fixed ports, so a file lock prevents concurrent runs.
     let turn = File::create(std::env::temp_dir().join("marquee-recorded-cluster.lock")).unwrap();
     let turn = tokio::task::spawn_blocking(move || turn.lock().map(|()| turn)).await.unwrap().unwrap();
-    for (looked_at, recording) in Recording::unpack_all("cluster").zip(Recording::unpack_all("cluster")) {
+    let unpack = || Recording::unpack_all(|story| story == "cluster");
+    for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
     }
     drop(turn);
