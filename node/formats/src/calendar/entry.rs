@@ -62,7 +62,13 @@ pub(super) fn import(
         if let Err((line, words)) = reader.read(entry, intake) {
             intake.add_error(&position(line.number, &line.name), words);
         }
-        if intake.should_stop() || reader.occurrences.len() > intake.performances_max() {
+        // Resolving each date's terms takes most of the time, so check the count first.
+        if let Some(excess) = reader.occurrences.get(intake.performances_max()) {
+            let detail = intake.too_many_performances();
+            intake.add_error(&position(excess.line, ""), detail);
+            return;
+        }
+        if intake.should_stop() {
             break;
         }
     }

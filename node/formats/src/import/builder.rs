@@ -209,6 +209,10 @@ impl<'k> ImportBuilder<'k> {
         if self.is_upload() { UPLOAD_ITEMS_MAX } else { PERFORMANCES_MAX }
     }
 
+    pub(crate) fn too_many_performances(&self) -> String {
+        format!("at most {} performances can be imported at once: split the file", self.performances_max())
+    }
+
     /// Counts data that a parser keeps toward the size to which an upload may expand.
     pub(crate) fn charge(&mut self, data: &dyn fmt::Debug) {
         self.scope.charge(data);

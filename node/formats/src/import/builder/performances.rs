@@ -30,11 +30,9 @@ impl ImportBuilder<'_> {
         if self.is_over_upload_limit() {
             return Ok(());
         }
-        let max = self.performances_max();
-        if self.checked.performances.len() >= max {
+        if self.checked.performances.len() >= self.performances_max() {
             // Report the limit only once.
-            let detail = format!("at most {max} performances can be imported at once: split the file");
-            let fault = FieldFault { pointer: String::new(), detail };
+            let fault = FieldFault { pointer: String::new(), detail: self.too_many_performances() };
             return if std::mem::replace(&mut self.is_cut, true) { Ok(()) } else { Err(vec![fault]) };
         }
         let (zone, mut faults) = (self.time_zone(parsed.hall).clone(), FieldFaults::default());
