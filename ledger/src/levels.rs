@@ -162,6 +162,9 @@ pub const RECOVERED_EXTRAS: Level = Level(19);
 /// can be reversed, a till can settle a balance, and an exchange's price includes all add-ons that it moves or ends.
 pub const PURCHASE_CORRECTIONS: Level = Level(20);
 
+/// From this feature level on, deleting a performance hides it if all its orders belong to undone imports.
+pub(crate) const HIDDEN_PERFORMANCES: Level = Level(20);
+
 /// From this feature level on, performances can be sold in [packages](crate::packages).
 pub const PACKAGES: Level = Level(20);
 

@@ -498,6 +498,15 @@ impl<'t> Reader<'t> {
         Ok(first_order.transpose()?.is_some())
     }
 
+    /// Returns whether a performance has orders, and all of them belong to undone imports.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn has_only_undone_orders(&self, id: PerformanceId) -> Result<bool, FatalError> {
+        let index = self.state.open_table(self.names.performance_orders())?;
+        has_only_undone_orders(&index, id, &|order| self.order(order))
+    }
+
     /// Returns the logged gateway calls and events of an order, oldest first.
     ///
     /// # Errors
@@ -593,4 +602,23 @@ impl<'t> Reader<'t> {
         // While a venue is migrating here, its counts may not have arrived yet.
         Ok(Some((offer, header.unwrap_or_default())))
     }
+}
+
+/// Reads the newest order first, because a sale or a repeated import usually follows an undo.
+pub(crate) fn has_only_undone_orders(
+    index: &impl ReadableTable<&'static PairKey, ()>,
+    performance: PerformanceId,
+    read_order: &dyn Fn(OrderId) -> Result<Option<Order>, FatalError>,
+) -> Result<bool, FatalError> {
+    let first = order_key(performance, OrderId(0));
+    let last = order_key(performance, OrderId(u128::MAX));
+    let mut has_orders = false;
+    for row in index.range::<&PairKey>(&first..=&last)?.rev() {
+        let id = OrderId(split_pair(row?.0.value()).1);
+        if !read_order(id)?.is_some_and(|order| order.is_undone_import()) {
+            return Ok(false);
+        }
+        has_orders = true;
+    }
+    Ok(has_orders)
 }

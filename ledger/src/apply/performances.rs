@@ -19,6 +19,7 @@ use crate::layout::{Layout, SeatIndex};
 use crate::migration::ClaimRecord;
 use crate::office::OfficeRefusal;
 use crate::office::rows::{OfficeRows, group_scope};
+use crate::read::has_only_undone_orders;
 use crate::refusal::Refusal;
 use crate::sandbox::SoldKilledSeats;
 use crate::tables::{
@@ -178,6 +179,19 @@ impl LedgerEntry<'_> {
         }
         self.changes.push(Change::Performance(performance));
         Ok(Outcome::Done)
+    }
+
+    /// Returns whether the orders of undone imports are all that prevents a performance's withdrawal.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn may_hide(&self, performance: PerformanceId) -> Result<bool, FatalError> {
+        Ok(self.level >= levels::HIDDEN_PERFORMANCES
+            && has_only_undone_orders(&self.tables.performance_orders, performance, &|id| {
+                tables::read_order(&*self.tables.orders, id)
+            })?
+            && !self.is_allotted(performance)?
+            && ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty())
     }
 
     pub(super) fn cancel_performance(&mut self, performance: PerformanceId, reason: &str) -> CommandResult {

@@ -14,6 +14,7 @@ use marquee_state::organizations::{Permission, Resource};
 use serde_json::{Value, json};
 
 use crate::email_verification::confirm_email;
+use crate::import_files;
 use crate::import_limits::{self, build_workbook};
 use crate::organization_status::Seller;
 use crate::pages::Browser;
@@ -263,6 +264,38 @@ async fn import_that_runs_out_of_time_continues_under_its_id() {
     assert_eq!((last.id, counts(&last)), (first.id, (true, 150, 0)));
     assert_eq!(last.report.amounts.values().sum::<i64>(), 150 * 900);
     assert_eq!(show.seat_statuses().await.1, 25);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn performance_is_deletable_once_its_import_is_undone() {
+    let show = SalesFixture::open().await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let owner = [("authorization", bearer.as_str())];
+    let hall = import_files::import_defaults(&show).await.hall.unwrap();
+    let query = format!("event={}&hall={hall}", show.event);
+    let program = "key,starts_at,currency,prices\ngala,2198-05-07 19:30,USD,45\n";
+    import_files::upload(&show, &bearer, &query, program).await;
+    let catalog = show.house.app.replica.catalog_cache();
+    let listed = || catalog.read().performances_of(show.event).map(|known| known.id).max().unwrap();
+    let id = listed();
+    let path = format!("/v1/performances/{id}");
+    let import = send(&show, ORGANIZER, "POST", &format!("?performance={id}"), FILE).await.json();
+    show.send("DELETE", &path, &owner, &Value::Null).await.assert_problem(409, "has-orders");
+
+    assert_eq!(undo(&show, ORGANIZER, &import).await.json()["status"], "undone");
+    assert!(show.house.app.selling.is_performance_deletable(id).unwrap());
+    assert_eq!(show.send("DELETE", &path, &owner, &Value::Null).await.status, 204);
+    assert_ne!(listed(), id);
+    assert_eq!(show.get(&path, &[]).await.status, 404);
+    let orders =
+        show.house.app.replica.snapshot().unwrap().ledger().unwrap().performance_orders(id, None, 1).unwrap();
+    assert_eq!(show.get(&format!("/v1/bookings/{}", orders[0].id), &owner).await.status, 200);
+
+    // The key and the hall's time are free again.
+    let again = import_files::upload(&show, &bearer, &query, program).await.json();
+    assert_eq!(again["changes"][0]["action"], "create", "{again}");
+    assert!(listed() > id);
     show.close().await;
 }
 

@@ -701,7 +701,7 @@ async fn update_performance(
 
 /// Delete a performance
 ///
-/// Possible only if it never had an order. Otherwise, cancel it.
+/// Possible only if it never had an order, or if all its orders belong to undone imports. Otherwise, cancel it.
 #[utoipa::path(
     operation_id = "delete_performance",
     delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The performance's id")),

@@ -43,7 +43,7 @@ impl CatalogWriter {
             }
             if !performances.is_empty() {
                 // The event's deletion checks this node's catalog, which lags behind other groups.
-                let are_gone = |catalog: &CatalogIndex| catalog.performances_of(event).next().is_none();
+                let are_gone = |catalog: &CatalogIndex| !has_performances(catalog, event);
                 self.replica.context().await_catalog(&are_gone).await;
             }
         }
@@ -64,7 +64,8 @@ impl CatalogWriter {
             {
                 return Ok(Vec::new());
             }
-            catalog.performances_of(event).map(|performance| performance.id).collect()
+            let listed = catalog.performances_of(event).map(|performance| performance.id);
+            listed.chain(catalog.hidden_performances(event)).collect()
         };
         if performances.len() > PERFORMANCES_MAX {
             return Err(Problem::new(kinds::HAS_PERFORMANCES));
@@ -97,4 +98,8 @@ impl CatalogWriter {
         let performance = replica.snapshot()?.ledger()?.performance(id)?;
         Ok(performance.is_some_and(|performance| performance.has_orders))
     }
+}
+
+pub(super) fn has_performances(catalog: &CatalogIndex, event: EventId) -> bool {
+    catalog.performances_of(event).next().is_some() || catalog.hidden_performances(event).next().is_some()
 }

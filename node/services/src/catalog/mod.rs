@@ -411,7 +411,7 @@ impl CatalogWriter {
                 let known = index.event_or_draft(*event).map(|event| event.stamp.version);
                 // A version conflict takes precedence over this error.
                 let is_current = version.is_none() || *version == known;
-                if is_current && index.performances_of(*event).next().is_some() {
+                if is_current && deletion::has_performances(&index, *event) {
                     return Err(Refusal::HasPerformances.into());
                 }
             }

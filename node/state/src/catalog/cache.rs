@@ -19,6 +19,7 @@ mod drafts;
 mod entities;
 mod event_scopes;
 mod guard;
+mod hidden;
 mod late_sales;
 mod listings;
 mod ranges;
@@ -158,7 +159,9 @@ impl CatalogCache {
         for (change, extension, record_extension) in changes {
             // Timing decides which reader applies a change, so its rows must not count for that reader.
             let _attribution = row_counter(&change).enter();
-            if index.apply_product_change(&change, record_extension.as_deref()) {
+            if index.apply_product_change(&change, record_extension.as_deref())
+                || index.apply_hiding(&change, record_extension.as_deref())
+            {
                 continue;
             }
             if let Change::Organization(record) = &change {
@@ -229,6 +232,7 @@ pub struct CatalogIndex {
     pub(super) words: words::WordIndex,
     card_products: card_products::CardProducts,
     drafts: drafts::Drafts,
+    hidden: BTreeMap<PerformanceId, Arc<Performance>>,
     /// The extensions of events and performances, by id.
     extensions: BTreeMap<u128, Arc<RecordExtension>>,
     halls: EntityMap<HallId, Arc<Hall>>,

@@ -78,6 +78,14 @@ pub trait LedgerAccess {
         Ok(false)
     }
 
+    /// Returns whether the orders of undone imports are all that prevents a performance's deletion.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    fn may_hide(&self, _performance: PerformanceId) -> Result<bool, FatalError> {
+        Ok(false)
+    }
+
     /// Replaces a performance's quantity limits. Call it after the ledger has accepted the terms, if the old or the new
     /// limits are not empty. The ledger cannot refuse. The default is for a ledger that stores no limits.
     ///
@@ -770,12 +778,33 @@ impl ApplyContext<'_, '_> {
         let performance: Performance =
             self.tables.performances.get(id.0)?.ok_or(Refusal::UnknownPerformance)?;
         self.check_owner_and_version(&performance.stamp, version)?;
+        if self.sales.may_hide(id)? {
+            return self.hide_performance(performance);
+        }
         self.apply_to_ledger(marquee_ledger::Command::WithdrawPerformance { performance: id })?;
         self.remove_external_key(EntityKind::Performance, &performance.stamp)?;
         self.tables.unlink_child(performance.event.0, id.0)?;
         self.tables.unlink_child(performance.hall.0, id.0)?;
         self.tables.performances.remove(id.0)?;
         self.changes.push(Change::PerformanceGone(id));
+        Ok(Outcome::Deleted)
+    }
+
+    /// Keeps the record, because the accounting journal refers to its orders. The cancellation ends the sale, frees the
+    /// hall and rejects later edits. It notifies no buyer, because no ticket is valid.
+    fn hide_performance(&mut self, mut performance: Performance) -> Result<Outcome, ApplyError> {
+        let id = performance.id;
+        self.apply_to_ledger(marquee_ledger::Command::CancelPerformance {
+            performance: id,
+            reason: String::new(),
+        })?;
+        self.remove_external_key(EntityKind::Performance, &performance.stamp)?;
+        performance.stamp.key = None;
+        performance.status = PerformanceStatus::Cancelled;
+        let mut extension = self.tables.performances.extension(id.0)?.unwrap_or_default();
+        extension.is_hidden = true;
+        self.tables.performances.put_extension(id.0, &extension)?;
+        self.put_performance(performance)?;
         Ok(Outcome::Deleted)
     }
 

@@ -476,6 +476,10 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         Ok(self.0.apply(&Request { key: None, command })?.result)
     }
 
+    fn may_hide(&self, performance: marquee_ledger::PerformanceId) -> Result<bool, FatalError> {
+        self.0.may_hide(performance)
+    }
+
     fn limit_quantities(
         &mut self,
         performance: marquee_ledger::PerformanceId,

@@ -160,7 +160,7 @@ org-performance-new = Neuer Termin
 org-performance-make = In den Verkauf geben
 org-performance-edit = Zeiten, Preise und Bedingungen
 org-performance-delete = Termin entfernen
-org-performance-delete-words = Niemand hat etwas bestellt, also kann er endgültig entfernt werden.
+org-performance-delete-words = Niemand hat Tickets dafür, also kann er endgültig entfernt werden.
 org-performances-made = { $count ->
     [one] Ein Termin wurde angelegt.
    *[other] { $count } Termine wurden angelegt.

@@ -160,7 +160,7 @@ org-performance-new = New performance
 org-performance-make = Put on sale
 org-performance-edit = Times, prices and terms
 org-performance-delete = Delete this performance
-org-performance-delete-words = It has no orders, so it can be permanently deleted.
+org-performance-delete-words = Nobody has tickets for it, so it can be permanently deleted.
 org-performances-made = { $count ->
     [one] One performance was created.
    *[other] { $count } performances were created.

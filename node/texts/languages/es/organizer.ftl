@@ -160,7 +160,7 @@ org-performance-new = Nueva función
 org-performance-make = Ponerla a la venta
 org-performance-edit = Horarios, precios y condiciones
 org-performance-delete = Eliminar la función
-org-performance-delete-words = Nadie ha pedido nada, así que se puede eliminar para siempre.
+org-performance-delete-words = Nadie tiene entradas, así que se puede eliminar para siempre.
 org-performances-made = { $count ->
     [one] Se creó una función.
    *[other] Se crearon { $count } funciones.

@@ -243,13 +243,15 @@ impl SalesService {
         fetch_revenue(self.0.replica.clone(), vec![performance]).await
     }
 
-    /// Returns whether a performance is scheduled and has never had an order, so that it can be deleted.
+    /// Returns whether a performance can be deleted: it is scheduled and has never had an order, or all its orders
+    /// belong to undone imports.
     ///
     /// # Errors
     /// If storage fails.
     pub fn is_performance_deletable(&self, performance: PerformanceId) -> Result<bool, Failure> {
         let sold = self.ledger_performance(performance)?;
-        Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled))
+        Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled)
+            || self.0.replica.snapshot()?.ledger()?.has_only_undone_orders(performance)?)
     }
 }
 

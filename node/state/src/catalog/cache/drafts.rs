@@ -78,18 +78,22 @@ impl CatalogIndex {
         found
     }
 
-    /// Returns a performance even if it is undated or its event is a draft. Show the result only to its owner.
+    /// Returns a performance even if it is undated, hidden or part of a draft. Show the result only to its owner.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
-        self.performances.get(&id).or_else(|| self.card_products.performance(id))
+        self.performances
+            .get(&id)
+            .or_else(|| self.card_products.performance(id))
+            .or_else(|| self.hidden.get(&id))
     }
 
-    /// Returns whether a performance is dated, and neither planned nor part of a draft.
+    /// Returns whether a performance is dated, and not planned, hidden or part of a draft.
     #[must_use]
     pub fn is_published(&self, performance: &Performance) -> bool {
         !performance.is_undated()
             && !performance.schedule.is_planned()
             && self.draft(performance.event).is_none()
+            && !self.hidden.contains_key(&performance.id)
     }
 
     /// Iterates over the performances of an event or draft that start at or after `from_ms`, except planned ones.

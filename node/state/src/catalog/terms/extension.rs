@@ -33,6 +33,10 @@ pub struct RecordExtension {
     #[stored(since = 20)]
     #[serde(default)]
     pub card_product: Option<Arc<CardProduct>>,
+    /// Whether the performance was deleted, and is kept only for the orders of an undone import.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub is_hidden: bool,
 }
 
 /// A performance's own input to the resolver.
@@ -55,6 +59,7 @@ impl RecordExtension {
         self.layer.is_none()
             && self.inheritance.is_none()
             && self.card_product.is_none()
+            && !self.is_hidden
             && self.limits.is_empty()
             && self.venue_update.is_none()
     }
