@@ -98,7 +98,7 @@ pub(super) fn format_lost_payments(recoveries: &[Recovery], lost: &[LostPaymentB
     if !recoveries.is_empty() {
         let rows = recoveries.iter().map(|Recovery { payment, result }| {
             let state = match (result.outcome.as_str(), &result.reason) {
-                ("refunded_at_gateway", _) => "refunded without an e-mail: contact the buyer".to_owned(),
+                ("refunded_at_gateway", None) => "refunded without an e-mail: contact the buyer".to_owned(),
                 (outcome, Some(reason)) => format!("{}: {reason}", outcome.replace('_', " ")),
                 (outcome, None) => outcome.replace('_', " "),
             };

@@ -98,12 +98,13 @@ pub(super) struct PaymentRecoveryForm {
 /// The result of a decision on a lost payment.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct PaymentRecoveryBody {
-    /// `rebooked`, `refunded`, `refunded_at_gateway` (without an order or an e-mail to the buyer), `not_lost`,
+    /// `rebooked`, `refunded`, `refunded_at_gateway` (without an order), `not_lost`,
     /// `not_rebooked` or `not_refunded` (the order belongs to an open discarded change).
     #[schema(example = "rebooked")]
     pub outcome: String,
     /// For `not_rebooked` and `not_refunded`, the reason. For `rebooked` and `refunded`, a warning if no
-    /// organization uses the account.
+    /// organization uses the account. For `refunded_at_gateway`, a note that the buyer was e-mailed; if it is null,
+    /// contact the buyer.
     pub reason: Option<String>,
 }
 
@@ -135,8 +136,11 @@ pub(super) async fn recover_payment(
             Some("the archive has this booking; adopt or dismiss its discarded change first".to_owned());
         return Ok(axum::Json(PaymentRecoveryBody { outcome: "not_refunded".to_owned(), reason }));
     }
-    let outcome =
-        app.outbox.recover_account_payment(gateway, account, intent, rebooks).await.map_err(to_problem)?;
+    let outcome = app
+        .outbox
+        .recover_account_payment(gateway, account, intent.clone(), rebooks)
+        .await
+        .map_err(to_problem)?;
     tracing::warn!(account = %by.account, intent = %form.intent, ?outcome, "operator resolved a lost payment");
     let unlinked = account.filter(|account| !app.outbox.is_account_linked(gateway, account));
     let warning = unlinked.map(|account| {
@@ -145,7 +149,14 @@ pub(super) async fn recover_payment(
     let (outcome, reason) = match outcome {
         RecoveryOutcome::Rebooked => ("rebooked", warning),
         RecoveryOutcome::Refunded => ("refunded", warning),
-        RecoveryOutcome::RefundedAtGateway => ("refunded_at_gateway", None),
+        RecoveryOutcome::RefundedAtGateway => {
+            let queued = Box::pin(app.outbox.announce_direct_refund(gateway, account, intent)).await;
+            let is_emailed = queued.unwrap_or_else(|error| {
+                tracing::warn!(intent = %form.intent, %error, "failed to queue the e-mail about a refund; contact the buyer");
+                false
+            });
+            ("refunded_at_gateway", is_emailed.then(|| "the buyer was e-mailed".to_owned()))
+        }
         RecoveryOutcome::NotLost => ("not_lost", None),
         RecoveryOutcome::SeatsUnknown => {
             ("not_rebooked", Some("the payment does not name its seats".to_owned()))

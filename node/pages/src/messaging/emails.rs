@@ -17,7 +17,7 @@ use marquee_http::{App, Problem, kinds, selling::guest_tokens, selling::ticket_p
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseState;
 use marquee_ledger::rules::{Action, Party};
-use marquee_ledger::{BookingNumber, ConversationId, Order, OrderId, RequestKey};
+use marquee_ledger::{BookingNumber, ConversationId, Money, Order, OrderId, PerformanceId, RequestKey};
 use marquee_mail::{Attachment, Email};
 use marquee_print::ticket::PaperFormat;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
@@ -238,6 +238,9 @@ impl MessageComposer {
             | ExtendedSubject::RenewalReminder(package, id) => {
                 Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
             }
+            ExtendedSubject::LostPaymentRefunded(order, performance, paid) => {
+                Some(self.compose_lost_payment(texts, *order, *performance, *paid))
+            }
             ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
             ExtendedSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
@@ -290,6 +293,29 @@ impl MessageComposer {
                 .as_ref()
                 .map(|details| EmailBranding::for_seller(&self.0, texts, details, None)),
             ..EmailContent::with_title(texts, texts.with("email-dismissed", "number", number))
+        }
+    }
+
+    /// Explains the refund of a lost purchase. The payment names only its first performance, which may be lost too.
+    fn compose_lost_payment(
+        &self,
+        texts: Texts,
+        order: OrderId,
+        first: PerformanceId,
+        paid: Money,
+    ) -> EmailContent {
+        let details = self.0.selling.performance_details_or_draft(first);
+        let subject = texts.with("email-lost-payment", "number", BookingNumber::from(order));
+        EmailContent {
+            paragraphs: vec![
+                texts.t("email-lost-payment-loss").into_owned(),
+                texts.with("email-lost-payment-refund", "amount", texts.money(paid.amount, paid.currency)),
+            ],
+            facts: details.iter().map(|details| details.event.facts.title.clone().into()).collect(),
+            branding: details
+                .as_ref()
+                .map(|details| EmailBranding::for_seller(&self.0, texts, details, None)),
+            ..EmailContent::with_title(texts, subject)
         }
     }
 

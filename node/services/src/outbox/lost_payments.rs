@@ -21,6 +21,8 @@ use marquee_payments::{
     self as payments, DisputeId, GatewayError, IntentId, IntentStatus, PaymentGateway, PaymentRecord,
     RefundRequest, RefundStatus,
 };
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::{ExtendedCommand, ExtendedDraft, ExtendedSubject};
 use marquee_state::partition::Partition;
 
 use super::merchants::{Merchant, is_unknown_to_gateway};
@@ -70,7 +72,8 @@ pub enum RecoveryOutcome {
     Rebooked,
     /// The order exists again as a canceled one. The outbox refunds its remaining tickets.
     Refunded,
-    /// The ledger cannot store the order, so the payment was refunded directly. The buyer was not e-mailed.
+    /// The ledger cannot store the order, so the payment was refunded directly. The buyer was not e-mailed; see
+    /// [`Outbox::announce_direct_refund`].
     RefundedAtGateway,
     /// The ledger has the order, the gateway holds no money for it, or the payment is another cluster's.
     NotLost,
@@ -166,6 +169,33 @@ impl Outbox {
         let client = self.order_client(gateway, lost.connected()).unwrap_or(known);
         refund_directly(&*client, &lost).await?;
         Ok(RecoveryOutcome::RefundedAtGateway)
+    }
+
+    /// Queues one e-mail to the buyer of a payment that was [refunded directly](RecoveryOutcome::RefundedAtGateway).
+    /// Returns `false` if e-mail is off, or if the payment names no buyer who gets e-mails.
+    ///
+    /// # Errors
+    /// If the gateway or a group does not respond, or below feature level 20.
+    pub async fn announce_direct_refund(
+        &self,
+        gateway: &str,
+        account: Option<&str>,
+        intent: IntentId,
+    ) -> Result<bool, RecoveryError> {
+        let merchant = Merchant { gateway, account };
+        let Some(client) = self.client(merchant) else { return Ok(false) };
+        let record = client.payment_record(intent).await?;
+        let Some(mut lost) = self.describe_payment(merchant, &record).await? else { return Ok(false) };
+        self.remove_erased_buyer(&mut lost).await?;
+        let Some(Purchase { buyer, performance, .. }) = &lost.purchase else { return Ok(false) };
+        let Ok(to) = buyer.email.parse::<EmailAddress>() else { return Ok(false) };
+        if buyer.language.is_empty() || !self.providers().sends_email {
+            return Ok(false);
+        }
+        let about = ExtendedSubject::LostPaymentRefunded(lost.order, *performance, lost.paid);
+        let draft =
+            ExtendedDraft::new(to, &buyer.language, about, &[b"lost payment", &lost.order.0.to_be_bytes()]);
+        Ok(self.0.replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await?.is_ok())
     }
 
     /// Tries a lost refund's exchange again. Without `rebooks`, a rejection no longer stops the refund from being booked.

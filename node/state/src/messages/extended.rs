@@ -3,7 +3,7 @@
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
-use marquee_ledger::{HoldId, OrganizationId, PackageId, RenewalId};
+use marquee_ledger::{HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -31,6 +31,9 @@ pub enum ExtendedSubject {
     /// The same link, shortly before the deadline.
     #[stored(since = 20, fields = 2)]
     RenewalReminder(PackageId, RenewalId),
+    /// A rollback lost this order, and its whole payment was refunded at the gateway.
+    #[stored(since = 20, fields = 3)]
+    LostPaymentRefunded(OrderId, PerformanceId, Money),
 }
 
 /// A change to a storefront's host name that the organization's owners must know about.
@@ -77,7 +80,7 @@ impl ExtendedSubject {
             Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
                 Some(package.partition())
             }
-            Self::PayoutConnected(_) | Self::HostName(..) => None,
+            Self::PayoutConnected(_) | Self::HostName(..) | Self::LostPaymentRefunded(..) => None,
         }
     }
 }
