@@ -26,7 +26,7 @@ use super::super::web::visit::PageContext;
 use super::access::OrganizerContext;
 use super::order_filters::select_orders;
 use super::order_lines::{add_on_cell, amount_cells, detail_cells, extra_cells};
-use super::order_payments::{channel_name, method_name, tender_cell, tender_cells};
+use super::order_payments::{basket_share, channel_name, method_name, tender_cell, tender_cells};
 use super::order_reader::{ExportedOrder, OrderReader, OrderSource};
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch, csv_response, with_byte_order_mark};
 
@@ -226,14 +226,14 @@ async fn stream_orders(
     };
     let mut more_columns: Row = keys.iter().map(|key| Cell::text(format!("answer_{key}"))).collect();
     // New columns go behind the answers, so that the earlier ones keep their positions.
-    let (table, paid_elsewhere, paid_gift_card) = match per {
-        RowUnit::Ticket => (TICKETS, "order_paid_elsewhere", "order_paid_gift_card"),
-        RowUnit::Order => (ORDERS, "paid_elsewhere", "paid_gift_card"),
+    let (table, paid_elsewhere, last_columns) = match per {
+        RowUnit::Ticket => (TICKETS, "order_paid_elsewhere", ["order_paid_gift_card", "order_basket_share"]),
+        RowUnit::Order => (ORDERS, "paid_elsewhere", ["paid_gift_card", "basket_share"]),
     };
     more_columns.push(Cell::text(paid_elsewhere));
     more_columns.extend(CAMPAIGN_PARAMETERS.map(Cell::text));
     more_columns.push(Cell::text("old_order_number"));
-    more_columns.push(Cell::text(paid_gift_card));
+    more_columns.extend(last_columns.map(Cell::text));
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -286,6 +286,8 @@ fn build_rows(
             row.extend(exported.campaign.as_ref().map(Campaign::values).unwrap_or_default().map(Cell::text));
             row.push(old_number.map_or(Cell::Empty, Cell::text));
             row.push(paid(Tender::StoredValue));
+            let share = || Cell::Money(basket_share(&exported.order), exported.order.currency);
+            row.push(if nth == 0 { share() } else { Cell::Empty });
         }
     }
     Ok(rows)

@@ -53,11 +53,16 @@ pub(super) fn tender_cells(order: &Order, payments: &[Payment]) -> [Cell; 8] {
         paid(Tender::Terminal),
         paid(Tender::Bank),
         paid(Tender::Reseller),
-        order.balance(PostingAccount::Exchange),
+        order.balance(PostingAccount::Exchange) - basket_share(order),
         -order.balance(PostingAccount::Owed),
         rounding,
     ];
     amounts.map(|amount| Cell::Money(amount, order.currency))
+}
+
+/// Returns the amount that the first order of a basket paid for `order`, after refunds. It is negative for that order.
+pub(super) fn basket_share(order: &Order) -> i64 {
+    if order.is_in_basket() { order.balance(PostingAccount::Exchange) + order.exchanged_amount() } else { 0 }
 }
 
 pub(super) fn tender_cell(order: &Order, payments: &[Payment], tender: Tender) -> Cell {
