@@ -1,9 +1,12 @@
 //! Buying for several performances with one payment, by API and in the shop without JavaScript.
 
+use std::collections::BTreeMap;
+
 use marquee_config::Settings;
-use marquee_ledger::HoldId;
+use marquee_ledger::{BookingNumber, HoldId};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, CreatedEntity};
+use marquee_node::payments::IntentId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::email_delivery::emails_for_order;
 use marquee_state::messages::MessageStatus;
@@ -12,7 +15,9 @@ use serde_json::{Value, json};
 use crate::catalog::CatalogClient;
 use crate::checkout_page::{add_performance, assert_shows, submit};
 use crate::email_verification::{sign_in_browser, verify_email};
+use crate::organizer::organizer_browser;
 use crate::pages::{Browser, body_text, field_value};
+use crate::payments::change_at_gateway;
 use crate::promo_codes::manage;
 use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, create_in_catalog, event_facts};
 use crate::test_node::TestResponse;
@@ -133,6 +138,15 @@ async fn the_api_books_all_holds_or_none_with_one_fee_and_one_email() {
     assert_eq!(exchanged.json()["status"], "booked", "{exchanged:?}");
     let pdf = browser.get(&format!("{}/tickets.pdf", opened.header("location"))).await;
     assert!(String::from_utf8_lossy(&pdf.body).contains("/Count 2"), "the PDF has a page for each play");
+
+    let export = organizer_browser(&show.house).get("/organizer/orders.csv?per=order").await;
+    let mut shares = Vec::new();
+    for row in csv::Reader::from_reader(&export.body[..]).deserialize::<BTreeMap<String, String>>() {
+        let row = row.unwrap();
+        shares.push(format!("{} {}", row["basket_share"], row["exchange_credit"]));
+    }
+    shares.sort();
+    assert_eq!(shares, ["-48.00 0.00", "0.00 45.00", "48.00 -45.00"]);
     show.close().await;
 }
 
@@ -281,7 +295,7 @@ async fn joined_holds_count_as_one_toward_an_accounts_limit() {
 }
 
 #[tokio::test]
-async fn one_bank_transfer_is_requested_for_the_whole_basket() {
+async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
     let (show, catcher) = start_with_mail().await;
     let app = &show.house.app;
     let bearer = show.sign_up("ada@example.com", "Ada").await;
@@ -305,9 +319,43 @@ async fn one_bank_transfer_is_requested_for_the_whole_basket() {
         &[("holds", &holds), ("pay_later", "yes")],
     )
     .await;
-    assert_shows(&browser.follow(&ordered).await, 200, &["IBAN DE00", "Medea", "$90.00"]);
+    assert_shows(
+        &browser.follow(&ordered).await,
+        200,
+        &["IBAN DE00", "Medea", "$90.00", "withdraws everything"],
+    );
     let email =
         wait_for_email(&catcher, "ada@example.com", "Please pay by bank transfer: Hamlet and 1 more").await;
     assert!(email.contains("$90.00") && email.contains("Medea"), "{email}");
+
+    let member = app.selling.find_hold(medea).unwrap().unwrap().order.unwrap();
+    let path = format!("/v1/bookings/{member}/cancellation");
+    let ada = [("authorization", bearer.as_str())];
+    show.post(&path, &ada, &json!({})).await.assert_problem(409, "unpaid-basket");
+    assert!(app.selling.find_hold(medea).unwrap().is_some());
+    assert_eq!(show.post(&path, &ada, &json!({"whole_basket": true})).await.json()["status"], "declined");
+    assert_shows(&browser.follow(&ordered).await, 200, &["data-status=\"declined\""]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_payment_of_a_basket_names_the_buyer_to_notify_of_a_direct_refund() {
+    let (show, catcher) = start_with_mail().await;
+    let app = &show.house.app;
+    let hamlet = hold(&show, &add_play(&show, "Hamlet", 1, json!({})).await).await;
+    let medea = hold(&show, &add_play(&show, "Medea", 2, json!({})).await).await;
+    let body = purchase(&[&hamlet, &medea], "card_ok");
+    let bought = show.post("/v1/purchases", &[("prefer", "wait=30")], &body).await.json();
+    let id = bought["id"].as_str().unwrap().parse().unwrap();
+    let order = app.selling.order_with_receipt(id).unwrap().unwrap().order;
+    let intent = IntentId::new(order.intent.as_deref().unwrap());
+    let announce =
+        || Box::pin(app.outbox.announce_direct_refund(app.selling.gateway_name(), None, intent.clone()));
+    assert!(!announce().await.unwrap(), "the payment is not refunded yet");
+    change_at_gateway(&show, &bought, "refund", &json!({"amount_minor": 9_000})).await;
+    assert!(announce().await.unwrap());
+    let subject = format!("Your booking {} was lost and is being refunded", BookingNumber::from(order.id));
+    let email = wait_for_email(&catcher, "ada@example.com", &subject).await;
+    assert!(email.contains("$90.00") && email.contains("Hamlet"), "{email}");
     show.close().await;
 }

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use marquee_ledger::accounting::{JournalSelection, Method};
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::{BuyerChange, HoldRequest, Secret};
+use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::discarded::DiscardedCommand;
 use marquee_ledger::documents::{DocumentCommand, DocumentPaymentMethod};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
@@ -14,7 +15,7 @@ use marquee_ledger::order::OrderStatus::{Booked, Cancelled};
 use marquee_ledger::order::{GatewayRefundState, RefundId};
 use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, VenueId};
+use marquee_ledger::{AccountId, Command, ExtendedCommand, Order, OrderId, VenueId};
 
 use super::{DAY_MS, Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::documents::document_request;
@@ -114,6 +115,27 @@ fn the_invoices_of_a_bank_transfer_add_up_to_its_open_amount() {
             (DocumentPaymentMethod::BankTransfer, due, due_at_ms)
         );
     }
+}
+
+#[test]
+fn canceling_an_order_whose_share_of_a_transfer_was_written_off_refunds_nothing() {
+    let mut shop = Shop::new();
+    let holds = shop.fill(0);
+    let placed = shop.place(by_transfer(basket(&holds))).unwrap();
+    let order = placed.first_order;
+    shop.record_transfer(order, Some(3_600));
+    let action = DebtAction::WriteOffInvoice;
+    shop.apply(Command::SettleDebt(DebtSettlement {
+        order,
+        action,
+        reason: String::new(),
+        by: AccountId(9),
+    }))
+    .unwrap();
+    shop.cancel_performance(2);
+    assert_eq!(shop.statuses(&placed), [Booked, Booked, Cancelled]);
+    assert_eq!(shop.each(&placed, Order::net_revenue), [1_000, 2_600, 0]);
+    assert_eq!(shop.returned(order), 0);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_ve
 use marquee_http::selling::series_codes::series_codes;
 use marquee_http::selling::ticket_pdf::render_orders_pdf;
 use marquee_ledger::change::OrderNotice;
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order};
 use marquee_mail::Attachment;
 use marquee_print::ticket::PaperFormat;
@@ -71,7 +72,9 @@ impl MessageComposer {
         for order in orders {
             let details = self.details_of(order)?;
             let mut parts = vec![describe_performance(texts, &details, 0)];
-            if !details.is_undated() {
+            if details.performance.status == PerformanceStatus::Cancelled {
+                parts.push(texts.t("cancelled").into_owned());
+            } else if !details.is_undated() {
                 let hall = self.0.selling.seat_map(&details.performance)?;
                 parts.push(texts.count("summary-tickets", OrderView::new(order).ticket_count));
                 parts.push(distinct_hall_name(&details));

@@ -118,7 +118,7 @@ pub(super) fn open_balances(organizer: &OrganizerContext, purchase: &PurchaseVie
         ));
     }
     // A transfer can still arrive after its order has ended.
-    if order.is_unpaid_transfer() {
+    if order.is_unpaid_transfer() && !order.is_basket_member() {
         let key = if order.awaits_transfer() { "bank-transfer-awaited" } else { "bank-transfer-ended" };
         let mut actions = vec![DebtAction::InvoicePaid(None)];
         actions.extend((order.transfer_received() > 0).then_some(DebtAction::WriteOffInvoice));

@@ -6,13 +6,13 @@ use marquee_http::api::start_text::format_start;
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::Order;
 use marquee_ledger::order::OrderStatus;
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::is_same_guest;
 use marquee_texts::Texts;
 
-use super::booking::{StatusBadge, order_status_badge};
 use super::exchange_review::guest_path;
 use crate::web::visit::PageContext;
 
@@ -23,8 +23,8 @@ pub(super) struct PurchaseDate {
     pub(super) detail: String,
     /// `None` for the booking that is shown, and before the payment.
     pub(super) href: Option<String>,
-    /// Set if the booking is canceled.
-    pub(super) status: Option<StatusBadge>,
+    /// Whether the booking or its performance is canceled.
+    pub(super) is_canceled: bool,
 }
 
 impl PurchaseDate {
@@ -53,11 +53,13 @@ impl PurchaseDate {
                     texts.count("summary-tickets", OrderView::new(order).ticket_count)
                 )
             });
+            let is_canceled = order.status == OrderStatus::Cancelled
+                || details.performance.status == PerformanceStatus::Cancelled;
             Some(Self {
                 title: title_with_formats(texts, &details),
                 detail: detail.unwrap_or_default(),
                 href: (order.id != viewed.id && has_own_page(order)).then_some(href),
-                status: (order.status == OrderStatus::Cancelled).then(|| order_status_badge(texts, order)),
+                is_canceled,
             })
         });
         dates.collect()

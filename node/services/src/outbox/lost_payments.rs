@@ -172,7 +172,7 @@ impl Outbox {
     }
 
     /// Queues one e-mail to the buyer of a payment that was [refunded directly](RecoveryOutcome::RefundedAtGateway).
-    /// Returns `false` if e-mail is off, or if the payment names no buyer who gets e-mails.
+    /// Returns `false` if e-mail is off, or if the payment is not fully refunded or names no buyer who gets e-mails.
     ///
     /// # Errors
     /// If the gateway or a group does not respond, or below feature level 20.
@@ -189,7 +189,7 @@ impl Outbox {
         self.remove_erased_buyer(&mut lost).await?;
         let Some(Purchase { buyer, performance, .. }) = &lost.purchase else { return Ok(false) };
         let Ok(to) = buyer.email.parse::<EmailAddress>() else { return Ok(false) };
-        if buyer.language.is_empty() || !self.providers().sends_email {
+        if lost.holds_money() || buyer.language.is_empty() || !self.providers().sends_email {
             return Ok(false);
         }
         let about = ExtendedSubject::LostPaymentRefunded(lost.order, *performance, lost.paid);

@@ -331,6 +331,8 @@ kinds! {
         "Book 1 to 20 holds with at most 200 tickets in one purchase.";
     PAID_SEPARATELY = 422 "paid-separately", "Only holds of one venue, seller and currency can be paid together",
         "Book the hold in \"hold_id\" by itself. That also applies to an exchange.";
+    UNPAID_BASKET = 409 "unpaid-basket", "The order shares an unpaid bank transfer with other orders",
+        "Cancel it after the payment, or set \"whole_basket\" to withdraw all of them.";
     HOLD_ORDERED = 409 "hold-ordered", "An order already exists for this hold",
         "See the order whose id is in \"order\".";
     UNKNOWN_ORDER = 404 "unknown-order", "Order not found, or it is not yours",

@@ -8,6 +8,7 @@ bank-transfer-reference = Verwendungszweck
 bank-transfer-next = Sie erhalten Ihre Tickets, sobald der Veranstalter die Zahlung erfasst hat. Ohne Zahlung verfällt die Bestellung.
 bank-transfer-see-booking = In Ihrer Buchung finden Sie die Bankverbindung und die Rechnung.
 bank-transfer-withdraw = Bestellung zurückziehen
+bank-transfer-withdraw-all = Damit ziehen Sie den gesamten Einkauf zurück.
 bank-transfer-withdraw-words = Ihre Tickets gehen zurück in den Verkauf. Ziehen Sie die Bestellung nicht zurück, wenn Sie schon überwiesen haben.
 bank-transfer-withdraw-confirm = Meine Tickets freigeben
 bank-transfer-awaited = Überweisung ausstehend

@@ -8,6 +8,7 @@ bank-transfer-reference = Payment reference
 bank-transfer-next = You get your tickets once the organizer has recorded the payment. Without a payment, the order expires.
 bank-transfer-see-booking = Your booking shows the bank details and links to the invoice.
 bank-transfer-withdraw = Withdraw this order
+bank-transfer-withdraw-all = This withdraws everything in this purchase.
 bank-transfer-withdraw-words = Your tickets go back on sale. Do not withdraw the order if you have already sent the money.
 bank-transfer-withdraw-confirm = Release my tickets
 bank-transfer-awaited = Awaiting bank transfer

@@ -8,6 +8,7 @@ bank-transfer-reference = Concepto
 bank-transfer-next = Recibirá sus entradas cuando el organizador registre el pago. Sin el pago, el pedido caduca.
 bank-transfer-see-booking = En su reserva encontrará los datos bancarios y la factura.
 bank-transfer-withdraw = Retirar este pedido
+bank-transfer-withdraw-all = Se retirará todo lo incluido en esta compra.
 bank-transfer-withdraw-words = Sus entradas volverán a la venta. No retire el pedido si ya ha enviado el dinero.
 bank-transfer-withdraw-confirm = Liberar mis entradas
 bank-transfer-awaited = Transferencia pendiente

@@ -200,6 +200,8 @@ struct CancelTicketsForm {
     /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
     #[serde(default)]
     as_seller: bool,
+    /// Whether to withdraw all orders that await the same bank transfer. An unpaid basket cannot be canceled in part.
+    whole_basket: Option<bool>,
 }
 
 /// A refund to issue.
@@ -386,17 +388,17 @@ async fn cancel_booking(
     idempotency: IdempotencyKey,
     Json(body): Json<CancelTicketsForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let (key, reason) = (idempotency.key(), Some(body.reason.as_deref().unwrap_or_default()));
-    use_cases::cancel_tickets(
-        &context,
-        key,
-        id,
-        ActingAs::seller_if(body.as_seller),
-        body.tickets,
-        reason,
-        StaffChoices::new(body.refund_amount, body.free_used_seats).with_credit(body.as_credit),
-    )
-    .await?;
+    let key = idempotency.key();
+    let reason = body.reason.as_deref().unwrap_or_default();
+    let acting = ActingAs::seller_if(body.as_seller);
+    let choices = StaffChoices::new(body.refund_amount, body.free_used_seats).with_credit(body.as_credit);
+    if body.whole_basket != Some(true) {
+        use_cases::cancel_tickets(&context, key, id, acting, body.tickets, Some(reason), choices).await?;
+    } else if body.tickets.is_none() && choices == StaffChoices::default() {
+        Box::pin(use_cases::withdraw_basket(&context, key, id, acting, reason)).await?;
+    } else {
+        return Err(Problem::invalid("/whole_basket", "can be combined only with reason and as_seller"));
+    }
     order_response(&app, id, &context)
 }
 

@@ -62,7 +62,12 @@ pub async fn cancel_tickets(
 ) -> Result<(), Problem> {
     let acting = if choices == StaffChoices::default() { acting } else { ActingAs::Seller };
     let StaffChoices { refund, frees_used_seats, is_credit } = choices;
-    let (_order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
+    let (order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
+    if order.awaits_transfer()
+        && context.selling().purchase_view(&order)?.orders().iter().any(Order::is_basket_member)
+    {
+        return Err(Problem::new(kinds::UNPAID_BASKET));
+    }
     let (tickets, ground) = (selected_tickets(tickets)?, role.cancelling_party());
     let by = context.account_id().filter(|_by| role.may_act_for_seller());
     let default_reason = if by.is_some() { CANCELLED_BY_ORGANIZER } else { CANCELLED_BY_BUYER };
@@ -92,8 +97,38 @@ pub async fn cancel_tickets(
 /// If the caller is not the buyer.
 pub async fn withdraw_order(context: &RequestContext, id: OrderId) -> Result<(), Problem> {
     if authorize_order(context, id, ActingAs::Buyer, &[])?.0.awaits_transfer() {
-        cancel_tickets(context, None, id, ActingAs::Buyer, None, Some(""), StaffChoices::default()).await?;
+        withdraw_basket(context, None, id, ActingAs::Buyer, "").await?;
     }
+    Ok(())
+}
+
+/// Withdraws all orders that await the same bank transfer as this one. Does nothing if they have already ended.
+///
+/// # Errors
+/// If the caller is not authorized, the reason is invalid, or the order is not an unpaid transfer.
+pub async fn withdraw_basket(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    acting: ActingAs,
+    reason: &str,
+) -> Result<(), Problem> {
+    let (order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
+    if order.has_missed_transfer() {
+        return Ok(());
+    }
+    if !order.awaits_transfer() {
+        return Err(Problem::invalid("/whole_basket", "requires an order that awaits a bank transfer"));
+    }
+    let cancellation = Cancellation {
+        order: id,
+        tickets: Vec::new(),
+        ground: role.cancelling_party(),
+        reason: validate_reason(reason)?,
+        by: context.account_id().filter(|_by| role.may_act_for_seller()),
+        frees_used_seats: false,
+    };
+    context.selling().submit_cancellation(key, cancellation).await?;
     Ok(())
 }
 
