@@ -10,7 +10,6 @@ use crate::cards::{
 use crate::command::Secret;
 use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
 use crate::error::FatalError;
-use crate::exchange::ExchangeRefusal;
 use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
@@ -155,13 +154,24 @@ impl LedgerEntry<'_> {
         self.check_cards_unspent(order, &tickets)
     }
 
-    /// Rejects the exchange of tickets that a pass paid for, because it would turn their visits into money.
-    pub(super) fn check_no_visits(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
-        if order.purchase.is_some()
-            && let Some(purchase) = read_purchase(&*self.tables.offices, order)?
-            && tickets.iter().any(|index| purchase.pass_payment(order.id.ticket(*index as u8)).is_some())
-        {
-            return Err(ExchangeRefusal::NotAllowed.into());
+    /// Rejects an exchange of `tickets` that would give a pass more visits to `target` than it allows.
+    pub(super) fn check_visit_limits(
+        &self,
+        order: &Order,
+        tickets: &[usize],
+        target: PerformanceId,
+    ) -> Result<(), ApplyError> {
+        let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
+        // The cast is safe: an order has at most 200 tickets.
+        let moved: Vec<TicketId> = tickets.iter().map(|index| order.id.ticket(*index as u8)).collect();
+        let is_moved = |visit: &Visit| moved.contains(&visit.ticket);
+        for payment in purchase.card_payments.iter().filter(|payment| payment.visits.iter().any(is_moved)) {
+            let card = self.card_rows().get(payment.card)?.ok_or_else(|| missing(payment.card))?.card;
+            let count =
+                card.counted_visits().filter(|visit| visit.performance == target || is_moved(visit)).count();
+            if let Some(pass) = card.pass.filter(|pass| count > usize::from(pass.per_performance)) {
+                return Err(Refusal::TicketLimit { limit: pass.per_performance }.into());
+            }
         }
         Ok(())
     }
@@ -194,11 +204,14 @@ impl LedgerEntry<'_> {
             } else if event == CardEvent::Issued && amount < 0 {
                 event = CardEvent::Withdrawn;
             }
-            card.visits.retain(|visit| purchase.account(visit.ticket.order()).is_none());
-            let payments = purchase.card_payments.iter().filter(|payment| payment.card == id);
-            let visits = payments.flat_map(|payment| payment.visits.iter().copied());
-            card.visits.extend(visits.filter(|visit| is_sold(purchase, visit.ticket)));
             self.change_card(&mut card, event, amount, CardCause { order: Some(order.id), by, reason: "" })?;
+        }
+        // An exchange moves visits without changing a balance.
+        for payment in purchase.card_payments.iter().filter(|payment| !payment.visits.is_empty()) {
+            let mut card = self.load_card(payment.card)?.ok_or_else(|| missing(payment.card))?;
+            card.visits.retain(|visit| purchase.account(visit.ticket.order()).is_none());
+            card.visits.extend(payment.visits.iter().filter(|visit| is_sold(purchase, visit.ticket)));
+            self.save_card(&card)?;
         }
         Ok(())
     }

@@ -57,9 +57,7 @@ impl LedgerEntry<'_> {
         for index in tickets {
             order.permits(action, party, *index, used.contains(index))?;
         }
-        if action == Action::Exchange {
-            self.check_no_visits(order, tickets)?;
-        } else if matches!(action, Action::Cancel | Action::Void) {
+        if matches!(action, Action::Cancel | Action::Void) {
             self.check_cards_unspent(order, tickets)?;
         }
         Ok(())

@@ -26,9 +26,11 @@ pub use self::split::{CardPart, CardSplit};
 pub(crate) use self::split::{SaleItem, SplitRules};
 use crate::command::Secret;
 use crate::commerce::Initiator;
+use crate::exchange::lines::set_amount;
 use crate::ids::{CardId, OrderId, OrganizationId};
 use crate::money::Currency;
 use crate::named_enum::named;
+use crate::pricing::OrderLine;
 
 /// Maximum number of cards and passes in one payment.
 pub const MAX_CARDS_PER_PAYMENT: usize = 5;
@@ -254,6 +256,18 @@ impl PassTerms {
     #[must_use]
     pub const fn new(visit_value: i64, per_performance: u16) -> Self {
         Self { visit_value, per_performance, covers_up_to: None }
+    }
+
+    /// Returns the visit's value plus the surcharge for a ticket that otherwise costs `price`.
+    pub(crate) fn price_for(self, price: i64) -> i64 {
+        self.visit_value + self.covers_up_to.map_or(0, |covered| (price - covered).max(0))
+    }
+
+    /// Turns a ticket's line into that of a visit.
+    pub(crate) fn reprice(self, line: &mut OrderLine) {
+        let price = self.price_for(line.amount());
+        line.list_price = price + line.discount;
+        set_amount(line, price);
     }
 }
 

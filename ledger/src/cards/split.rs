@@ -221,12 +221,8 @@ impl CardSplit {
                     is_limited = true;
                     break;
                 }
-                let surcharge = pass.covers_up_to.map_or(0, |covered| (line.amount() - covered).max(0));
-                let price = pass.visit_value + surcharge;
-                item.places[usize::from(ticket)].price += price - line.amount();
-                line.list_price = price + line.discount;
-                line.net = line.tax_rate.map_or(price, |rate| rate.net_of(price));
-                line.tax = price - line.net;
+                item.places[usize::from(ticket)].price += pass.price_for(line.amount()) - line.amount();
+                pass.reprice(line);
                 available -= pass.visit_value;
                 visited.push(item.performance);
                 tickets.push(ticket);

@@ -3,6 +3,7 @@
 use super::ReplacedTicket;
 use super::source::{ExchangeSource, ExchangeTarget};
 use crate::apply::legacy::Steps;
+use crate::cards::{Card, PassTerms};
 use crate::commerce::{Item, Line, OrderAccount, PurchaseState};
 use crate::error::FatalError;
 use crate::ids::EventId;
@@ -40,6 +41,8 @@ pub(super) struct OldTicket {
     pub(super) reduction: i64,
     /// If the ticket has a use of the purchase's code, the discount that the code's budget has already paid for.
     pub(super) code_discount: Option<i64>,
+    /// The pass that paid for the ticket.
+    pub(super) pass: Option<PassTerms>,
 }
 
 /// The promo code that the tickets were bought with. An exchange cannot enter another one.
@@ -86,8 +89,20 @@ impl Entitlements {
             lines: open_lines(Some(ticket.index)),
             reduction: account.sum_for_ticket(ticket.index, |line| line.inherited + line.reduced.gross()),
             code_discount: discounts.get(usize::from(ticket.index)).copied().flatten(),
+            pass: None,
         };
-        let tickets: Vec<OldTicket> = source.tickets.iter().map(describe).collect();
+        let mut tickets: Vec<OldTicket> = source.tickets.iter().map(describe).collect();
+        for ticket in &mut tickets {
+            if let Some((payment, rows)) =
+                state.purchase.pass_payment(order.id.ticket(ticket.state.index)).zip(rows)
+            {
+                let card: Option<Card> = rows.one(order.performance.office().0, payment.card.0)?;
+                // The placeholder for a card that a restore lost has no terms.
+                ticket.pass = card
+                    .and_then(|card| card.pass)
+                    .or_else(|| Some(PassTerms::new(payment.visit_value(), 1)));
+            }
+        }
         if tickets.iter().any(|ticket| ticket.lines.is_empty()) {
             return Err(missing());
         }

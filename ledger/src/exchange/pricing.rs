@@ -10,6 +10,7 @@
 //!    much of it that canceling the new tickets leaves the seller what canceling the old ones would have.
 //!
 //! The ticket of a package keeps its lines instead, and pays any increase in the regular price.
+//! The visit of a pass moves to the new ticket, which costs the visit's value plus its own surcharge.
 
 use std::cmp::Reverse;
 
@@ -61,6 +62,7 @@ impl<'e> ExchangePricer<'e> {
                 |line: &OrderLine| line.ticket().is_none_or(|index| self.keeps_lines(&pairs[index]));
             waive(&mut pricing.lines, open, is_kept);
         }
+        keep_visits_whole(&mut pricing.lines, &pairs);
         if pricing.forbids_partial_returns {
             self.source.steps.clear_tier_names(self, &mut pricing.lines, &pairs);
         }
@@ -141,7 +143,7 @@ impl<'e> ExchangePricer<'e> {
             let has_same_category = seat.category == order.tickets[index].place.category;
             if has_same_category { Similarity::SameValue } else { Similarity::SameType }
         } else if terms.event == order.event
-            && list_price == old.lines[0].list_price
+            && old.pass.map_or(list_price, |pass| pass.price_for(list_price)) == old.lines[0].list_price
             && !self.loses_group_discount(old)
         {
             Similarity::SameValue
@@ -219,8 +221,10 @@ impl<'e> ExchangePricer<'e> {
     /// Returns the lines of the tickets. With `regroups`, equal seats give up their lines and count toward the group
     /// discounts of the others.
     fn price_pairs(&self, pairs: &[Pair<'_>], regroups: bool) -> Result<Pricing, PricingRefusal> {
-        let is_kept =
-            |pair: &Pair<'_>| self.keeps_lines(pair) && (!regroups || self.is_discounted_by_code(pair.old));
+        let is_kept = |pair: &Pair<'_>| {
+            self.keeps_lines(pair)
+                && (!regroups || pair.old.pass.is_some() || self.is_discounted_by_code(pair.old))
+        };
         let repriced: Vec<Pair<'_>> = pairs.iter().copied().filter(|pair| !is_kept(pair)).collect();
         let mut pricing = self.price_basket(&repriced)?;
         let (basket_lines, mut position) = (std::mem::take(&mut pricing.lines), 0);
@@ -231,6 +235,9 @@ impl<'e> ExchangePricer<'e> {
             } else {
                 lines.extend(basket_lines.iter().filter(|line| line.ticket() == Some(position)).cloned());
                 position += 1;
+                if let Some(pass) = pair.old.pass {
+                    pass.reprice(&mut lines[0]);
+                }
                 let reduced = total(&lines) - pair.old.reduction;
                 waive(&mut lines, reduced, |_line| false);
                 let before = &pair.old.lines[0];
@@ -391,6 +398,18 @@ fn waive_increases(lines: &mut [OrderLine], pairs: &[Pair<'_>], target: i64) {
         let waived = excess.min(price - total(&pair.old.lines)).max(0);
         waive(own, price - waived, |_line| false);
         excess -= waived;
+    }
+}
+
+/// Moves any waiver or reduction that cuts into the value of a visit to the ticket's fees. Otherwise a part of the
+/// visit would be refunded as money.
+fn keep_visits_whole(lines: &mut [OrderLine], pairs: &[Pair<'_>]) {
+    for (own, pair) in lines.chunk_by_mut(|first, second| first.ticket() == second.ticket()).zip(pairs) {
+        if let Some(pass) = pair.old.pass.filter(|pass| own[0].amount() < pass.visit_value) {
+            let fees = total(&*own) - pass.visit_value;
+            set_amount(&mut own[0], pass.visit_value);
+            waive(&mut own[1..], fees, |_line| false);
+        }
     }
 }
 

@@ -14,7 +14,7 @@ use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, Holder, PaymentResult, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::discarded::DiscardedCommand;
-use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
+use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
 use marquee_ledger::pricing::SalesRules;
@@ -192,7 +192,6 @@ fn a_pass_sells_visits_at_their_value_and_gets_them_back_whole() {
     assert_eq!(shop.buy(&[2], &[pass]), refused(CardRefusal::VisitLimit(2)));
     assert_eq!(shop.capture(order, 1_500), OrderStatus::Booked);
     assert_eq!(shop.card(pass).visits_left(), Some(8));
-    assert_eq!(shop.exchange(order, &[4, 5, 6]), Err(ExchangeRefusal::NotAllowed.into()));
     let too_much = Command::RefundOrder { order, amount: Some(1_501), reason: String::new(), by: None };
     assert_eq!(shop.apply(too_much), Err(Refusal::RefundTooHigh { max: 1_500 }));
 
@@ -200,6 +199,26 @@ fn a_pass_sells_visits_at_their_value_and_gets_them_back_whole() {
     shop.cancel(order, CancellingParty::Buyer).unwrap();
     assert_eq!((shop.card(pass).visits_left(), shop.gateway_refunds(order)), (Some(10), 750));
     shop.buy(&[3], &[pass]).unwrap();
+}
+
+#[test]
+fn an_exchange_settles_only_the_surcharge_of_a_visit() {
+    let mut shop = Shop::new();
+    let mut rules = PassTerms::new(1_200, 1);
+    rules.covers_up_to = Some(1_500);
+    let mut terms = worth(2_400);
+    terms.pass = Some(rules);
+    let pass = shop.issue(terms);
+    let first = shop.buy(&[0], &[pass]).unwrap();
+    let gift_card = shop.issue(worth(500));
+    let hold = shop.exchange(first, &[10]).unwrap();
+    let dearer = shop.order_holds(&[hold], &[gift_card]).unwrap();
+    assert_eq!((shop.order(dearer).total, shop.card(gift_card).available), (1_700, 0));
+    assert_eq!(shop.buy(&[2], &[pass]), refused(CardRefusal::VisitLimit(1)));
+
+    // The policy refunds half of the surcharge.
+    shop.cancel(dearer, CancellingParty::Buyer).unwrap();
+    assert_eq!((shop.card(pass).visits_left(), shop.card(gift_card).available), (Some(2), 250));
 }
 
 #[test]

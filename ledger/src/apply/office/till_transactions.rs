@@ -380,9 +380,6 @@ impl LedgerEntry<'_> {
                     (false, true) => Action::Exchange,
                     (false, false) => Action::Cancel,
                 };
-                if is_exchange && action == Action::Void {
-                    self.check_no_visits(order, chosen)?;
-                }
                 self.check_rules(order, action, clerk, chosen)
             }
         }

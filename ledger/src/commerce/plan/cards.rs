@@ -1,9 +1,10 @@
 //! Paying with cards, and refunding to them. A refund to a card needs no gateway or till, so it is paid at once.
 
 use super::draft::{Draft, LineId};
-use crate::cards::{CardPayment, CardRefund};
+use crate::cards::{CardPayment, CardRefund, Visit};
 use crate::change::OrderNotice;
 use crate::commerce::{Item, Movement};
+use crate::exchange::Replacement;
 use crate::history::OrderAction;
 use crate::ids::CardId;
 use crate::order::{RefundId, RefundStatus};
@@ -50,6 +51,18 @@ impl Draft<'_> {
             }
         }
         returned
+    }
+
+    /// Moves the visits of replaced tickets to their successors in the order `new`, so that they do not return to the pass.
+    pub(super) fn move_visits(&mut self, new: usize, replacement: &Replacement) {
+        let order = &self.state.orders[new];
+        for visit in self.state.purchase.card_payments.iter_mut().flat_map(|payment| &mut payment.visits) {
+            for (index, old) in (0..=u8::MAX).zip(&replacement.tickets) {
+                if visit.ticket == replacement.order.ticket(old.index) {
+                    *visit = Visit { performance: order.performance, ticket: order.id.ticket(index) };
+                }
+            }
+        }
     }
 
     /// Returns the open amount of a line without the value of a visit, which returns to its pass whole or not at all.

@@ -72,6 +72,7 @@ impl Draft<'_> {
         self.inherit_reductions(old, new, replacement);
         let retained = steps.spread_exchange_fee(self, old, new, &lines, fee.min(surplus));
         self.assign_credit(old, new, &lines, &retained, credit);
+        self.move_visits(new, replacement);
         let released = self.reverse(&lines, &retained);
         // An exchange that was priced below feature level 15 ignored reductions. They stay with the tickets.
         self.reduce_lines(&self.lines_where(|order, _line| order == new), -surplus);

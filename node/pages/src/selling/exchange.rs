@@ -125,18 +125,11 @@ pub(crate) fn exchangeable_tickets(
     let door = selling.door_status(order)?;
     let is_allowed =
         |index: &usize| order.permits(Action::Exchange, party, *index, door.is_used(*index)).is_ok();
-    let mut tickets = if party == Party::Buyer {
+    Ok(if party == Party::Buyer {
         order.exchangeable_by_buyer(performance.rules(), &door.used, page_context.app.now_ms())
     } else {
         (0..order.tickets.len()).filter(is_allowed).collect()
-    };
-    if order.has_other_orders()
-        && let Some(state) = selling.purchase_view(order)?.state()
-    {
-        // An order has at most 200 tickets, so the index fits in a `u8`.
-        tickets.retain(|index| state.purchase.pass_payment(order.id.ticket(*index as u8)).is_none());
-    }
-    Ok(tickets)
+    })
 }
 
 /// Returns the value of the first field with this name.

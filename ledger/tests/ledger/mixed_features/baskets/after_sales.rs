@@ -97,15 +97,13 @@ impl Model {
     pub(super) fn change_seat(&mut self) -> Option<()> {
         let (index, position) = self.pick_line()?;
         let old = self.baskets[index].lines[position];
-        if old.is_card()
-            || old.pass.is_some()
-            || (self.baskets[index].channel == Channel::Till && !old.is_in_series)
-        {
+        if old.is_card() || (self.baskets[index].channel == Channel::Till && !old.is_in_series) {
             return None;
         }
         let seat = (0..SEATS).find(|seat| self.is_free(&Line { seat: *seat, ..old }))?;
         let order = self.shop().exchange(old.order, seat_request(old.performance, seat));
         self.baskets[index].lines[position] = Line { seat, order, ..old };
+        self.reach("VisitMoved", old.pass.is_some());
         self.reach("Exchanged", true)
     }
 

@@ -59,6 +59,7 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
         "SeveralCards",
         "CardsAtTill",
         "VisitReturned",
+        "VisitMoved",
         "SplitRefund",
         "Credit",
         "Exchanged",
