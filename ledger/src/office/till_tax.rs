@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::till::{ReceiptEvent, Tender};
+use super::till::{ReceiptEvent, ReceiptLines, Tender};
 use crate::accounting::TaxClass;
 use crate::commerce::{Amount, ChargeKind, Transaction, spread};
 use crate::error::FatalError;
@@ -103,8 +103,22 @@ impl FromIterator<(TaxClass, Amount)> for TaxShares {
 
 impl Reader<'_> {
     /// Sums a till's receipts with the numbers `first..=last` by tax rate, sales minus returns. Money that did not pass
-    /// through the till is left out, but gift cards and passes count.
+    /// through the till is left out, but payments by gift card or pass count. The sale of a card does not.
     pub fn receipts_tax(&self, till: TillId, first: u64, last: u64) -> Result<Vec<TaxTotal>, FatalError> {
+        Ok(self.receipts_takings(till, first, last)?.0)
+    }
+
+    /// Returns [`receipts_tax`](Self::receipts_tax), and the price of the gift cards and passes sold minus those returned.
+    pub fn receipts_takings(
+        &self,
+        till: TillId,
+        first: u64,
+        last: u64,
+    ) -> Result<(Vec<TaxTotal>, i64), FatalError> {
+        let has_sold_cards = |lines: &ReceiptLines| -> Result<bool, FatalError> {
+            Ok(lines.places.is_empty() && self.order(lines.order)?.is_some_and(|order| order.is_card_sale()))
+        };
+        let mut cards_sold = 0;
         let (mut sums, mut up_to) = (TaxShares::default(), last);
         // Without sales rules, a branch's void has no lines. Its sale has them, earlier in the same session.
         let mut voided = BTreeSet::<OrderId>::new();
@@ -117,6 +131,7 @@ impl Reader<'_> {
             let has_cards = self.receipt_extension(till, number)?.is_some_and(|more| !more.cards.is_empty());
             if let Some(sold) = sold.filter(|sold| sold.amount != 0 || has_cards) {
                 match (number >= first, voided.remove(&sold.order)) {
+                    (true, false) if has_sold_cards(&sold)? => cards_sold += sold.amount,
                     (true, false) => sums.add(&TaxShares::of_lines(&sold.lines)),
                     (false, true) => sums.subtract(&TaxShares::of_lines(&sold.lines)),
                     (true, true) | (false, false) => {}
@@ -129,10 +144,16 @@ impl Reader<'_> {
                     voided.insert(returned.order);
                 }
                 let stored: Option<TaxShares> = self.read_office_record(till.0, number.into())?;
-                sums.subtract(&stored.unwrap_or_else(|| TaxShares::of_lines(&returned.lines)));
+                let mut shares = stored.unwrap_or_else(|| TaxShares::of_lines(&returned.lines));
+                if has_sold_cards(&returned)? {
+                    // The receipt can also pay out earlier refunds for tickets.
+                    let untaxed = shares.0.extract_if(.., |share| share.0 == TaxClass::None);
+                    cards_sold -= untaxed.map(|share| share.1.gross()).sum::<i64>();
+                }
+                sums.subtract(&shares);
             }
         }
-        Ok(sums.into_totals())
+        Ok((sums.into_totals(), cards_sold))
     }
 
     /// Sums the returns that a till's receipts `first..=last` credited to resellers. They have the tender `invoice`.

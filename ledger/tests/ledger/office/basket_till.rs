@@ -227,8 +227,8 @@ impl BasketTill {
             });
             assert_eq!(balances, [session.drawer_balance(), session.card]);
             let by_cards = |from| reader.receipts_paid_by_cards(till_id(), from, last).unwrap();
-            let by_rate = reader.receipts_tax(till_id(), 1, last).unwrap();
-            let takings = session.cash + session.card + session.invoice + by_cards(1);
+            let (by_rate, cards_sold) = reader.receipts_takings(till_id(), 1, last).unwrap();
+            let takings = session.cash + session.card + session.invoice + by_cards(1) - cards_sold;
             assert_eq!(by_rate.iter().map(|total| total.net + total.tax).sum::<i64>(), takings);
 
             let mut slip = Slip { receipt: last, orders: Vec::new(), amount: 0, by_cards: by_cards(first) };

@@ -114,6 +114,8 @@ fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
     assert_eq!((till.approve_all(), till.card("GIFT").status), (vec![-10_500], CardStatus::Canceled));
     till.sell_cards(CASH).unwrap();
     assert_eq!(till.card("GIFT").available, 2_500);
+    let (by_rate, sold) = till.0.0.read(|reader| reader.receipts_takings(till_id(), 1, 99)).unwrap();
+    assert_eq!((by_rate.iter().find(|total| total.rate.is_none()), sold), (None, 10_500));
 }
 
 #[test]

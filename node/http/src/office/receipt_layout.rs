@@ -146,7 +146,7 @@ fn layout_receipt(
         lines.push(PrintoutLine::Rule);
     }
     if let ReceiptEvent::Closed { session } = &receipt.event {
-        lines.extend(closing_tax_lines(session, body.gift_cards.unwrap_or(0), &body.tax, texts));
+        lines.extend(closing_tax_lines(session, &body, texts));
         lines.extend(closing_summary_lines(session, &body, receipt.amount, texts));
     } else {
         lines.extend(payment_lines(app, receipt, &body, texts)?);
@@ -264,15 +264,12 @@ fn tax_lines(rows: &[ReceiptTax], sign: i64, currency: Currency, texts: Texts) -
 
 /// Lists a session's takings by tax rate. Takings whose tax was not recorded, as for old orders, get a line of
 /// their own, so that the lines sum to the session's sales.
-fn closing_tax_lines(
-    session: &Session,
-    gift_cards: i64,
-    rows: &[ReceiptTax],
-    texts: Texts,
-) -> Vec<PrintoutLine> {
+fn closing_tax_lines(session: &Session, body: &TillReceiptBody, texts: Texts) -> Vec<PrintoutLine> {
+    let rows = &body.tax;
     let mut lines = tax_lines(rows, 1, session.currency, texts);
     if !rows.is_empty() {
-        let rest = session.cash + session.card + session.invoice + gift_cards
+        let rest = session.cash + session.card + session.invoice + body.gift_cards.unwrap_or(0)
+            - body.gift_cards_sold.unwrap_or(0)
             - rows.iter().map(|row| row.net + row.tax).sum::<i64>();
         let other = || {
             PrintoutLine::Pair(
@@ -294,12 +291,13 @@ fn closing_summary_lines(
 ) -> Vec<PrintoutLine> {
     let money = |amount| texts.money(amount, session.currency);
     let pair = |key: &str, value: String| PrintoutLine::Pair(texts.t(key).into_owned(), value);
-    let mut lines = vec![
+    let mut lines = Vec::from_iter(body.gift_cards_sold.map(|amount| pair("till-cards-sold", money(amount))));
+    lines.extend([
         pair("slip-sold", texts.number(session.sold.into())),
         pair("slip-returned", texts.number(session.returned.into())),
         pair("slip-tender-card", money(session.card)),
         pair("slip-tender-invoice", money(session.invoice - body.resellers.unwrap_or(0))),
-    ];
+    ]);
     lines.extend(body.gift_cards.map(|amount| pair("till-sum-gift-cards", money(amount))));
     lines.extend(body.resellers.map(|amount| pair("slip-resellers", money(amount))));
     lines.extend([

@@ -77,6 +77,10 @@ pub(super) struct TillReceiptBody {
     /// session's sum. Omitted if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) gift_cards: Option<i64>,
+    /// For a closing: the gift cards and passes sold, minus those returned. They are a liability, so `tax` leaves them
+    /// out. Omitted if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) gift_cards_sold: Option<i64>,
     /// The whole basket, on its last receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) basket: Option<TillBasketBody>,
@@ -311,6 +315,7 @@ impl TillReceiptBody {
             card: by_card,
             rounding,
             gift_cards: (gift_cards != 0).then_some(gift_cards),
+            gift_cards_sold: None,
             basket: None,
             cards,
             tender: None,
@@ -335,23 +340,7 @@ impl TillReceiptBody {
             ReceiptEvent::HandedOut { order } => {
                 Self { kind: "handout", note: BookingNumber::from(order).to_string(), ..body }
             }
-            ReceiptEvent::Closed { session: sums } => Self {
-                kind: "closing",
-                sums: Some(TillSessionBody::new(session, sums)),
-                tax: ReceiptTax::list(&read_ledger(&app.replica, |ledger| {
-                    ledger.receipts_tax(till, sums.first_receipt, number)
-                })?),
-                resellers: read_ledger(&app.replica, |ledger| {
-                    let returned = ledger.reseller_returns(till, sums.first_receipt, number)?;
-                    Ok((returned != 0).then_some(-returned))
-                })?,
-                gift_cards: read_ledger(&app.replica, |ledger| {
-                    let paid = ledger.receipts_paid_by_cards(till, sums.first_receipt, number)?;
-                    Ok((paid != 0).then_some(paid))
-                })?,
-                difference: Some(amount - sums.drawer_balance()),
-                ..body
-            },
+            ReceiptEvent::Closed { session: sums } => body.into_closing(app, sums)?,
             ReceiptEvent::Traded { sold, returned, reason, tender } => {
                 let (change, note) = match &tender {
                     Tender::Cash { given } | Tender::Split { given, .. } => {
@@ -386,6 +375,24 @@ impl TillReceiptBody {
                     ..body
                 }
             }
+        })
+    }
+
+    fn into_closing(self, app: &App, sums: Session) -> Result<Self, Failure> {
+        read_ledger(&app.replica, |ledger| {
+            let (tax, sold) = ledger.receipts_takings(self.till_id, sums.first_receipt, self.number)?;
+            let returned = ledger.reseller_returns(self.till_id, sums.first_receipt, self.number)?;
+            let paid = ledger.receipts_paid_by_cards(self.till_id, sums.first_receipt, self.number)?;
+            Ok(Self {
+                kind: "closing",
+                sums: Some(TillSessionBody::new(self.session, sums)),
+                tax: ReceiptTax::list(&tax),
+                resellers: (returned != 0).then_some(-returned),
+                gift_cards: (paid != 0).then_some(paid),
+                gift_cards_sold: (sold != 0).then_some(sold),
+                difference: Some(self.amount - sums.drawer_balance()),
+                ..self
+            })
         })
     }
 

@@ -54,7 +54,8 @@ export function closeTill(counter) {
 /** @param {import("./till.js").Till} till @param {Receipt} receipt a closing's */
 export function showClosing(till, receipt) {
   if (!receipt.sums) return;
-  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), ...balance({ ...receipt.sums, gift_cards: receipt.gift_cards }, receipt.amount)], {
+  const cardsSold = receipt.gift_cards_sold ? aside(t("till-cards-sold"), money(receipt.gift_cards_sold, receipt.currency)) : null;
+  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), cardsSold, ...balance({ ...receipt.sums, gift_cards: receipt.gift_cards }, receipt.amount)], {
     others: [button(t("till-export"), () => till.export(receipt), { look: "quiet" }), button(t("till-print"), () => till.print(receipt.number), { look: "quiet" })],
   });
 }

@@ -53,6 +53,8 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
     let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 10_000})).await;
     assert_eq!((&closing["difference"], &closing["gift_cards"]), (&json!(0), &json!(price)));
     assert_eq!(closing["sums"]["tickets_sold"], 2);
+    assert_eq!(closing["gift_cards_sold"], 20_000);
+    assert!(printout(&clerk, office, 5).await.contains("Gift cards and passes sold"));
     assert_eq!(printed_code(&printout(&clerk, office, 3).await), None);
     let export = clerk.send("GET", &till_path(office, "/receipts/5/session.csv"), Value::Null).await;
     assert!(body_text(&export).contains(",tax,gift_cards") && !body_text(&export).contains(code));

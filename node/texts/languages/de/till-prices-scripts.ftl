@@ -35,6 +35,7 @@ till-balance = Guthaben: { $amount }
 till-visits = Verbleibende Besuche: { $visits }
 till-valid-until = Gültig bis { $when }
 till-redeem = Einlösen
+till-cards-sold = Verkaufte Gutscheine und Mehrfachkarten
 till-sum-gift-cards = Gutscheine und Mehrfachkarten
 till-refund-to-gift-card = Auf Gutschein oder Mehrfachkarte erstatten
 till-to-credit = Als Guthaben erstatten

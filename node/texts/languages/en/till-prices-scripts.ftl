@@ -35,6 +35,7 @@ till-balance = Balance: { $amount }
 till-visits = Visits left: { $visits }
 till-valid-until = Valid until { $when }
 till-redeem = Redeem
+till-cards-sold = Gift cards and passes sold
 till-sum-gift-cards = Gift cards and passes
 till-refund-to-gift-card = Refund to the gift card or pass
 till-to-credit = Refund to credit

@@ -35,6 +35,7 @@ till-balance = Saldo: { $amount }
 till-visits = Visitas restantes: { $visits }
 till-valid-until = Caduca: { $when }
 till-redeem = Canjear
+till-cards-sold = Tarjetas regalo y bonos vendidos
 till-sum-gift-cards = Tarjetas regalo y bonos
 till-refund-to-gift-card = Reembolsar a la tarjeta regalo o al bono
 till-to-credit = Reembolsar como saldo a favor
